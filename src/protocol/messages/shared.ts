@@ -222,19 +222,24 @@ export interface ProofPiece {
 	readonly at: number;
 	/** The piece in base64url without padding; empty if the sender does not have the file. */
 	readonly bytes?: string;
+	/**
+	 * A receipt: the whole file, which the sender has fetched from the receiver, is on its disk. `bytes`
+	 * is empty, so that a node that does not know this field ignores the message.
+	 */
+	readonly stored?: true;
 }
 
 /** A generous bound for a position in a proof file. */
 const MAX_POSITION = (limits.MAX_PROOF_POWER + 2) * limits.LARGEST_EXPONENT;
 
 export function readProofPiece(value: unknown): ProofPiece | undefined {
-	const { hash, at, bytes } = fieldsOf(value);
+	const { hash, at, bytes, stored } = fieldsOf(value);
 	if (!isHash(hash) || !isCount(at) || at % limits.PROOF_PIECE_BYTES !== 0 || at > MAX_POSITION) return undefined;
 	if (bytes === undefined) return { hash, at };
 	if (typeof bytes !== "string" || bytes.length > base64Length(limits.PROOF_PIECE_BYTES) || !/^[\w-]*$/.test(bytes)) {
 		return undefined;
 	}
-	return { hash, at, bytes };
+	return stored === true ? { hash, at, bytes, stored } : { hash, at, bytes };
 }
 
 /** The length of this many bytes in base64 without padding. */

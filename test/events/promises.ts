@@ -1,0 +1,159 @@
+// What must hold once the events are over: the nodes agree with each other, each gives one account
+// of itself, every result is there once with its proof, and every warning had a cause.
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import type { NodeState } from "../../src/state/node-state.ts";
+import { candidatesBetween, hasProof, PRIMES, type ResultLine } from "./arithmetic.ts";
+import { jsonLines, type Machine } from "./machine.ts";
+import type { EventName } from "./schedule.ts";
+import type { Site } from "./site.ts";
+
+const DISK_TROUBLE: readonly EventName[] = ["full-disk", "absent-disk", "leave-unstored"];
+/** A warning or an error is true only on a machine that had one of these events. Any other is a fault. */
+const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[] = [
+	[/is full|ENOSPC|disk I\/O error/, ["full-disk", "leave-unstored"]],
+	[/out of reach|ENOENT/, ["absent-disk"]],
+	[/cannot keep/, DISK_TROUBLE],
+	[/only copy/, ["leave", "leave-unstored"]],
+	[/compute process/, ["restart"]],
+];
+/** The nodes have different ranges for a while. */
+const ALWAYS_TRUE = new Set(["club moved on", "members idle"]);
+
+/** The facts that all nodes must state alike, in GET /state and in `status`. */
+function accountOf(state: NodeState): Record<string, unknown> {
+	const members = state.club?.members.toSorted((a, b) => a.name.localeCompare(b.name));
+	const byKey = state.members.toSorted((a, b) => a.key.localeCompare(b.key));
+	return {
+		"exponents left": state.search.left,
+		"largest prime": state.biggest_prime,
+		finder: state.biggest_prime_sender,
+		"label of the finder": state.finder_label,
+		"finders by name": state.hunt.claims.map(({ exponent, finder }) => `M${exponent} ${finder}`).toSorted(),
+		"rejected keys": state.search.keys.wrong + state.search.keys.forked,
+		"lasting warnings": state.hunt.warnings.filter((warning) => !warning.includes("within the last hour")),
+		"counts of the keys": byKey
+			.filter(({ tests, factors, checks }) => tests + factors + checks > 0)
+			.map(({ key, tests, factors, checks }) => [key, tests, factors, checks]),
+		...(state.club?.is_private === true && {
+			"states of the members": members!.map(({ name, machines }) => [
+				name,
+				...machines.map(({ activity }) => activity),
+			]),
+			"counts of the members": members!.map(({ tests, factors, checks }) => [tests, factors, checks]),
+		}),
+	};
+}
+
+/** Compares the nodes with each other and with what is known. If they agree, looks at each more closely. */
+export async function disagreements(site: Site): Promise<string[]> {
+	const known: Record<string, unknown> = {
+		"exponents left": 0,
+		"largest prime": PRIMES.findLast((exponent) => exponent <= site.to),
+		"rejected keys": 0,
+		"lasting warnings": [],
+		"states of the members": site.nodes.map(({ name, role }) => [name, role === "relay" ? "relaying" : "finished"]),
+	};
+	const accounts: Record<string, unknown>[] = [];
+	for (const node of site.nodes) {
+		const state = await node.state();
+		if (state === undefined) return [`${node.name} does not answer`];
+		const ledger = node.query(
+			"SELECT substr(key, 1, 8) || ' ' || seq || ' ' || substr(hash, 1, 8) AS head FROM journals WHERE seq > 0 ORDER BY key",
+		);
+		accounts.push({ ...accountOf(state), ledger });
+	}
+	const problems = Object.keys(accounts[0]!).flatMap((fact) => {
+		const values = accounts.map((account) => JSON.stringify(account[fact]));
+		const expected = fact in known ? JSON.stringify(known[fact]) : values[0];
+		return values.every((value) => value === expected) ? [] : `${fact}: ${values.join(" | ")}`;
+	});
+	return problems.length > 0 ? problems : (await Promise.all(site.nodes.map(contradictions))).flat();
+}
+
+/** Compares a node's HTTP state with its `status`, as JSON and as text, and with its log. */
+async function contradictions(node: Machine): Promise<string[]> {
+	const state = (await node.state())!;
+	const problems: string[] = [];
+	const compare = (source: string, stated: unknown, expected: unknown): void => {
+		const [one, other] = [JSON.stringify(stated), JSON.stringify(expected)];
+		if (one !== other) problems.push(`${source} of ${node.name} says ${one}, and GET /state ${other}`);
+	};
+	compare("status --json", accountOf(JSON.parse((await node.command("status", "--json")).stdout)), accountOf(state));
+	const logged = node.logOfThisRun
+		.filter(({ msg }) => ["summary", "prime found", "largest prime", "finder settled"].includes(msg))
+		.findLast((line) => Number(line["exponent"]) >= state.biggest_prime);
+	const loggedFinder = logged?.msg === "prime found" ? logged.node : (logged?.["originator"] ?? logged?.["finder"]);
+	compare("the log", [logged?.["exponent"], loggedFinder], [state.biggest_prime, state.biggest_prime_sender]);
+
+	const lines = (await node.command("status")).stdout.replaceAll(/(?<=\d),(?=\d)/g, "").split("\n");
+	// Version 1.2.0 has no labels.
+	const finder = state.finder_label ?? "";
+	const members = state.club?.is_private === true ? state.club.members : [];
+	const rows = members.map(({ name, machines, tests }) => [name, machines[0]!.activity, tests]);
+	for (const words of [[state.biggest_prime, finder], ...rows]) {
+		const isShown = lines.some((line) => words.every((word) => line.includes(String(word))));
+		if (!isShown) problems.push(`status of ${node.name} has no line with ${words.join(", ")}:\n${lines.join("\n")}`);
+	}
+	return problems;
+}
+
+/** Exports the results twice into one folder, as the founder would. Returns all result lines that it saw. */
+export async function checkResults(site: Site): Promise<ResultLine[]> {
+	const founder = site.nodes[0]!;
+	const folder = join(founder.home, "export");
+	const wanted = candidatesBetween(site.from, site.to);
+	// The ledgers are equal by now, so one stands for all.
+	const listed = jsonLines<ResultLine>((await founder.command("results", "--all")).stdout);
+	const missing = wanted.filter((exponent) => !listed.some((line) => line.exponent === exponent));
+	if (missing.length > 0) site.fault(`the ledgers lack ${missing.join(", ")}`);
+	if (!site.isClub) return listed;
+	await founder.command("results", "--export", folder, "--all");
+	await founder.command("results", "--export", folder, "--all");
+	return [...listed, ...checkFolder(site, folder, wanted, site.deletedProofs)];
+}
+
+export async function checkWork(site: Site): Promise<ResultLine[]> {
+	const { disk } = site.work;
+	const hasResults = (): boolean => resultsIn(disk).length >= site.assignments.length;
+	await site.expect("work is done", () => hasResults() && readFileSync(join(disk, "worktodo.txt"), "utf8") === "");
+	return checkFolder(site, disk, site.assignments, new Set());
+}
+
+function resultsIn(folder: string): ResultLine[] {
+	return jsonLines(readFileSync(join(folder, "results.json.txt"), "utf8"));
+}
+
+function checkFolder(
+	site: Site,
+	folder: string,
+	wanted: readonly number[],
+	excused: ReadonlySet<number>,
+): ResultLine[] {
+	const results = resultsIn(folder);
+	for (const exponent of wanted) {
+		const lines = results.filter((line) => line.exponent === exponent);
+		if (lines.length > 1 || (lines.length === 0 && !excused.has(exponent))) {
+			site.fault(`${folder} has ${lines.length} results for M${exponent}`);
+		} else if (!excused.has(exponent) && lines[0]!.status !== "F" && !hasProof(lines[0]!, join(folder, "proof"))) {
+			site.fault(`${folder} has no proof for ${JSON.stringify(lines[0])}`);
+		}
+	}
+	return results;
+}
+
+export function checkWarnings(site: Site): void {
+	for (const node of site.nodes) {
+		const stray = node.output.split("\n").find((line) => line !== "" && !line.startsWith("{"));
+		if (stray !== undefined) site.fault(`${node.name} prints: ${stray}`);
+		const hasCause = (text: string): boolean =>
+			CAUSES.some(([pattern, events]) => pattern.test(text) && events.some((name) => node.history.has(name)));
+		const warnings = node.log.filter(({ level, msg }) => level !== "info" && !ALWAYS_TRUE.has(msg));
+		const unfounded = warnings.filter((line) => !hasCause(JSON.stringify(line)));
+		for (const [first] of Map.groupBy(unfounded, ({ msg }) => msg).values()) {
+			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);
+		}
+	}
+	const complaint = /^.*(no sign of life|cannot be done|no proof|damaged|\n {4}at ).*$/m.exec(site.work.output);
+	if (complaint !== null) site.fault(`work says: ${complaint[0]}`);
+}

@@ -1,0 +1,63 @@
+// The test of ordinary events, in the manner of Jepsen (https://jepsen.io): four real nodes and one
+// `gimps-node work` live through random events (schedule.ts), and afterwards the manual's promises
+// must hold (promises.ts). Each seed has namespaces of its own, so several can run at once, and none
+// touches the network, the disks or the processes of the machine.
+import { spawnSync } from "node:child_process";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { DaemonProcess } from "../end-to-end/daemon-process.ts";
+import { labSkipReason } from "../end-to-end/network-lab.ts";
+import { FAKETIME } from "../end-to-end/shared-disk.ts";
+import { isCorrect, type ResultLine } from "./arithmetic.ts";
+import type { Mode } from "./site.ts";
+
+export interface SeedOptions {
+	readonly seed: number;
+	readonly mode: Mode;
+	/** See planEvents(). */
+	readonly events: number | readonly string[];
+	/** The built clone whose program is tested. */
+	readonly clone: string;
+}
+
+const NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"];
+
+/** The reason if this machine cannot run the test, otherwise undefined. */
+export function eventsSkipReason(): string | undefined {
+	const missing = ["nft", "script"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);
+	if (missing !== undefined) return `there is no ${missing} here (nftables, util-linux)`;
+	return FAKETIME === undefined ? "there is no libfaketime (faketime)" : labSkipReason();
+}
+
+/** Resolves with "" if all promises hold, and otherwise with the seed, its events and its faults. */
+export async function runSeed(options: SeedOptions): Promise<string> {
+	const folder = mkdtempSync(join(tmpdir(), `gimps-node-events-${options.seed}-`));
+	// The shell is the first process of the namespace, and collects the orphans of killed nodes.
+	const run = new DaemonProcess([join(import.meta.dirname, "seed-main.ts"), JSON.stringify({ ...options, folder })], {
+		program: ["unshare", ...NAMESPACES, "bash", "-c", '"$@"; exit', "-", process.execPath],
+		hasStdin: true,
+		tied: false,
+	});
+	const faults = (await run.ended).code === 0 ? faultsIn(folder) : [`the test itself has failed: ${run.stderr}`];
+	if (faults.length === 0) {
+		rmSync(folder, { recursive: true, maxRetries: 5 });
+		return "";
+	}
+	const { seed, mode, events } = options;
+	return [
+		run.stdout,
+		...faults.filter((fault) => !run.stdout.includes(fault)).map((fault) => `FAULT: ${fault}\n`),
+		`The logs and disks are in ${folder}. To repeat these events:\n`,
+		`npm run verify:events -- --seeds ${seed} --mode ${mode} --events ${String(events)}\n`,
+	].join("");
+}
+
+/** The residues are computed in this process, which needs each only once for all seeds. */
+function faultsIn(folder: string): string[] {
+	const outcome: { faults: string[]; results: ResultLine[] } = JSON.parse(
+		readFileSync(join(folder, "outcome.json"), "utf8"),
+	);
+	const wrong = outcome.results.filter((line) => !isCorrect(line));
+	return [...outcome.faults, ...wrong.map((line) => `wrong result: ${JSON.stringify(line)}`)];
+}

@@ -1,0 +1,194 @@
+// The machines of one seed, the network between them, and the faults that were seen. It must be
+// built inside namespaces of its own (run-seed.ts), because it mounts disks and changes the firewall.
+import { appendFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { candidatesBetween } from "./arithmetic.ts";
+import { FIRST_GROUP, Machine, shell } from "./machine.ts";
+
+/**
+ * - plain: nodes on one machine, with --port and --peers as in the README.
+ * - club: machines with an invitation that has the address of the founder, who has no workers.
+ * - one-name: the same, but the invitation has a name that resolves to all machines.
+ * - long: a club whose tests are throttled so much that they are reserved.
+ */
+export const MODES = ["plain", "club", "long", "one-name"] as const;
+export type Mode = (typeof MODES)[number];
+
+/** Two rounds of redialling and of anti-entropy, on a busy machine. Only a failing seed waits this long. */
+const PATIENCE_SECONDS = 120;
+const POLL_INTERVAL_MS = 400;
+const PLAIN_PEERS: Readonly<Record<number, string>> = { 2: "5001", 3: "5001,5002", 4: "5003" };
+/** The range grows during a run, so that there is always new work, and never much. */
+const RANGES = {
+	short: { from: 4_200, first: 4_270, last: 7_000 },
+	long: { from: 44_480, first: 44_520, last: 44_535 },
+};
+
+type Condition = () => boolean | Promise<boolean>;
+
+export class Site {
+	readonly top: string;
+	readonly mode: Mode;
+	readonly program: readonly string[];
+	readonly nodes: readonly Machine[];
+	readonly work: Machine;
+	readonly faults: string[] = [];
+	/** The exponents that `work` was given. */
+	readonly assignments: number[] = [];
+	/** The exponents whose proofs the test itself may have destroyed. */
+	readonly deletedProofs = new Set<number>();
+	readonly from: number;
+	/** A node searches up to the value that this had at its start. */
+	to: number;
+	isThrottled = true;
+	readonly #lastExponent: number;
+	#firewallTables = 0;
+
+	constructor(top: string, mode: Mode, program: readonly string[]) {
+		this.top = top;
+		this.mode = mode;
+		this.program = program;
+		const range = mode === "long" ? RANGES.long : RANGES.short;
+		[this.from, this.to, this.#lastExponent] = [range.from, range.first, range.last];
+		this.nodes = ["Ada", "Bob", "Cem", "Dee"].map(
+			(name, index) => new Machine(this, index + 1, name, this.isClub && index === 0 ? "relay" : "searcher"),
+		);
+		this.work = new Machine(this, 5, "Eve", "work");
+	}
+
+	get isClub(): boolean {
+		return this.mode !== "plain";
+	}
+
+	get machines(): Machine[] {
+		return [...this.nodes, this.work];
+	}
+
+	othersThan(machine: Machine): Machine[] {
+		return this.nodes.filter((node) => node !== machine);
+	}
+
+	async build(): Promise<void> {
+		shell("ip link set lo up; ip link add lan address 02:00:00:00:00:01 type bridge");
+		shell("ip address add 10.9.0.1/16 dev lan; ip link set lan up");
+		for (const machine of this.machines) await machine.build();
+		this.publishAddresses();
+		shell(`mount --bind ${this.top}/hosts /etc/hosts`);
+		if (!this.isClub) {
+			const marks = this.nodes.map(
+				({ number }) => `ct state new meta skgid ${FIRST_GROUP + number} ct mark set ${number}`,
+			);
+			return shell(addTable("marks", "output", marks));
+		}
+		const founder = this.nodes[0]!;
+		const peer = this.mode === "one-name" ? "seeds" : founder.address;
+		await founder.run("invite", join(this.top, "club.txt"), "--from", String(this.from), "--peers", `${peer}:5001`);
+	}
+
+	publishAddresses(): void {
+		const entries = this.nodes.map(({ address }) => `${address} seeds\n`);
+		writeFileSync(join(this.top, "hosts"), `127.0.0.1 localhost\n${entries.join("")}`);
+	}
+
+	argumentsOf({ role, name, number, port, httpPort, disk, dataDir }: Machine): string[] {
+		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
+		const words = [
+			this.isClub ? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0` : `--port ${port}`,
+			`--from ${this.from} --to ${this.to} --generate-every 1 --nice 0`,
+			`--data-dir ${dataDir} --http ${httpPort} --log-format json`,
+		];
+		if (!this.isClub && number in PLAIN_PEERS) words.push(`--peers ${PLAIN_PEERS[number]}`);
+		if (role === "relay") words.push("--workers 0");
+		else if (this.isThrottled) words.push(`--throttle ${this.mode === "long" ? 1 : 3}`);
+		return words.join(" ").split(" ");
+	}
+
+	/** Gives the machine something to compute: `work` at once, and a node from its next start on. */
+	addWork(machine: Machine): void {
+		if (machine.role !== "work") {
+			this.to = candidatesBetween(this.to + 1, this.#lastExponent)[2] ?? this.#lastExponent;
+			return;
+		}
+		const from = (this.assignments.at(-1) ?? RANGES.short.from) + 1;
+		const exponents = candidatesBetween(from, from + 200);
+		this.assignments.push(...exponents);
+		appendFileSync(join(machine.disk, "worktodo.add"), exponents.map((each) => `PRP=1,2,${each},-1\n`).join(""));
+	}
+
+	/** Drops the packets from each of `senders` to each of `receivers`, until the result is called. */
+	dropPackets(senders: readonly Machine[], receivers: readonly Machine[]): () => void {
+		const table = `loss${this.#firewallTables++}`;
+		for (const to of receivers) {
+			const rules = senders.flatMap((from) =>
+				this.isClub
+					? `ip saddr 10.9.${from.number}.0/24 drop`
+					: [`ct mark ${from.number} tcp dport ${to.port} drop`, `ct mark ${to.number} tcp sport ${from.port} drop`],
+			);
+			to.shell(addTable(table + to.name, "input", rules));
+		}
+		return () => receivers.forEach((to) => to.shell(`nft delete table ip ${table}${to.name}`));
+	}
+
+	/** Separates these nodes from the others, until the result is called. */
+	cutOff(side: readonly Machine[]): () => void {
+		const rest = this.nodes.filter((node) => !side.includes(node));
+		const repairs = [this.dropPackets(side, rest), this.dropPackets(rest, side)];
+		return () => repairs.forEach((repair) => repair());
+	}
+
+	/** Waits until each node has a link to each other one. */
+	async expectLinks(): Promise<void> {
+		await this.expectNone(async () => {
+			const states = await Promise.all(this.nodes.map((node) => node.state()));
+			const peers = states.map((state) =>
+				states.filter((other) => state?.links.some(({ peer }) => peer === other?.id)),
+			);
+			const counts = peers.map(({ length }) => length);
+			return counts.every((count) => count === this.nodes.length - 1)
+				? []
+				: [`the nodes have ${counts.join(", ")} links`];
+		});
+	}
+
+	/** Waits for something that need not happen, and returns whether it did. An error counts as "not yet". */
+	async waitFor(seconds: number, condition: Condition, intervalMs = POLL_INTERVAL_MS): Promise<boolean> {
+		const deadline = performance.now() + 1_000 * seconds;
+		while (!(await Promise.try(condition).catch(() => false))) {
+			if (performance.now() > deadline) return false;
+			await sleep(intervalMs);
+		}
+		return true;
+	}
+
+	/** Waits for something that must happen. */
+	async expect(what: string, condition: Condition): Promise<boolean> {
+		const hasHappened = await this.waitFor(PATIENCE_SECONDS, condition);
+		if (!hasHappened) this.fault(`timed out waiting until ${what}`);
+		return hasHappened;
+	}
+
+	/** Waits until there are no problems. Those that stay are faults. */
+	async expectNone(findProblems: () => Promise<string[]>): Promise<void> {
+		let problems: string[] = [];
+		const areGone = async (): Promise<boolean> => {
+			problems = await findProblems().catch((error: unknown) => [String(error)]);
+			return problems.length === 0;
+		};
+		await this.waitFor(PATIENCE_SECONDS, areGone, 5 * POLL_INTERVAL_MS);
+		for (const problem of problems) this.fault(problem);
+	}
+
+	note(text: string): void {
+		process.stdout.write(`${new Date().toISOString().slice(11, 21)} ${text}\n`);
+	}
+
+	fault(text: string): void {
+		this.faults.push(text);
+		this.note(`FAULT: ${text}`);
+	}
+}
+
+function addTable(name: string, hook: "input" | "output", rules: readonly string[]): string {
+	return `echo 'table ip ${name} { chain c { type filter hook ${hook} priority 0; ${rules.join("; ")}; }; }' | nft -f -`;
+}

@@ -1,0 +1,56 @@
+// `npm run verify:events`: runs any number of seeds of the test of ordinary events (run-seed.ts).
+// The exit code is 0 if all hold, 1 if one does not, and 2 if they cannot run.
+import { resolve } from "node:path";
+import { parseArgs } from "node:util";
+import { ROOT } from "../end-to-end/daemon-process.ts";
+import { eventsSkipReason, runSeed } from "./run-seed.ts";
+import { EVENT_NAMES } from "./schedule.ts";
+import { MODES } from "./site.ts";
+
+const USAGE = `usage: npm run verify:events -- [OPTIONS]
+  --seeds 1-30   the seeds, as numbers or ranges with commas
+  --at-once 6    how many run at the same time
+  --clone DIR    another built clone whose program is tested
+  --mode NAME    ${MODES.join(", ")}; by default the seed decides
+  --events 12    how many events to draw, or a list such as kill@Bob,logout, out of:
+                 ${EVENT_NAMES.join(", ")}`;
+
+const { values } = parseArgs({
+	options: {
+		seeds: { type: "string", default: "1-30" },
+		"at-once": { type: "string", default: "6" },
+		clone: { type: "string", default: ROOT },
+		mode: { type: "string" },
+		events: { type: "string", default: "12" },
+		help: { type: "boolean", default: false },
+	},
+});
+const waiting = values.seeds.split(",").flatMap((range) => {
+	const [first = 0, last = first] = range.split("-").map(Number);
+	return Array.from({ length: last - first + 1 }, (_, index) => first + index);
+});
+const givenMode = MODES.find((mode) => mode === values.mode);
+const atOnce = Number(values["at-once"]);
+const isUnderstood = waiting.length > 0 && atOnce >= 1 && givenMode === values.mode;
+const refusal = values.help || !isUnderstood ? USAGE : eventsSkipReason();
+if (refusal !== undefined) {
+	process.stderr.write(`${refusal}\n`);
+	process.exit(2);
+}
+
+const events = /^\d+$/.test(values.events) ? Number(values.events) : values.events.split(",");
+const counts = { passed: 0, failed: 0 };
+await Promise.all(Array.from({ length: atOnce }, runWaitingSeeds));
+process.stdout.write(`${counts.passed} passed, ${counts.failed} failed\n`);
+process.exitCode = counts.failed === 0 ? 0 : 1;
+
+async function runWaitingSeeds(): Promise<void> {
+	for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
+		const mode = givenMode ?? MODES[seed % MODES.length]!;
+		const startedAt = performance.now();
+		const failure = await runSeed({ seed, mode, events, clone: resolve(values.clone) });
+		const seconds = Math.round((performance.now() - startedAt) / 1_000);
+		counts[failure === "" ? "passed" : "failed"]++;
+		process.stdout.write(`seed ${seed} (${mode}, ${seconds} s) ${failure === "" ? "holds" : `fails:\n${failure}`}\n`);
+	}
+}
