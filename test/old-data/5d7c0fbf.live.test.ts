@@ -10,6 +10,7 @@ import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
 import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
+import { parseResults } from "./old-folder.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -18,12 +19,6 @@ afterEach(() => bed.close());
 const RESTARTED_AT_MS = 1_798_382_232_000;
 
 const read = (...names: string[]): string => readFileSync(join(...names), "utf8");
-/** Leaves out the program's version, and the checksum, which covers it. */
-const parseResults = (text: string): object[] =>
-	text
-		.trim()
-		.split("\n")
-		.map((line) => ({ ...JSON.parse(line), program: undefined, checksum: undefined }));
 
 function copyOf(fixture: string, target: string = bed.folder()): string {
 	cpSync(join(import.meta.dirname, fixture), target, { recursive: true });

@@ -2,17 +2,18 @@
 // test/web/engines/visitor.live.test.ts also lets a real browser finish the test that was saved in it.
 import { runInThisContext } from "node:vm";
 import { afterEach, expect, test, vi } from "vitest";
+import { withChecksum } from "../../src/engine/checksums.ts";
 import { idOfKey } from "../../src/protocol/links/key-proof.ts";
 import { batchText } from "../../src/search/batch.ts";
 import { identityOf, verifyText } from "../../src/web/join/signatures.ts";
 import { newBrowserProfile, openStorage } from "../web/stored-visitor.ts";
-import { IMPORT_SCRIPT, VISITOR_ID } from "./browser-profile.ts";
+import { importScript, VISITOR_ID } from "./browser-profile.ts";
 
 afterEach(() => void vi.unstubAllGlobals());
 
 test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, also after it has written them again", async () => {
 	newBrowserProfile();
-	await runInThisContext(IMPORT_SCRIPT);
+	await runInThisContext(importScript("0928ff9b"));
 	for (let visit = 0; visit < 2; visit++) {
 		const storage = await openStorage();
 		expect(idOfKey(identityOf(storage.seed).publicKey)).toBe(VISITOR_ID);
@@ -27,4 +28,13 @@ test("0928ff9b: a browser keeps its key, journals, notes and unfinished test, al
 		storage.saveTest(storage.unfinishedTest!);
 		await storage.store({}, true);
 	}
+});
+
+test("4e0a2b9d: a browser keeps its key, and a test whose checksums hold", async () => {
+	newBrowserProfile();
+	await runInThisContext(importScript("4e0a2b9d"));
+	const { seed, unfinishedTest } = await openStorage();
+	expect(idOfKey(identityOf(seed).publicKey)).toBe(5_236_304_278_474_989);
+	const { checksum } = withChecksum(unfinishedTest!.current);
+	expect(unfinishedTest).toMatchObject({ exponent: 216_103, current: { iteration: 1_826, checksum } });
 });

@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { NodeState } from "../../../src/state/node-state.ts";
 import { until } from "../../end-to-end/until.ts";
-import { IMPORT_SCRIPT, VISITOR_ID } from "../../old-data/browser-profile.ts";
+import { importScript, VISITOR_ID } from "../../old-data/browser-profile.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 for (const engine of ENGINES) {
@@ -85,7 +85,7 @@ for (const engine of ENGINES) {
 		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
 			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
 			await tab.goto(`http://${LAPTOP}:${visitors}/`);
-			await tab.evaluate(IMPORT_SCRIPT);
+			await tab.evaluate(importScript("0928ff9b"));
 			await tab.goto(`http://${LAPTOP}:${visitors}/?name=Ada`);
 			expect((await visitorsLink()).peer).toBe(VISITOR_ID);
 			const firstProgress = await until(
