@@ -121,7 +121,7 @@ interface Internals {
 }
 
 /** The table must be the same on every machine. */
-function portableDefault(command: string, option: string, fallback: string | null): string | null {
+export function portableDefault(command: string, option: string, fallback: string | null): string | null {
 	return command === "torture" && option === "workers" && fallback === String(logicalCores()) ? "all" : fallback;
 }
 

@@ -1,0 +1,176 @@
+// Runs the released commands for real, and lists what a script can observe of each: its exit code,
+// and the fields of its output with their types. outputs.json has the list of the releases. This
+// prints it for the present version, or for another built clone:
+//   node src/build/setup.js node test/promises/outputs.ts [CLONE]
+import { readFileSync, writeFileSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { type DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+import { until } from "../end-to-end/until.ts";
+
+/** For example "verify false.proof": ["exit code 1", "no output"]. */
+export type Outputs = Record<string, string[]>;
+
+const COMPUTING = [
+	"--version",
+	"--help",
+	"completion",
+	"--prot 1",
+	"test 1279",
+	"test 1277 --json",
+	"test 1277 --type prp --proof-power 2",
+	"test 9697 --iterations 100 --json",
+	"test 9697 --type prp --iterations 100 --json",
+	"test 12",
+	"factor 67 --bits 30",
+	"factor 1279 --bits 30 --json",
+	"factor 1303 --b1 100 --b2 3000",
+	"certify 1277 --squarings 10 --start missing.cert",
+	"bench --exponents 9689 --json",
+];
+const WITH_FILES = [
+	"verify gimps-data/proof/M1277-2.proof",
+	"verify false.proof",
+	"verify false.proof --json",
+	"verify missing.proof",
+	"key club.key",
+	"key ./club.key",
+	"invite club.txt --from 160000000 --to 161000000 --peers 127.0.0.1:5001",
+	"join list.txt",
+	"known list.txt",
+	"known missing.txt",
+	"page gossip.html",
+	"judge respond.js",
+	"judge respond.js --json",
+	"judge respond.js --csv",
+	"work --dir . --exit-when-done",
+	"status --dir . --json",
+	"pause --dir .",
+	"resume --dir .",
+	"results",
+	"leave",
+	"drop 9689",
+	"status 127.0.0.1:HTTP",
+];
+const BESIDE_A_NODE = [
+	"--port PORT --data-dir other",
+	"status PORT --data-dir nodes",
+	"status --json --data-dir nodes",
+	"status 127.0.0.1:HTTP --json",
+	"status --exponent 9689 --data-dir nodes",
+	"results --port PORT --data-dir nodes --from 9689 --to 9689",
+	"results --data-dir nodes --export for-gimps --all",
+	"pause --node PORT --data-dir nodes",
+	"resume --data-dir nodes",
+	"leave --undo --data-dir nodes",
+];
+const REQUESTS = [
+	"GET /state",
+	"GET /healthz",
+	"GET /metrics",
+	"GET /",
+	"GET /missing",
+	"POST /rumour",
+	"POST /sleep",
+	"POST /wake_up",
+];
+/** What these lists and tables hold depends on the moment. declarations.json has their types. */
+const VARYING =
+	/\.(testing|leases|warnings|members|acquaintances|results|claims|strip|standing|gaps|flags)[[.]|\.(next_look|above) /;
+const LOG_LINES = ["gossip", "link opened", "peer joined", "largest prime"];
+
+export async function outputs(clone = ROOT): Promise<Outputs> {
+	const bed = new TestBed();
+	const cwd = bed.folder();
+	const port = await freePorts(3);
+	const table: Outputs = {};
+	const start = (line: string): DaemonProcess => {
+		const words = line
+			.replace("PORT", `${port}`)
+			.replace("HTTP", `${port + 1}`)
+			.split(" ");
+		return bed.run(words, { cwd, program: [process.execPath, join(clone, "bin/gimps-node.js")] });
+	};
+	const runAll = async (lines: readonly string[]): Promise<void> => {
+		for (const line of lines) {
+			const command = start(line);
+			const { code } = await command.ended;
+			table[line] = [`exit code ${code}`, ...(line.includes("--csv") ? columnsOf : shapeOf)(command.stdout)];
+		}
+	};
+	try {
+		await runAll(COMPUTING);
+		writeInputs(cwd);
+		await runAll(WITH_FILES);
+
+		const node = await start(
+			"--port PORT --http HTTP --data-dir nodes --from 9689 --to 9689 --kind ll --stale-after 600",
+		).listening();
+		await node.logged("range settled");
+		const peer = start(`--port ${port + 2} --peers PORT --data-dir peer --workers 0 --stale-after 600`);
+		await peer.logged("largest prime");
+		await until("the node has measured the link", async () =>
+			(await node.state()).links.some(({ key, round_trip }) => key !== null && round_trip !== null),
+		);
+		await runAll(BESIDE_A_NODE);
+		for (const request of REQUESTS) {
+			const [method, path] = request.split(" ");
+			const answer = await fetch(node.url + path, { method });
+			table[request] = [`status ${answer.status}`, ...shapeOf(await answer.text())];
+		}
+		for (const text of LOG_LINES) {
+			table[`log: ${text}`] = Object.keys(await (text === "peer joined" ? node : peer).logged(text)).toSorted();
+		}
+		table["SIGTERM"] = [`exit code ${(await node.end("SIGTERM")).code}`];
+		return table;
+	} finally {
+		await bed.close();
+	}
+}
+
+function writeInputs(folder: string): void {
+	const proof = readFileSync(join(folder, "gimps-data/proof/M1277-2.proof"));
+	proof[proof.length - 20]! ^= 1;
+	const files = {
+		"false.proof": proof,
+		"list.txt": '{"exponent":100003,"worktype":"TF","status":"F","factors":["6400193"]}\n',
+		"respond.js": "export function respond() { return []; }\n",
+		"worktodo.txt": "Test=1277\n",
+	};
+	for (const [name, content] of Object.entries(files)) writeFileSync(join(folder, name), content);
+}
+
+/** Text for people may change, so only JSON has a shape. */
+function shapeOf(output: string): string[] {
+	const lines = output.trim().split("\n");
+	if (!/^[[{]/.test(lines[0]!)) return [];
+	const isOneValue = lines[0]!.length === 1;
+	const fields = (isOneValue ? [output] : lines).flatMap((text) => fieldsOf(JSON.parse(text), ""));
+	return [
+		isOneValue ? "indented JSON" : "JSON lines",
+		...new Set(fields.filter((field) => !VARYING.test(field)).toSorted()),
+	];
+}
+
+function fieldsOf(value: unknown, path: string): string[] {
+	if (value === null) return [path];
+	if (Array.isArray(value)) return [`${path} array`, ...value.flatMap((item) => fieldsOf(item, `${path}[]`))];
+	if (typeof value !== "object") return [`${path} ${typeof value}`];
+	// Some objects are tables by node or by key.
+	const fields = Object.entries(value).filter(([name]) => !/^(\d+|[\w-]{43})$/.test(name));
+	return [`${path} object`, ...fields.flatMap(([name, field]) => fieldsOf(field, `${path}.${name}`))];
+}
+
+function columnsOf(csv: string): string[] {
+	const [header = ""] = csv.trim().split(/\r?\n/);
+	return header.split(",").map((name, index) => `column ${index + 1}: ${name}`);
+}
+
+/** A field that was null is listed without a type, and only has to exist. */
+export function missingFrom(current: readonly string[], released: readonly string[]): string[] {
+	return released.filter((row) => !current.some((each) => each === row || each.startsWith(`${row} `)));
+}
+
+if (import.meta.main)
+	process.stdout.write(`${JSON.stringify(await outputs(resolve(process.argv[2] ?? ROOT)), null, "\t")}\n`);
