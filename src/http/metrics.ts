@@ -15,7 +15,7 @@ type ValuesByLabel = Readonly<Record<string, number>>;
  */
 const MAX_LABEL_VALUES = 64;
 
-const GAUGES: readonly [
+export const GAUGES: readonly [
 	name: string,
 	help: string,
 	value: (state: NodeState) => number | ValuesByLabel,

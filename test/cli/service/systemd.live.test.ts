@@ -9,8 +9,8 @@ import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-mach
 const EXPONENT = "6972593";
 /** A prime, too. Its proof fits on a small disk. */
 const CARD_EXPONENT = "1257787";
-const HUNTING_COMMANDS = [...readFileSync(`${ROOT}docs/hunting/club.md`, "utf8").matchAll(/^```\n([^`]*)\n```/gm)]
-	.flatMap(([, block = ""]) => block.split("\n"))
+const HUNTING_COMMANDS = ["planning", "club"]
+	.flatMap((page) => readFileSync(`${ROOT}docs/hunting/${page}.md`, "utf8").match(/^gimps-node .*/gm)!)
 	.map((line) => line.replaceAll(/\d{9}/g, EXPONENT));
 
 let machine: SystemdMachine;
@@ -33,7 +33,7 @@ const eventually = (script: string) => expect.poll(() => outputOf("root", script
 const MEMBER_LOG = "journalctl --output=cat --identifier=gimps-node";
 const MEMBER_STATUS = "setpriv --reuid=member gimps-node status --data-dir /home/member/gimps-data";
 
-test("an ordinary user follows HUNTING, hunts after a boot, and stays away after leaving", async () => {
+test("an ordinary user follows the club's guide, hunts after a boot, and stays away after leaving", async () => {
 	const commands = [...HUNTING_COMMANDS];
 	const next = (): Promise<string> =>
 		outputOf("member", `GIMPS_NODE_NICE=0 GIMPS_NODE_DHT_BOOTSTRAP=127.0.0.1:49737 ${commands.shift()}`);

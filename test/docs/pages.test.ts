@@ -4,17 +4,18 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
-import { LOG_LINES } from "../src/reports/log-lines.ts";
-import { fnv1a, weight } from "../src/search/blocks.ts";
-import { surface } from "./promises/surface.ts";
+import { fnv1a, weight } from "../../src/search/blocks.ts";
+import { surface } from "../promises/surface.ts";
+import { GENERATED } from "./reference/page.ts";
 
-const root = fileURLToPath(new URL("../", import.meta.url));
+const root = fileURLToPath(new URL("../../", import.meta.url));
 const pages = [
 	"README.md",
 	...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((file) => join("docs", file)),
 ]
 	.map((file) => file.replaceAll("\\", "/"))
 	.filter((file) => file.endsWith(".md"));
+const guides = pages.filter((page) => /^docs\/(running|hunting|course|troubleshooting|CONTRIBUTING)/.test(page));
 const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
 const { scripts } = JSON.parse(textOf("package.json")) as { readonly scripts: Readonly<Record<string, string>> };
 
@@ -75,36 +76,25 @@ it("docs/protocol/extensions.md has the code and an example of the weight that n
 	expect(runInNewContext(`${code} weight(fnv1a(key), 160e6)`, { key })).toBe(weight(fnv1a(key), 160e6));
 });
 
-it("docs/reference/logs.md gives the text and the name of each event under its level, and no others", () => {
-	const sections = textOf("docs/reference/logs.md")
-		.split(/^## (?=error|warn|info|debug)/m)
-		.slice(1);
-	const documented = sections.flatMap((section) => {
-		const rows = [...section.matchAll(/^\| `([^|]*)` \| `([^|]*)` \|/gm)];
-		return rows.flatMap(([, texts = "", names = ""]) =>
-			texts.split("`, `").map((text, index) => `${section.split(":")[0]}: ${text}: ${names.split("`, `")[index]}`),
-		);
-	});
-	expect(documented.toSorted()).toEqual(
-		Object.entries(LOG_LINES)
-			.map(([name, { level, text }]) => `${level}: ${text}: ${name}`)
-			.toSorted(),
-	);
+it("the index links to every page, and the README to the index", () => {
+	const linked = [...textOf("docs/README.md").matchAll(/\]\(([^)#]+)/g)].map(([, path]) => `docs/${path}`);
+	// The course lists its own levels.
+	expect(pages.filter((page) => !linked.includes(page) && !/^(docs\/)?README|course\/\d/.test(page))).toEqual([]);
+	expect(textOf("README.md")).toContain("](docs/README.md)");
+});
+
+it("the manual stays short", () => {
+	const wordsOf = (page: string): number => textOf(page).match(/\S+/g)!.length;
+	expect(guides.filter((page) => wordsOf(page) > 1_000)).toEqual([]);
+	const written = pages.filter((page) => !textOf(page).startsWith(GENERATED));
+	expect(written.reduce((sum, page) => sum + wordsOf(page), 0)).toBeLessThanOrEqual(36_000);
 });
 
 it("the pages for users name options that exist", async () => {
 	const known = new Set(Object.values((await surface()).words).flat());
-	const documented = [
-		"README.md",
-		"docs/reference/commands.md",
-		"docs/running/control.md",
-		"docs/hunting/gimps.md",
-		"docs/running/lab.md",
-		"docs/reference/logs.md",
-		"docs/running/networks.md",
-		"docs/design/search.md",
-		"docs/course/classroom.md",
-	].flatMap((page) => {
+	// These pages also name the options of other programs.
+	const ownPages = guides.filter((page) => !/CONTRIBUTING|install|slurm|kubernetes/.test(page));
+	const documented = ["README.md", ...ownPages].flatMap((page) => {
 		// In a sentence the code starts with the option; in a block the option follows the name of the
 		// program.
 		const code = [...textOf(page).matchAll(/`(--[^`\n]+)`|^gimps-node (.*?)(?: {2,}|$)/gm)];

@@ -1,24 +1,20 @@
-// Generates the table of constants at the end of docs/design/search.md. After changing one, run
-// `npx vitest run test/search/constants.test.ts --update`.
-import { readFileSync } from "node:fs";
-import { fileURLToPath } from "node:url";
-import { expect, it } from "vitest";
-import * as limits from "../../src/search/limits.ts";
-import { DISPUTE_TIMEOUT_MS, DISPUTE_TIMEOUT_TESTS } from "../../src/search/shared/checks/disputes.ts";
-import { MAX_FINAL_CHECKS } from "../../src/search/shared/checks/double-checks.ts";
-import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK } from "../../src/search/shared/checks/trust.ts";
-import { EXIT_TIMEOUT_MS, PROOF_EXIT_TIMEOUT_MS } from "../../src/search/shared/termination.ts";
-import { MAX_LEFT_TESTS, MIN_COUNTED_WORK_SECONDS } from "../../src/search/shared/work/begun-tests.ts";
-import { MAX_YIELDED_WORK_SECONDS } from "../../src/search/shared/work/conflicts.ts";
-import { POSTPONE_MS, POSTPONE_TESTS } from "../../src/search/shared/work/postponed.ts";
+// Generates docs/reference/constants.md.
+import { it } from "vitest";
+import * as limits from "../../../src/search/limits.ts";
+import { DISPUTE_TIMEOUT_MS, DISPUTE_TIMEOUT_TESTS } from "../../../src/search/shared/checks/disputes.ts";
+import { MAX_FINAL_CHECKS } from "../../../src/search/shared/checks/double-checks.ts";
+import { KEYS_PER_CHECK, KEYS_WITHOUT_CHECK } from "../../../src/search/shared/checks/trust.ts";
+import { EXIT_TIMEOUT_MS, PROOF_EXIT_TIMEOUT_MS } from "../../../src/search/shared/termination.ts";
+import { MAX_LEFT_TESTS, MIN_COUNTED_WORK_SECONDS } from "../../../src/search/shared/work/begun-tests.ts";
+import { MAX_YIELDED_WORK_SECONDS } from "../../../src/search/shared/work/conflicts.ts";
+import { POSTPONE_MS, POSTPONE_TESTS } from "../../../src/search/shared/work/postponed.ts";
 import {
 	EXPIRES_AFTER_MS,
 	MAX_RESERVATIONS_PER_KEY,
 	RESERVATION_TESTS,
-} from "../../src/search/shared/work/reservations.ts";
+} from "../../../src/search/shared/work/reservations.ts";
+import { expectPage, table } from "./page.ts";
 
-const PAGE = fileURLToPath(new URL("../../docs/design/search.md", import.meta.url));
-const HEADER = "| constant | value |\n|---|---|\n";
 const UNITS = Object.entries({ days: limits.DAY_MS, hours: 3_600_000, minutes: 60_000, s: 1_000 });
 
 function duration(ms: number): string {
@@ -36,7 +32,7 @@ function longestShortTest(exponent: number): string {
 	return seconds(count);
 }
 
-it("docs/design/search.md has the constants of the source", async () => {
+it("the reference has the constants of the source", async () => {
 	const large = limits.MIN_ORDINARY_LONG_EXPONENT;
 	const rows = {
 		"smallest shared exponent": integer(limits.MIN_SHARED_EXPONENT),
@@ -62,7 +58,9 @@ it("docs/design/search.md has the constants of the source", async () => {
 		"double checks for which the end of a range waits": `up to ${MAX_FINAL_CHECKS}`,
 		"longest wait for peers before an exit": `${duration(EXIT_TIMEOUT_MS)}; ${duration(PROOF_EXIT_TIMEOUT_MS)} if they want proofs`,
 	};
-	const [text] = readFileSync(PAGE, "utf8").replaceAll("\r\n", "\n").split(HEADER);
-	const table = Object.entries(rows).map(([name, value]) => `| ${name} | ${value} |\n`);
-	await expect(`${text}${HEADER}${table.join("")}`).toMatchFileSnapshot(PAGE);
+	await expectPage("constants", [
+		"# Constants of the search",
+		"[The shared search](../design/search.md) explains the rules behind these numbers.",
+		table(["constant", "value"], Object.entries(rows)),
+	]);
 });

@@ -1,0 +1,40 @@
+// Generates docs/reference/logs.md. The fields come from the compiler, which is another process.
+import { expect, it } from "vitest";
+import { LOG_LINES } from "../../../src/reports/log-lines.ts";
+import { declarations } from "../../promises/declarations.ts";
+import { LOG_NOTES } from "./log-notes.ts";
+import { code, expectPage, table } from "./page.ts";
+
+const LINES = Object.entries(LOG_LINES).toSorted(([, a], [, b]) => a.text.localeCompare(b.text, "en"));
+const LEVELS = {
+	fatal: "the process ends",
+	error: "something failed on this node",
+	warn: "a peer misbehaved, or something needs your attention",
+	info: "the node's state changed",
+	debug: "single messages and other details",
+};
+
+it("every warning and error has a note, and every note a line", () => {
+	const problems = LINES.filter(([, { level }]) => level !== "info" && level !== "debug");
+	expect(problems.map(([event]) => event).filter((event) => !(event in LOG_NOTES))).toEqual([]);
+	expect(Object.keys(LOG_NOTES).filter((event) => !(event in LOG_LINES))).toEqual([]);
+});
+
+it("the reference has every log line, with its fields", async () => {
+	const paths = Object.keys(declarations());
+	const entryOf = ([event, { text, sentence }]: (typeof LINES)[number]): string[] => {
+		const pattern = new RegExp(`^events\\.${event}(?:<\\w+>)?\\.(\\w+)$`);
+		const fields = new Set(paths.flatMap((path) => pattern.exec(path)?.[1] ?? []));
+		const template = typeof sentence === "string" ? sentence : sentence((field) => `{${field}}`);
+		const meaning = [`*${template.replaceAll(/[[\]]/g, "")}*`, LOG_NOTES[event]].filter(Boolean).join("<br>");
+		return [code(text), code(event), [...fields].map(code).join(", "), meaning];
+	};
+	await expectPage("logs", [
+		"# Log lines",
+		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. These texts and their fields stay the same from version to version, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead. [The library](library.md) gives the same fields under the name of the event.",
+		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
+			`## ${level}: ${meaning}`,
+			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
+		]),
+	]);
+});
