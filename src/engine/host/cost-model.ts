@@ -11,6 +11,11 @@ import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 const DEFAULT_MS_AT_A_MILLION = 0.1;
 /** Tests of smaller exponents are too short to justify a measurement in advance. */
 const MIN_MEASURED_EXPONENT = 500_000;
+/**
+ * A smaller test takes a millisecond at most, so its time is that of loading code and of waiting for a
+ * processor. Extrapolated, half a second at p = 5 would make minutes of 2^41 - 1.
+ */
+const MIN_LEARNED_EXPONENT = 4_096;
 /** The weight of the old value in the moving average. */
 const OLD_WEIGHT = 0.7;
 
@@ -68,7 +73,7 @@ export class CostModel {
 	}
 
 	#learn(exponent: number, msPerIteration: number): void {
-		if (!(msPerIteration > 0)) return;
+		if (exponent < MIN_LEARNED_EXPONENT || !(msPerIteration > 0)) return;
 		const octave = Math.floor(Math.log2(exponent));
 		const rate = msPerIteration / squaringCost(exponent);
 		const before = this.#rates.get(octave);

@@ -1,0 +1,19 @@
+// What the estimates of a test's time learn from.
+import { expect, it } from "vitest";
+import type { TestResult } from "../../src/engine/engine.ts";
+import { CostModel } from "../../src/engine/host/cost-model.ts";
+
+function afterTest(exponent: number, seconds: number): CostModel {
+	const costs = new CostModel();
+	costs.recordResult({ kind: "LL", exponent, iterations: exponent, prime: false, seconds } as TestResult);
+	return costs;
+}
+
+it.for([11, 23, 1_277])("a wait for the processor during the test of %i changes no estimate", (exponent) => {
+	for (const next of [41, 9_689])
+		expect(afterTest(exponent, 5).testSeconds(next)).toBe(new CostModel().testSeconds(next));
+});
+
+it("a test that takes real work does", () => {
+	expect(afterTest(86_249, 5).testSeconds(86_249)).toBeCloseTo(5);
+});
