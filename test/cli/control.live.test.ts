@@ -126,7 +126,7 @@ it("a member has one name in status, results and the log, even with another's na
 	}
 	expect(status).not.toContain("8293947881612219");
 	expect(await command(dir, "status --exponent 21701")).toContain(
-		`is prime, according to a trusted result\n  ${names[0]} has published`,
+		`is prime, according to a trusted result\n  ${other.status().id} ${names[0]} has published`,
 	);
 	expect(await command(dir, "results")).toContain(`"member":"${names[0]}"`);
 	await Promise.all([other.stop(), unnamed.stop()]);

@@ -44,7 +44,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	const search = [...searchSummary(states), ...testLines(states), ...reservationLines(states)];
 	if (states.length === 1) {
 		// The overview has a table of the tests.
-		const activity = isClubMember(leader) ? describeActivity(leader, Date.now() / 1_000) : activityOf(leader);
+		const activity = isClubMember(leader) ? describeActivity(leader, Date.now() / 1_000).sentence : activityOf(leader);
 		const summary = [
 			...opening,
 			...titled("This node", [`${leader.label} ${activity}`]),
@@ -100,7 +100,7 @@ function rowOf(state: ShownState): string[] {
 
 /** What the node does, with its first test. */
 function activityOf(state: ShownState): string {
-	const activity = describeActivity(state, Date.now() / 1_000);
+	const activity = describeActivity(state, Date.now() / 1_000).sentence;
 	const [first, ...more] = state.search.testing;
 	if (first === undefined) return activity;
 	const purpose = first.purpose === "search" ? "" : " (check)";

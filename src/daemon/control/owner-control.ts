@@ -232,7 +232,9 @@ export class OwnerControl {
 		const { clock, core, lists } = this.#node;
 		const status = core.exponentStatus(clock.now(), exponent);
 		if (status === null) return refuse("this node has --search alone, and keeps no results for single exponents");
-		const nameOf = (key: string): string => (key === state.key ? "this node" : memberNames(state.members)(key));
+		const labelOf = (key: string): string =>
+			state.members?.find((member) => key.startsWith(member.key))?.label ?? memberNames()(key);
+		const nameOf = (key: string): string => (key === state.key ? "this node" : labelOf(key));
 		return { lines: explainExponent(exponent, status, { isListed: lists.isListedComposite(exponent), nameOf }) };
 	}
 }

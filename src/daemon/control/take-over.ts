@@ -4,7 +4,7 @@ import { type Answer, refuse, say } from "../../control/channel.ts";
 import { formatShare } from "../../state/reading.ts";
 import type { DaemonNode } from "../create-node.ts";
 import type { ClubView } from "../../state/collect/club.ts";
-import { type Machine, machineNames } from "../../state/collect/roster.ts";
+import { type Machine, machineLabels, machineNames } from "../../state/collect/roster.ts";
 
 /** `target` is an exponent, or a member as `status` names it. */
 export function takeOver(
@@ -14,7 +14,9 @@ export function takeOver(
 ): Answer {
 	const nameOf = machineNames(machines);
 	const others = new Map(machines.filter(({ trust }) => trust !== "own").map((machine) => [machine.key, machine]));
-	const isNamed = (machine: Machine): boolean => nameOf(machine).normalize() === String(target).normalize();
+	const labelOf = machineLabels(machines);
+	const isNamed = (machine: Machine): boolean =>
+		[nameOf, labelOf].some((each) => each(machine).normalize() === String(target).normalize());
 	const wanted = shared.reservations.flatMap(({ exponent, key }) => {
 		const holder = others.get(key);
 		return holder !== undefined && (exponent === target || isNamed(holder)) ? exponent : [];

@@ -29,7 +29,7 @@ export function overviewOf(state: ShownState, now: number | null) {
 		warnings: hunt?.warnings ?? [],
 		members: memberTable(state, now),
 		reserved: reservationTable(state),
-		headline: `${state.label} ${now === null ? "does not answer; this is its last report" : describeActivity(state, now)}`,
+		headline: `${state.label} ${now === null ? "does not answer; this is its last report" : describeActivity(state, now).sentence}`,
 		tone: toneOf(state, now),
 		tests: {
 			title: "My exponents",

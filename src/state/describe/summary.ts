@@ -23,20 +23,35 @@ export function finderLabel(state: ShownState): string {
 	return state.finder_label ?? labelOf(state, state.biggest_prime_sender);
 }
 
-/** A sentence without its subject. `now` is in Unix seconds. */
-export function describeActivity({ awake, hunt, reported, search }: ShownState, now: number): string {
-	if (!awake) return "is asleep";
+/**
+ * What a node does. `sentence` lacks its subject. `brief` is for a card of the page, which shows it
+ * in the place of long tests. `now` is in Unix seconds.
+ */
+export function describeActivity(
+	{ awake, hunt, key, reported, search }: ShownState,
+	now: number,
+): Record<"sentence" | "brief", string> {
+	const says = (sentence: string, brief = sentence) => ({ sentence, brief });
+	if (!awake) return says("is asleep", "sleeping");
 	if (hunt?.paused != null) {
-		return `is paused (${hunt.paused})${hunt.is_leaving ? ", and leaves after its begun tests" : ""}`;
+		const leaving = hunt.is_leaving ? ", and leaves after its begun tests" : "";
+		return says(`is paused (${hunt.paused})${leaving}`, `paused: ${hunt.paused}`);
 	}
-	if (hunt?.is_leaving === true) return "leaves after its begun tests";
-	if (!reported.has("search.workers")) return "is awake";
-	if (search.workers === 0) return "does not search, but passes on results";
-	if (search.testing.length + search.proof_checks.length > 0) return "is searching";
-	if (search.frontier === null && reported.has("search.frontier")) return "has nothing left to test in its range";
-	if (search.next_look !== null) return `searches again in ${Math.max(1, Math.ceil(search.next_look - now))} s`;
+	if (hunt?.is_leaving === true) return says("leaves after its begun tests", "leaving");
+	if (!reported.has("search.workers")) return says("is awake", "not reported");
+	if (search.workers === 0) {
+		// The search of a user's program cannot be observed. A cluster reports it without a key.
+		return key === ""
+			? says("is awake", "not reported")
+			: says("does not search, but passes on results", "not searching");
+	}
+	if (search.testing.length + search.proof_checks.length > 0) return says("is searching", "short tests");
+	if (search.frontier === null && reported.has("search.frontier"))
+		return says("has nothing left to test in its range", "nothing left to test");
+	if (search.next_look !== null) return says(`searches again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
 	// The smallest tests end too soon to be seen running.
-	return (search.above ?? Infinity) < MIN_SHARED_EXPONENT ? "is searching" : "has no test running";
+	if ((search.above ?? Infinity) < MIN_SHARED_EXPONENT) return says("is searching", "short tests");
+	return says("has no test running", "no test running");
 }
 
 /** Only the connected ones: the peer list also has nodes that a PRIME has merely named. */

@@ -1,18 +1,10 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
 // at the top, and further fields at the bottom.
+import { describeActivity } from "../../state/describe/summary.ts";
 import type { Standing } from "../../state/node-state.ts";
 import { describeStage, formatShare, longTests, type ShownState } from "../../state/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
-import {
-	formatClock,
-	formatDuration,
-	formatInt,
-	nowSeconds,
-	plural,
-	secondsUntil,
-	timeSince,
-	truncate,
-} from "../common/format.ts";
+import { formatClock, formatDuration, formatInt, nowSeconds, plural, timeSince, truncate } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -48,7 +40,7 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 			</dd>
 			<dt>Tests</dt>
 			<dd style={{ minHeight: `${1.5 * maxTests}em` }}>
-				{tests.length === 0 && <span class="soft">{idleReason(state)}</span>}
+				{tests.length === 0 && <span class="soft">{describeActivity(state, nowSeconds()).brief}</span>}
 				{tests.map((test) => (
 					<div key={`${test.purpose} ${test.exponent}`} class="test wrap">
 						<Mersenne exponent={test.exponent} />
@@ -101,22 +93,6 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
 			))}
 		</ul>
 	);
-}
-
-/**
- * Says what a node is doing while it runs no long test. `next_look` is when its pause ends, and it
- * searches above the exponent `above`.
- */
-export function idleReason({ awake, hunt, key, search }: ShownState): string {
-	if (!awake) return "sleeping";
-	// A node that reports no key is taken for another implementation, which does not report its tests
-	// either.
-	if (key === "") return "not reported";
-	if (hunt?.paused != null) return `paused: ${hunt.paused}`;
-	if (search.workers === 0) return "not searching";
-	if (search.next_look !== null) return `paused for another ${secondsUntil(search.next_look)} s`;
-	if (search.above === null) return "nothing left to test";
-	return search.isShared ? "short tests" : `small exponents above ${formatInt(search.above)}`;
 }
 
 /**

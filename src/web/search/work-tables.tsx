@@ -20,7 +20,7 @@ import {
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { idleReason } from "../nodes/node-state.tsx";
+import { describeActivity } from "../../state/describe/summary.ts";
 
 /**
  * What each node is working on, and how fast. Relays, the nodes without workers, get no row in the
@@ -60,7 +60,7 @@ function workRows(node: NodeRecord) {
 		state === undefined || state.hunt?.paused != null
 			? []
 			: longTests(state).slice(0, Math.max(1, state.search.workers));
-	const status = state ? idleReason(state) : condition;
+	const status = state ? describeActivity(state, nowSeconds()).brief : condition;
 	return (tests.length === 0 ? [undefined] : tests).map((test, row) => (
 		<tr key={`${node.index} ${row}`}>
 			<th scope="row" style={{ color: nodeColour(node.index) }}>
