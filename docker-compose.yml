@@ -1,6 +1,6 @@
 # Four nodes. Each is configured with the address of the previous one, and finds the others by gossip, in whatever order they start.
 # Run `docker compose up --build`, then open http://localhost:8080. `docker compose exec node1 gimps-node status` shows a single node,
-# and `docker compose logs -f --no-log-prefix` prints the JSON lines of all four, ready for jq or pino-pretty.
+# and `docker compose logs -f --no-log-prefix` prints the JSON lines of all four, ready for jq.
 name: gimps-node
 
 x-node: &node
@@ -11,6 +11,8 @@ x-node: &node
     # Within the compose network, each node serves HTTP under its service name. Only node1's page is published, and only to this machine.
     GIMPS_NODE_HTTP_HOST: 0.0.0.0
     GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
+    # Set this variable to pino for pino-pretty and pino's transports.
+    GIMPS_NODE_LOG_FORMAT: ${GIMPS_NODE_LOG_FORMAT:-json}
   restart: unless-stopped
   # Long enough to save the running tests.
   stop_grace_period: 15s

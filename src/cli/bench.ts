@@ -69,7 +69,10 @@ export const benchCommand = defineCommand(BENCH_OPTIONS, {
 });
 
 function parseExponents(text: string): number[] {
-	const exponents = text.split(",").map(Number);
+	const exponents = text
+		.trim()
+		.split(/[\s,]+/)
+		.map(Number);
 	const isValid = (p: number): boolean =>
 		Number.isInteger(p) && p >= MIN_TRANSFORM_EXPONENT && p <= MAX_TRANSFORM_EXPONENT;
 	if (!exponents.every(isValid)) {

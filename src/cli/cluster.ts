@@ -85,6 +85,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		}
+		// The other formats are made here, from the JSON of the nodes.
+		if (config["log-format"] === "pino") nodeOptions.set("log-format", "pino");
 		// The options from the config file are already included.
 		nodeOptions.delete("config");
 		// With --workers all, the nodes share the cores of this machine.

@@ -42,6 +42,9 @@ const guessedOptions = guessed.flatMap((command) => Object.keys(command.options)
 const commands = hasOtherVariables(process.env, guessedOptions) ? await loadCommands(undefined) : guessed;
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
+// An interactive zsh, and cmd.exe, pass on the comment at the end of a pasted line.
+const commentStart = args.findIndex((arg, index) => arg === "#" && !takesValue(args[index - 1]));
+if (commentStart !== -1) args.length = commentStart;
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the
 // value of --json.
 const commandArg = extractCommand();

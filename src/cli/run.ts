@@ -53,7 +53,11 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));
 	const events = new EventBus(config.id ?? config.port);
-	const logLosses = openLog(events, { level: config["log-level"], show });
+	const logLosses = openLog(events, {
+		level: config["log-level"],
+		hasPinoFields: config["log-format"] === "pino",
+		show,
+	});
 
 	events.subscribe((name) => {
 		if (name === "left") onState("left");

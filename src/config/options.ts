@@ -25,7 +25,7 @@ import { DEFAULT_LIMITS, MAX_LINKS, MAX_MEMBER_LINKS } from "../net/limits.ts";
 export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
 
 const { lineLimitBytes, linkQueueLimitBytes, reservedOutboundLinks } = DEFAULT_LIMITS;
-export const LOG_FORMATS = ["json", "pretty"] as const;
+export const LOG_FORMATS = ["json", "pretty", "pino"] as const;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;
 /** The network that --join without a name joins. */
 export const PUBLIC_NETWORK = "public";
@@ -40,7 +40,7 @@ const COMMON_OPTIONS =
 	"nodes base-port port peers host advertise join name cores workers from to exit-when-done http data-dir log-level config";
 
 const logFormat = {
-	help: `${LOG_FORMATS.join(" or ")}; default: pretty on a terminal, json elsewhere`,
+	help: "json, pretty, or pino: JSON with the numeric levels that pino's tools need; default: pretty on a terminal, json elsewhere",
 	read: parse.oneOf(LOG_FORMATS),
 };
 const visitors = {
@@ -60,7 +60,7 @@ export const HTTP_ACCESS_OPTIONS = {
 	"http-allow": {
 		help: "additional host names that the HTTP server accepts, separated by commas",
 		fallback: "",
-		read: parse.list,
+		read: parse.wordList,
 	},
 };
 

@@ -9,7 +9,7 @@ export const PAUSE_OPTIONS = {
 		read: decimal(0.1, 1_000, "a number from 0.1 to 1000"),
 	},
 	"pause-on-battery": flagOption("pause while the machine runs on battery"),
-	"pause-while": { help: "pause while one of these programs runs, as in blender,game.exe", fallback: "", read: list },
+	"pause-while": { help: 'pause while one of these programs runs, as in "blender,game.exe"', fallback: "", read: list },
 };
 
 /** Parses a range of hours. It may cross midnight, as 22-6 does. */

@@ -162,7 +162,10 @@ const PREFIX = environmentName("");
  * GIMPS_NODE_SERVICE_HOST and GIMPS_NODE_PORT_5001_TCP_ADDR.
  */
 const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)$/;
-/** Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, which does not mean --port. */
+/**
+ * Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets
+ * GIMPS_NODE_1_PORT. Neither means --port.
+ */
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 
 /** Whether there is a GIMPS_NODE_ variable that is none of these options. */
@@ -184,7 +187,8 @@ export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: re
 	const variables = new Set(optionNames.map(environmentName));
 	return Object.entries(environment).flatMap(([name, text = ""]) => {
 		if (!name.startsWith(PREFIX)) return [];
-		if (variables.has(name)) return SERVICE_ADDRESS.test(text) ? name : [];
+		if (SERVICE_ADDRESS.test(text)) return name;
+		if (variables.has(name)) return [];
 		const rest = name.slice(PREFIX.length);
 		const suggestion = SERVICE_VARIABLE.test(rest)
 			? undefined

@@ -111,6 +111,12 @@ export const list = parser("List<number | string>", (given): string[] => {
 	return parts.map((part) => part.trim()).filter((part) => part !== "");
 });
 
+/**
+ * A list whose items cannot contain spaces, so that these separate them too. PowerShell hands
+ * 5002,5003 to a program as "5002 5003".
+ */
+export const wordList = parser(list.type, (given) => list(given).flatMap((item) => item.split(/\s+/)));
+
 export const address = parser("number | string", (given): string => {
 	const text = textOf(given, "PORT or HOST:PORT");
 	const parsed = parseAddress(text);
@@ -143,7 +149,7 @@ function asciiName(name: string): string | undefined {
 	return /\P{ASCII}/u.test(name) ? URL.parse(`http://${name}/`)?.hostname : undefined;
 }
 
-export const addresses = parser(list.type, (given) => [...new Set(list(given).map(address))]);
+export const addresses = parser(list.type, (given) => [...new Set(wordList(given).map(address))]);
 
 export const hostName = parser("string", (given): string => {
 	const text = textOf(given, "a host name or an IP address");
@@ -176,7 +182,7 @@ export const pageUrl = parser("string | URL", (given): string => {
 	return `${url.origin}${url.pathname.replace(/\/*$/, "/")}`;
 });
 
-export const httpRoots = parser(list.type, (given) => list(given).map(httpRoot));
+export const httpRoots = parser(list.type, (given) => wordList(given).map(httpRoot));
 
 /**
  * Parses the name of a network to join. Values such as "true" are refused, because they mean that

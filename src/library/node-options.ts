@@ -58,7 +58,7 @@ export interface TableOptions {
 	readonly pauseWhenBusy?: number | string | null | undefined;
 	/** pause while the machine runs on battery; default: false */
 	readonly pauseOnBattery?: Flag | undefined;
-	/** pause while one of these programs runs, as in blender,game.exe */
+	/** pause while one of these programs runs, as in "blender,game.exe" */
 	readonly pauseWhile?: List<number | string> | undefined;
 	/** compute processes; all: one per core; 0: the node does not search; default: 1 */
 	readonly workers?: number | string | undefined;

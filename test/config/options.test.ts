@@ -199,6 +199,14 @@ test("neither a node nor a cluster of a private network can have visitors", () =
 	expect(() => checkCluster(readConfig(CLUSTER_OPTIONS, args, {}))).toThrow(/--visitors.*--network-key/);
 });
 
+test.for(["peers", "dht-bootstrap", "http-peers", "http-allow"] as const)(
+	"--%s takes a list as PowerShell passes it",
+	(name) => {
+		const read = (text: string) => readConfig(NODE_OPTIONS, { [name]: text }, {})[name];
+		expect(read("5002 lab:5003")).toEqual(read("5002,lab:5003"));
+	},
+);
+
 test("the defaults are valid together", () => {
 	checkNode(readConfig(NODE_OPTIONS, {}, {}));
 	checkCluster(readConfig(CLUSTER_OPTIONS, {}, {}));
@@ -227,6 +235,8 @@ const SERVICE = {
 	GIMPS_NODE_PORT_5001_TCP_PROTO: "tcp",
 	GIMPS_NODE_PORT_5001_TCP_PORT: "5001",
 	GIMPS_NODE_PORT_5001_TCP_ADDR: "10.96.12.7",
+	GIMPS_NODE_1_PORT: "tcp://10.96.12.9:5001",
+	GIMPS_NODE_HTTP_PORT: "tcp://10.96.12.10:8080",
 	GIMPS_NODE_0_SERVICE_HOST: "10.96.12.8",
 };
 

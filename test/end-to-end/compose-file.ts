@@ -22,7 +22,8 @@ export interface ComposeFile {
 }
 
 export function readComposeFile(): ComposeFile {
-	return parse(readFileSync(`${ROOT}docker-compose.yml`, "utf8"), { merge: true });
+	const withDefaults = readFileSync(`${ROOT}docker-compose.yml`, "utf8").replaceAll(/\$\{\w+:-(\w+)\}/g, "$1");
+	return parse(withDefaults, { merge: true });
 }
 
 export interface Image {

@@ -19,7 +19,7 @@ export function chooseStyle(
 	output: Output,
 ): "json" | "plain" | "coloured" {
 	const { isTerminal, environment = process.env } = output;
-	if (format === "json" || (format === null && !isTerminal)) return "json";
+	if (format === "json" || format === "pino" || (format === null && !isTerminal)) return "json";
 	return canDraw(output) && !environment["NO_COLOR"] ? "coloured" : "plain";
 }
 
