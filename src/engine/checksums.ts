@@ -38,6 +38,16 @@ export function checksumOf(text: string, bytes?: Uint8Array): number {
 	return sum >>> 0;
 }
 
+/** Four times as fast for large tables: each step takes 32 bits. */
+export function checksumOfTables(tables: readonly Int32Array[]): number {
+	let sum = FNV_OFFSET | 0;
+	for (const table of tables) {
+		// Without the rotation, changes in the highest bits of two words would cancel out.
+		for (let i = 0; i < table.length; i++) sum = Math.imul(((sum << 5) | (sum >>> 27)) ^ table[i]!, FNV_PRIME);
+	}
+	return sum >>> 0;
+}
+
 export function withChecksum({ iteration, shift, residue }: Point): Point {
 	return { iteration, shift, residue, checksum: checksumOf(`${iteration} ${shift} `, residue) };
 }

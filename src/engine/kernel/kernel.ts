@@ -93,6 +93,7 @@ export const FIELDS = {
 } as const;
 
 export type Field = keyof typeof FIELDS;
+export const FIELD_NAMES = Object.keys(FIELDS) as readonly Field[];
 export type FieldValues = Readonly<Record<Field, number>>;
 
 export function isAddress(field: Field): boolean {
@@ -133,6 +134,7 @@ export interface KernelFunctions {
 
 export interface Kernel {
 	readonly functions: KernelFunctions;
+	getField(field: Field): number;
 	setField(field: Field, value: number): void;
 }
 

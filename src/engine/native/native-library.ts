@@ -6,7 +6,7 @@
 // nativeKernel() gives one thread its own array, and the same interface as a WebAssembly kernel has.
 import { fileURLToPath } from "node:url";
 import { waitForBuiltFileSync } from "../../platform/built-files.ts";
-import { FIELDS, isAddress, type Kernel } from "../kernel/kernel.ts";
+import { FIELD_NAMES, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
 
 /**
@@ -197,9 +197,10 @@ export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Ke
 			loadGroup: (group) => void entries.loadGroup(globalsAddress, group),
 			readGroup: (group) => void entries.readGroup(globalsAddress, group),
 		},
-		// This closure also keeps the globals alive.
+		// These closures also keep the globals alive.
+		getField: (field) => Number(globals[FIELD_NAMES.indexOf(field)]! - (isAddress(field) ? memoryAddress : 0n)),
 		setField: (field, value) => {
-			globals[Object.keys(FIELDS).indexOf(field)] = BigInt(value) + (isAddress(field) ? memoryAddress : 0n);
+			globals[FIELD_NAMES.indexOf(field)] = BigInt(value) + (isAddress(field) ? memoryAddress : 0n);
 		},
 	};
 }

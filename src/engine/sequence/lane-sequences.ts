@@ -152,6 +152,7 @@ export class LaneSequences {
 
 	#assertIntact(): void {
 		this.#assertCountersAgree();
+		this.#squarer.assertIntact();
 		for (const point of [...this.#starts, ...this.finalPoints]) {
 			if (point !== undefined) assertIntact(point, "a residue");
 		}

@@ -7,9 +7,9 @@
 // random shift, two runs of a test compute with different numbers, so the same bug is unlikely to
 // give both the same wrong result.
 //
-// The subclasses check the arithmetic. This class checks the rest: points have checksums
-// (checksums.ts), and the counters must agree with each other. A method that finds such damage
-// throws DamagedStateError, so it never gets into a save, a rollback or a result.
+// The subclasses check the arithmetic. This class checks the rest: points and tables have
+// checksums (checksums.ts), and the counters must agree with each other. A method that finds such
+// damage throws DamagedStateError, so it never gets into a save, a rollback or a result.
 import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
 import type { RunKind } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -119,9 +119,11 @@ export abstract class Sequence {
 		this.#remaining -= squarings;
 	}
 
-	/** The current point. */
+	/** The current point, for a check, a save or the result. */
 	protected point(): Point {
-		return computeTwice(() => this.readPoint());
+		const point = computeTwice(() => this.readPoint());
+		this.squarer.assertIntact();
+		return point;
 	}
 
 	/** The current point, for a caller that has another way to notice an error in reading it. */

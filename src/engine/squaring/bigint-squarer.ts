@@ -1,6 +1,7 @@
 // Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact
 // and slow, and simple enough to be checked by reading. It is used for small exponents, for moduli
 // other than 2^p - 1, as the reference for the fast code, and as a last resort.
+import { DamagedStateError } from "../checksums.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squarer, type Sum } from "./squarer.ts";
 
@@ -123,6 +124,10 @@ export class BigIntSquarer implements Squarer {
 	takeRoundOff(): number {
 		const isDamaged = this.#isMersenne && this.#modulus + 1n !== 1n << BigInt(this.exponent);
 		return isDamaged ? 0.5 : 0;
+	}
+
+	assertIntact(): void {
+		if (this.takeRoundOff() > 0) throw new DamagedStateError("the modulus has changed in memory");
 	}
 
 	close(): void {}

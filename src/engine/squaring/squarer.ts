@@ -106,6 +106,8 @@ export interface Squarer {
 	 * an integer, 0 to 0.5. It is 0 for BigInt, unless the squarer is damaged.
 	 */
 	takeRoundOff(): number;
+	/** Throws DamagedStateError if anything has changed that is constant for this exponent. */
+	assertIntact(): void;
 	/** Ends the helper threads, if any. It may be called more than once. */
 	close(): void;
 }

@@ -4,7 +4,7 @@
 // take the addresses as arguments.
 import {
 	type Field,
-	FIELDS,
+	FIELD_NAMES,
 	type FieldValues,
 	isSquaring,
 	type Kernel,
@@ -30,7 +30,7 @@ export class KernelInstance {
 		this.fields = fields;
 		this.#kernel = typeof code === "string" ? nativeKernel(code, buffer) : webAssemblyKernel(code, memory);
 		this.functions = this.#kernel.functions;
-		for (const field of Object.keys(FIELDS) as Field[]) this.#kernel.setField(field, fields[field]);
+		for (const field of FIELD_NAMES) this.#kernel.setField(field, fields[field]);
 	}
 
 	/** Squares or multiplies the current residue. If there are several threads, all must call this. */
@@ -57,6 +57,14 @@ export class KernelInstance {
 		for (const field of changed) this.#kernel.setField(field, this.fields[field]);
 	}
 
+	/** Whether the fields have their usual values, except the two that each product sets. */
+	hasIntactFields(): boolean {
+		return FIELD_NAMES.every(
+			(field) =>
+				field === "multiplier" || field === "subtrahend" || this.#kernel.getField(field) === this.fields[field],
+		);
+	}
+
 	/** The address of a slot, a matrix in which a residue can be stored. */
 	slotAddress(slot: number): number {
 		return this.fields.slots + slot * this.fields.slotBytes;
@@ -67,6 +75,7 @@ function webAssemblyKernel(module: WebAssembly.Module, memory: WebAssembly.Memor
 	const { exports } = new WebAssembly.Instance(module, { env: { memory } });
 	return {
 		functions: exports as unknown as KernelFunctions,
+		getField: (field) => (exports[`g_${field}`] as WebAssembly.Global).value >>> 0,
 		setField: (field, value) => {
 			(exports[`g_${field}`] as WebAssembly.Global).value = value;
 		},

@@ -1,6 +1,7 @@
 // Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. Machine code
 // uses a WebAssembly memory too, which is aligned, never moves, and can be shared by threads.
 import { HAS_SHARED_MEMORY } from "../host/flags.ts";
+import { CONSTANTS_END } from "../kernel/kernel.ts";
 import { isNative } from "../kernel/variants.ts";
 import { fillConstants } from "./constants.ts";
 import type { Layout } from "./layout.ts";
@@ -25,6 +26,13 @@ export function createMemory(
 	fillTwiddleTables(views, shape);
 	fillWeightTables(views, shape, exponents);
 	return memory;
+}
+
+/** The parts of the memory that never change: the tables, and a WebAssembly kernel's constants. */
+export function constantParts(memory: WebAssembly.Memory, shape: Shape, layout: Layout): Int32Array[] {
+	const buffer = memory.buffer as SharedArrayBuffer;
+	const parts = [new Uint8Array(buffer, 0, CONSTANTS_END), ...Object.values(viewTables(buffer, shape, layout.tables))];
+	return parts.map(({ byteOffset, byteLength }) => new Int32Array(buffer, byteOffset, Math.ceil(byteLength / 4)));
 }
 
 /** Only machine code, with addresses of 64 bits, can use more than 4 GiB. */

@@ -7,6 +7,7 @@
 //
 // Some kernels have several current residues, one in each lane of their vectors, each with its own
 // exponent. The classes of ../squaring/transform-squarer.ts extend this one.
+import { checksumOfTables, DamagedStateError } from "../checksums.ts";
 import { compileKernel } from "../host/flags.ts";
 import {
 	CONVOLVE_PARTS,
@@ -22,7 +23,7 @@ import type { Iterations, SlotTask } from "./commands.ts";
 import { KernelInstance } from "./instance.ts";
 import { fieldValues, type Layout, layOut, type LayoutOptions, PRODUCT_BYTES, sumsLength } from "./layout.ts";
 import { MatrixWords } from "./matrix-words.ts";
-import { createMemory } from "./memory.ts";
+import { constantParts, createMemory } from "./memory.ts";
 import { type PolynomialTables, polynomialTables } from "./polynomials.ts";
 import { readShift, type Sum, writeProduct, writeShifts, writeSums } from "./records.ts";
 import { runSlotItem } from "./slot-tasks.ts";
@@ -45,6 +46,8 @@ export class Transform {
 	/** The addresses of all parts of the memory. */
 	readonly #layout: Layout;
 	readonly #memory: DataView;
+	readonly #tables: readonly Int32Array[];
+	readonly #tablesChecksum: number;
 	readonly #kernel: KernelInstance;
 	readonly #words: MatrixWords;
 	/** The helper threads, if there are any. */
@@ -65,6 +68,8 @@ export class Transform {
 		const fields = fieldValues(shape, this.#layout);
 		this.#kernel = new KernelInstance(code, memory, fields);
 		this.#memory = this.#kernel.memory;
+		this.#tables = constantParts(memory, shape, this.#layout);
+		this.#tablesChecksum = checksumOfTables(this.#tables);
 		this.#words = new MatrixWords(this.#kernel, shape);
 		const helperFields = this.#layout.threads.slice(1).map((ownAreas) => ({ ...fields, ...ownAreas }));
 		this.#team = threads === 1 ? undefined : new Team(code, memory, helperFields);
@@ -184,6 +189,15 @@ export class Transform {
 			errors.fill(0);
 		}
 		return Math.min(largest, 0.5);
+	}
+
+	/**
+	 * Throws DamagedStateError if a table has changed. The round-off need not show that: a weight that
+	 * is wrong by a power of two still gives whole numbers.
+	 */
+	assertIntact(): void {
+		const isIntact = checksumOfTables(this.#tables) === this.#tablesChecksum && this.#kernel.hasIntactFields();
+		if (!isIntact) throw new DamagedStateError("a table of the transform has changed in memory");
 	}
 
 	close(): void {

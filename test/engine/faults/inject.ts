@@ -3,7 +3,8 @@
 // none and a message.
 //   npm run verify:faults -- [--runs N] [--group PRP|LL|P-1] [--seed FIRST] [--verbose]
 // Prints a line of JSON for each wrong result, and one with the totals. The exit code is 1 if a
-// result of the group PRP is wrong; design/engine.md says which faults the others can miss.
+// result of the group PRP is wrong, or any after a fault in a table; docs/design/engine.md says which
+// other faults can be missed.
 //   npm run verify:faults -- --aimed [--without PROTECTION]
 // Runs the faults of protections.ts instead, and prints a line for each protection.
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
@@ -43,16 +44,18 @@ async function injectAtRandom(): Promise<boolean> {
 	const scenarios = SCENARIOS.filter(({ group }) => group === values.group);
 	if (scenarios.length === 0) throw new Error("--group takes PRP, LL or P-1");
 	const totals = { unaffected: 0, repaired: 0, withheld: 0, wrong: 0 };
+	let hasFailed = false;
 	const first = Number(values.seed);
 	for (let seed = first; seed < first + Number(values.runs); seed++) {
 		const scenario = scenarios[seed % scenarios.length]!;
 		const outcome = await runs.run(scenario, seed);
 		totals[outcome.end]++;
+		hasFailed ||= outcome.end === "wrong" && (values.group === "PRP" || outcome.fault.includes(".tables"));
 		const isShown = values.verbose || outcome.end === "wrong" || outcome.end === "withheld";
 		if (isShown) console.log(JSON.stringify({ seed, scenario: scenario.name, ...outcome }));
 	}
 	console.log(JSON.stringify({ totals }));
-	return values.group !== "PRP" || totals.wrong === 0;
+	return !hasFailed;
 }
 
 async function injectAimed(): Promise<boolean> {

@@ -98,10 +98,11 @@ function* targetsIn(name: string, value: unknown, seen: Set<unknown>, depth: num
 		if (bytes.length > 0) yield { name, flip: (random) => flipBit(bytes, random) };
 		return;
 	}
-	// Of a transform, the data, carries and tables. Most of its memory is unused, and zero.
+	// Most of a transform's memory is unused, and zero. Its tables are also targets of their own.
 	if ("$memory" in value && value.$memory instanceof DataView) {
 		const bytes = Buffer.from(value.$memory.buffer);
 		yield { name: `${name}.memory`, flip: (random) => flipUsedBit(bytes, random) };
+		yield* targetsIn(`${name}.tables`, Reflect.get(value, "$tables"), seen, 0);
 		return;
 	}
 	for (const [key, field] of value instanceof Map ? value : Object.entries(value)) {

@@ -37,6 +37,22 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		message: /check failed at/,
 		removal: ["sequence/gerbicz.ts", "this.#digest() === expected", "true"],
 	},
+	"checksum-of-tables": {
+		scenario: "LL of a prime",
+		from: /before LucasLehmer.advance/,
+		target: /^TransformSquarer.tables/,
+		runs: 60,
+		message: /a table of the transform has changed/,
+		removal: ["sequence/sequence.ts", "this.squarer.assertIntact();", ""],
+	},
+	"checksum-of-tables-side-by-side": {
+		scenario: "LL side by side",
+		from: /before LaneSequences.advance/,
+		target: /^LaneSquarer.tables/,
+		runs: 20,
+		message: /a table of the transform has changed/,
+		removal: ["sequence/lane-sequences.ts", "this.#squarer.assertIntact();", ""],
+	},
 	"checksum-at-rollback": {
 		scenario: PRP,
 		from: /after GerbiczSequence.\$squareProduct/,

@@ -81,6 +81,9 @@ export class FaultySquarer implements Squarer {
 	takeRoundOff(): number {
 		return this.#inner.takeRoundOff();
 	}
+	assertIntact(): void {
+		this.#inner.assertIntact();
+	}
 	close(): void {
 		this.#inner.close();
 	}
