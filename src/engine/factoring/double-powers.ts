@@ -11,8 +11,8 @@
 // of 70 bits, W = 2^20. The start may then be 2^157, which gives a quotient of 88 bits and V = 2^38.
 //
 // The upper part of n is (n + roundBelowW) - roundToW. Both constants are near ROUNDING * W, where
-// successive doubles are W apart, so the addition rounds n to a multiple of W. docs/design/arithmetic.md,
-// "Powers in doubles", shows that the limits below keep the remainders exact.
+// successive doubles are W apart, so the addition rounds n to a multiple of W. The proof in
+// barrett-steps.ts shows that the limits below keep the remainders exact.
 import { DOUBLE_PARAMETERS, ROUNDING } from "../kernel/factor-parameters.ts";
 import type { Candidates, CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";

@@ -1,6 +1,6 @@
 // The table of what each kernel (a module of SIMD code) for trial factoring can do. A kernel has
 // several "tests": functions that check whether candidates q divide 2^p - 1. Those for small q are
-// faster. docs/design/arithmetic.md, "Trial factoring", derives their limits.
+// faster. docs/design/arithmetic.md, "Trial factoring", names their methods.
 import { MONTGOMERY_WORD_BITS } from "../kernel/factor-parameters.ts";
 import type { FactorKernelName } from "../kernel/variants.ts";
 import { MAX_FACTOR_BITS } from "../limits.ts";

@@ -11,8 +11,7 @@
 //                   (s - u) + a b gives exactly what was lost.
 //
 // For example, with three decimal digits, 123 * 456 is rounded to 56100, and the error is -12.
-// docs/design/arithmetic.md, "Powers in doubles", proves that each operation is exact. It writes a and c
-// for x1 and x0.
+// The end of this file proves that each operation is exact.
 //
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
 // e.subProduct(s, a, b) is s - a b.
@@ -199,3 +198,41 @@ function roundedProduct(e: Emitter, a: Vector, b: Vector, rounding: Vector): Vec
 function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 	return e.broadcast("parameters", DOUBLE_PARAMETERS[name] / BYTES_PER_DOUBLE);
 }
+
+// Proof of exactness. It writes a and c for x1 and x0.
+//
+// A double has 53 bits, and an operation on doubles is exact if its result is a multiple of some
+// 2^i and at most 2^(i + 53). No factor is missed, because every operation is exact except those
+// that compute n, and a wrong n only leaves a larger x. Let f be 1 or 2, depending on the
+// exponent's next bit.
+//
+// One double, q < 2^49. Suppose |x| < 0.6 q. Then f x^2 / q < 0.72 * 2^49. The product and 1/q are
+// rounded, each with a relative error of at most 2^-53, and n is rounded to an integer. So the next
+// x is below (1/2 + 2 * 0.72 / 16) q = 0.59 q. It is an integer below 2^53.
+//
+// Two doubles, 2^(m - 2) < q < 2^m. With W = 2^(m - 50), let q = q1 + q0, x = a + c and n = n1 +
+// n0, where q1, a and n1 are multiples of W, and |q0| <= W/2. Suppose |a| < 0.51 q and |c| <= W. A
+// step computes f x^2 - n q in three parts:
+//
+//   - s = f a^2 - n1 q1, where n1 is f a^2 / q1 rounded to a multiple of W, minus 5 W.
+//     Size: (5 ± 0.63) q W: 1/2 from that rounding, and 0.13 from two others.
+//     Why it is exact: a multiple of W^2 below 8 * 2^m W = 2^53 W^2.
+//
+//   - u1 = s + 2 f a c and u2 = u1 - n1 q0, both rounded.
+//     Size: the products are below 2.04 q W and 0.26 q W, so 2.3 q W < u1, and 2 q W < u2 < 8 q W.
+//     Why it is exact: both sums exceed their product, so s - u1 and u1 - u2 are exact, and give
+//     the rounding errors: multiples of W up to W^2.
+//
+//   - u2 - n0 q1, where n0 < 8 W is u2 / q1 rounded.
+//     Size: (1/2 + 2^-14) q.
+//     Why it is exact: a multiple of W; with the two errors it goes into the next a.
+//
+//   - f c^2 and n0 q0, each split into a multiple of W and a remainder.
+//     Size: 2 W^2 and 4 W^2.
+//     Why it is exact: the remainders, up to W/2 each, are the next c. For m <= 75, 2 W^2 + W <
+//     2^53, so one subtraction serves both products.
+//
+// So the next |a| is below (1/2 + 2^-14) q + 8 W^2 + W, which is less than 0.51 q for m <= 85. The
+// first x is 2^e, reduced in the same way, except that n1 is a multiple of V = max(W, 2^(e - 50) /
+// 2^floor(log2 q)). For V <= 2^38 the remainders of 5 V W stay below 0.005 q. So e can be 87 more
+// than the bits of q, which saves one squaring in 21 at record size.
