@@ -4,7 +4,7 @@
 // depends a little on the kernel, the code that computes the transform.
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
-import { LENGTHS, OPTIONAL_LENGTHS, shapesFor } from "../transform/shape.ts";
+import { LENGTHS, shapesFor } from "../transform/shape.ts";
 
 export function supportsLength(kernel: KernelName, length: number): boolean {
 	return shapesFor(length, lanesOf(kernel)).length > 0;
@@ -91,30 +91,11 @@ export function lengthFor(exponent: number, kernel?: KernelName, products = 1): 
  * next length. That costs less than 1 % of the test, whereas the next length costs 2 to 9 %.
  */
 export function lengthForCheckedTest(exponent: number, kernel?: KernelName): number {
-	const withMargin = lengthFor(exponent, kernel);
-	return LENGTHS.find((length) => fits(exponent, length, kernel, /* isChecked */ true)) ?? withMargin;
-}
-
-function fits(exponent: number, length: number, kernel: KernelName | undefined, isChecked: boolean): boolean {
-	const extraBits = isChecked && length >= MIN_LENGTH_WITHOUT_MARGIN ? MARGIN_BITS : 0;
-	return exponent <= largestExponent(length, kernel) + extraBits * length;
-}
-
-/** From this length on, the lengths are so close together that a longer one may be faster. */
-const MIN_LENGTH_WITH_RIVALS = 7 * 2 ** 20;
-/** Better radices cannot make up for a length that is longer by more than this. */
-const MAX_RIVAL_RATIO = 1.08;
-
-/** The lengths that fit an exponent and are worth timing. The first is the default. */
-export type LengthChoice = readonly [standard: number, ...rivals: number[]];
-
-/** `isChecked` says whether a Gerbicz check covers every squaring. */
-export function candidateLengths(exponent: number, kernel?: KernelName, isChecked = false): LengthChoice {
-	const standard = isChecked ? lengthForCheckedTest(exponent, kernel) : lengthFor(exponent, kernel);
-	if (standard < MIN_LENGTH_WITH_RIVALS) return [standard];
-	const isRival = (length: number): boolean =>
-		length !== standard && length <= MAX_RIVAL_RATIO * standard && fits(exponent, length, kernel, isChecked);
-	return [standard, ...[...LENGTHS, ...OPTIONAL_LENGTHS].filter(isRival)];
+	const fits = (length: number): boolean => {
+		const extraBits = length >= MIN_LENGTH_WITHOUT_MARGIN ? MARGIN_BITS : 0;
+		return exponent <= largestExponent(length, kernel) + extraBits * length;
+	};
+	return LENGTHS.find(fits) ?? lengthFor(exponent, kernel);
 }
 
 /** The next longer length, or the same one if it is the longest. */

@@ -13,8 +13,6 @@ import { explainIfRefused } from "../../platform/file-error.ts";
 /** The result of tune() for one length and number of threads, as it is stored in the file. */
 export interface PlanEntry {
 	readonly length: number;
-	/** The shortest length that was tried, if `length` was faster. The entry is stored under this one. */
-	readonly replaces?: number;
 	readonly kernel: KernelName;
 	readonly threads: number;
 	/** These three identify the shape (isSameShape()). */
@@ -51,15 +49,8 @@ export class PlanFile {
 		this.#key = planKey(options.workers ?? 1, options.kernel);
 	}
 
-	/** The fastest way to square with at least this many words. */
-	find(minLength: number, threads: number): PlanEntry | undefined {
-		return this.#plan.find((entry) => minLengthOf(entry) === minLength && entry.threads === threads);
-	}
-
-	/** The fastest way with exactly this many. */
-	findExactly(length: number, threads: number): PlanEntry | undefined {
-		const entries = this.#plan.filter((entry) => entry.length === length && entry.threads === threads);
-		return entries.findLast(({ isSettled }) => isSettled) ?? entries.at(-1);
+	find(length: number, threads: number): PlanEntry | undefined {
+		return this.#plan.findLast((entry) => entry.length === length && entry.threads === threads);
 	}
 
 	async read(): Promise<void> {
@@ -90,12 +81,8 @@ export class PlanFile {
  * of threads.
  */
 function withEntry(plan: Plan, entry: PlanEntry): Plan {
-	const others = plan.filter((other) => minLengthOf(other) !== minLengthOf(entry) || other.threads !== entry.threads);
+	const others = plan.filter((other) => other.length !== entry.length || other.threads !== entry.threads);
 	return [...others, entry];
-}
-
-function minLengthOf({ length, replaces }: PlanEntry): number {
-	return replaces ?? length;
 }
 
 /**

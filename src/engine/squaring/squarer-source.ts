@@ -3,8 +3,8 @@
 // prime.
 //
 // A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and
-// its shape (arrangement of the data). For long work, the factory first measures which of
-// them are the fastest. It falls back on BigInt for small exponents and if no kernel works.
+// its shape (arrangement of the data). For long work, the factory first measures which
+// kernel and shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -13,7 +13,7 @@ import { MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import { layOut } from "../transform/layout.ts";
 import { isSameShape, LENGTHS, MAX_LENGTH, shapesFor } from "../transform/shape.ts";
 import { BigIntSquarer } from "./bigint-squarer.ts";
-import { candidateLengths, type LengthChoice, lengthFor, nextLength, supportsLength } from "./lengths.ts";
+import { lengthFor, lengthForCheckedTest, nextLength, supportsLength } from "./lengths.ts";
 import { defaultShape, usefulThreads } from "./default-shape.ts";
 import { maxCoefficients, PRODUCTS_PER_COEFFICIENT, type Squarer } from "./squarer.ts";
 import { SquaringTimer } from "./squaring-timer.ts";
@@ -97,14 +97,11 @@ export class SquarerSource {
 		{ isChecked = false, iterations = 0, pause, slots = 0, coefficients = 0 }: IntendedUse,
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
-		const { kernels, plans, threads } = this.#options;
 		const usual = this.#lengthFor(exponent, coefficients);
 		// slotsFor() has planned the memory of many slots for the usual length.
-		const lengths: LengthChoice =
-			slots > 1 || coefficients > 0 ? [usual] : candidateLengths(exponent, kernels.first, isChecked);
-		await this.#tuning.prepareFor(iterations, exponent, lengths, pause);
-		const measured = plans.find(Math.min(...lengths), threads);
-		const length = lengths.find((each) => each === measured?.length) ?? lengths[0];
+		const mayBeShorter = isChecked && slots <= 1 && coefficients === 0;
+		const length = mayBeShorter ? lengthForCheckedTest(exponent, this.#options.kernels.first) : usual;
+		await this.#tuning.prepareFor(iterations, exponent, length, pause);
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
@@ -114,7 +111,7 @@ export class SquarerSource {
 	msPerIteration(exponent: number): number {
 		const length = this.#lengthFor(exponent);
 		const { plans, threads } = this.#options;
-		const known = plans.find(length, threads) ?? plans.findExactly(length, threads);
+		const known = plans.find(length, threads);
 		if (known !== undefined) return known.msPerIteration;
 		const squarer = this.#create(exponent, { length, slots: 0 });
 		const ms = new SquaringTimer(squarer, QUICK_TIMING_MS).fastest();
@@ -205,7 +202,7 @@ export class SquarerSource {
 	 */
 	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;
-		const measured = coefficients > 0 ? undefined : plans.findExactly(length, this.#options.threads);
+		const measured = coefficients > 0 ? undefined : plans.find(length, this.#options.threads);
 		const measuredKernel = kernels.usable.find((kernel) => kernel === measured?.kernel);
 		const defaultKernel = kernels.usable.find((name) => supportsLength(name, length)) ?? "wasm-128";
 		const kernel = requestedKernel ?? measuredKernel ?? defaultKernel;

@@ -1,9 +1,8 @@
-// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing the candidates: first the
-// lengths of the Fourier transform that fit, and then at the fastest one each kernel (build of the
+// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing each kernel (build of the
 // code) with each of a few shapes (arrangements of its data). plan.ts stores the results.
 import type { KernelName } from "../kernel/variants.ts";
 import { availableKernels } from "./kernels.ts";
-import { candidateLengths, largestExponent, type LengthChoice, supportedLength, supportsLength } from "./lengths.ts";
+import { largestExponent, lengthFor, supportedLength, supportsLength } from "./lengths.ts";
 import { candidateShapes, usefulThreads } from "./default-shape.ts";
 import { isSameShape, type Shape } from "../transform/shape.ts";
 import type { PlanEntry } from "./plan.ts";
@@ -16,8 +15,8 @@ export const TUNE_MODULE: string = import.meta.url;
 interface TuneOptions {
 	readonly threads?: number;
 	readonly kernels?: readonly KernelName[];
-	/** Default: those that fit any kind of test. */
-	readonly lengths?: LengthChoice;
+	/** Default: the shortest that fits any kind of test. */
+	readonly length?: number;
 	/**
 	 * Milliseconds of measurement for each candidate, not including the warm-up. At least one
 	 * squaring is timed. Default: 20.
@@ -59,12 +58,10 @@ interface Contestant extends Candidate {
  */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
-	const { lengths = candidateLengths(exponent, kernels[0]) } = options;
 	const isKnown = ({ kernel, shape }: Candidate): boolean =>
 		kernel === known?.kernel && shape.length === known.length && isSameShape(shape, known);
-	const byLength = lengths.map((length) => listCandidates(exponent, length, kernels, threads));
-	const defaults = byLength.flatMap((candidates) => candidates.slice(0, 1));
-	const first = byLength.flat().find(isKnown) ?? defaults[0];
+	const candidates = listCandidates(exponent, options.length ?? lengthFor(exponent, kernels[0]), kernels, threads);
+	const first = candidates.find(isKnown) ?? candidates[0];
 	if (first === undefined) throw new RangeError("no kernel to time");
 	const totals = { wallMs: 0, cpuMs: 0 };
 	const open = (candidate: Candidate): Contestant => {
@@ -74,18 +71,11 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const hopeless = new Set<KernelName>();
 	const challenge = (leader: Contestant, next: Candidate): Contestant =>
 		hopeless.has(next.kernel) ? leader : keepFaster(leader, open(next), hopeless);
-	const otherLengths = defaults.filter(({ shape }) => shape.length !== first.shape.length);
-	const winner = otherLengths.reduce(challenge, open(first));
-	const otherShapes = byLength
-		.flat()
-		.filter(({ shape }) => shape.length === winner.shape.length && shape !== winner.shape);
-	const best = otherShapes.reduce(challenge, winner);
+	const best = candidates.filter((each) => each !== first).reduce(challenge, open(first));
 	const { length, points, columnStages, groupColumns } = best.shape;
 	const msPerIteration = best.timer.fastest();
 	best.squarer.close();
-	const shortest = Math.min(...lengths);
-	const size = length === shortest ? { length } : { length, replaces: shortest };
-	const entry = { ...size, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
+	const entry = { length, kernel: best.kernel, threads, points, columnStages, groupColumns, msPerIteration };
 	if (totals.cpuMs < MIN_CPU_SHARE * best.threads * totals.wallMs) return { ...entry, wasBusy: true };
 	// A choice is settled, and not measured again, once two undisturbed measurements in a row agree.
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;

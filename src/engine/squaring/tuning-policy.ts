@@ -1,10 +1,10 @@
-// Decides when it pays to measure which length of the Fourier transform, kernel (build of the
-// code) and shape (arrangement of the data) square fastest. tune.ts measures, and plan.ts stores
-// the result. The defaults are almost as fast as the best choice, so measurements may take only 1 %
-// of the work. They are repeated until two in a row agree.
+// Decides when it pays to measure which kernel (build of the code) and shape (arrangement of the data)
+// square fastest. tune.ts measures, and plan.ts stores the result. The defaults are almost as fast as
+// the best choice, so measurements may take only 1 % of the work. They are repeated until two in a
+// row agree.
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { isNative, type KernelName } from "../kernel/variants.ts";
-import { type LengthChoice, supportsLength } from "./lengths.ts";
+import { supportsLength } from "./lengths.ts";
 import type { PlanFile } from "./plan.ts";
 import type { TrustedKernels } from "./trusted-kernels.ts";
 import { tune, TUNE_MODULE } from "./tune.ts";
@@ -19,6 +19,11 @@ const NS_PER_WORD = 2.5;
 const MAX_MEASUREMENTS = 4;
 /** Above this, a measurement runs in another thread, so that it does not block the event loop. */
 const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
+/**
+ * From this length on, machine code keeps its default shape. On Zen 3 and Skylake no other gained more
+ * than 1 %, and finding that out delayed a test by up to 80 s.
+ */
+const MIN_UNTUNED_LENGTH = 7 * 2 ** 20;
 
 export interface TuningOptions {
 	readonly threads: number;
@@ -38,8 +43,9 @@ export class TuningPolicy {
 	}
 
 	/** Notes that more squarings are coming, and makes the measurements that are now worthwhile. */
-	async prepareFor(squarings: number, exponent: number, lengths: LengthChoice, pause: Pause): Promise<void> {
-		const length = Math.min(...lengths);
+	async prepareFor(squarings: number, exponent: number, length: number, pause: Pause): Promise<void> {
+		const kernels = this.#kernelsToMeasure(length);
+		if (length >= MIN_UNTUNED_LENGTH && kernels.every(isNative)) return;
 		const { plans, threads } = this.#options;
 		const counts = this.#counts.get(length) ?? { squarings: 0, measurements: 0 };
 		this.#counts.set(length, counts);
@@ -48,7 +54,7 @@ export class TuningPolicy {
 		while (counts.measurements < Math.min(affordable, MAX_MEASUREMENTS)) {
 			const known = plans.find(length, threads);
 			if (known?.isSettled === true) return;
-			const options = { threads, kernels: this.#kernelsToMeasure(length), lengths, known };
+			const options = { threads, kernels, length, known };
 			const isLong = exponent > MAX_EXPONENT_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
 			// On a busy machine, more measurements are pointless, and the result must not replace an

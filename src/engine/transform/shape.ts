@@ -64,13 +64,11 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
-	[7, 75],
-	[14, 75],
 	...[5, 7, 9, 15, 25, 33, 35, 63, 65, 75].flatMap((oddRadix) => [4, 8].map((points) => [points, oddRadix] as const)),
 ];
 
 /** Further pairs for AVX-512. */
-const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = [...WIDE_POINT_COUNTS.map((points) => [points, 1] as const), [21, 25]];
+const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = WIDE_POINT_COUNTS.map((points) => [points, 1] as const);
 
 const MIN_GROUP_COLUMNS = 4;
 
@@ -140,16 +138,10 @@ const SHORTEST_OF_ODD_PARTS = [
 ];
 
 /**
- * The usual lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
+ * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
  * four of the shortest.
  */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));
 	return Array.from({ length: doublings + 1 }, (_, i) => shortest * 2 ** i);
 }).toSorted((a, b) => a - b);
-
-/**
- * Further lengths, which are used only where a measurement finds them the fastest. 8400K words suit
- * AVX-512, but are far slower than the next length with AVX2.
- */
-export const OPTIONAL_LENGTHS: readonly number[] = [525 * 2 ** 14];
