@@ -7,7 +7,6 @@ import { code, expectPage, table } from "./page.ts";
 
 const LINES = Object.entries(LOG_LINES).toSorted(([, a], [, b]) => a.text.localeCompare(b.text, "en"));
 const LEVELS = {
-	fatal: "the process ends",
 	error: "something failed on this node",
 	warn: "a peer misbehaved, or something needs your attention",
 	info: "the node's state changed",
@@ -32,6 +31,7 @@ it("the reference has every log line, with its fields", async () => {
 	await expectPage("logs", [
 		"# Log lines",
 		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. These texts and their fields stay the same from version to version, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead. [The library](library.md) gives the same fields under the name of the event.",
+		"A bug ends the process with the line `crashed` at the level `fatal`, whose field `err` has the stack.",
 		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
 			`## ${level}: ${meaning}`,
 			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
