@@ -7,9 +7,8 @@ import { optionGroup, UsageError } from "../config/reading.ts";
 import { gib, integer } from "../config/values.ts";
 import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
-import { planProof } from "../engine/proof-space.ts";
+import { type Patience, planProof } from "../engine/proof-space.ts";
 import { makeFolder } from "../storage/data-folder.ts";
-import { freeDiskBytes } from "../platform/resources.ts";
 
 const GIB = 2 ** 30;
 
@@ -31,16 +30,15 @@ interface ProofRequest {
 	readonly dataDir: string;
 	/** How many tests share the disk. Default: 1. */
 	readonly workers?: number;
+	readonly patience?: Patience;
 }
 
 /**
  * Returns the proof's options, if any, and a description for the user. Rejects if the power is too
  * high for the exponent, or a folder is not writable.
  */
-export async function chooseProof(
-	{ exponent, power: requested, diskGib, file, dataDir, workers = 1 }: ProofRequest,
-	freeBytesOf = freeDiskBytes,
-) {
+export async function chooseProof(request: ProofRequest) {
+	const { exponent, power: requested, diskGib, file, dataDir, workers = 1, patience } = request;
 	const maxPower = powers.maxPower(exponent);
 	if (requested !== null && requested > maxPower) {
 		throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
@@ -48,10 +46,8 @@ export async function chooseProof(
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
 	makeFolder(dataDir);
-	const { power, diskBytes } = await planProof(
-		{ dataDir, exponent, workers, wanted, maxBytes: diskGib * GIB },
-		freeBytesOf,
-	);
+	const maxBytes = diskGib * GIB;
+	const { power, diskBytes } = await planProof({ dataDir, exponent, workers, wanted, maxBytes, patience });
 	const lowered =
 		power === wanted
 			? ""

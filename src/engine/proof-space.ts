@@ -27,14 +27,45 @@ interface ProofSpaceRequest {
 	readonly workers: number;
 }
 
+interface PlanRequest extends ProofSpaceRequest {
+	readonly wanted: number;
+	readonly maxBytes: number;
+	readonly patience?: Patience | undefined;
+}
+
+/**
+ * Makes the plan wait while the disk is absent or full. A plan made at such a moment would leave a test
+ * of months without its proof.
+ */
+export interface Patience {
+	readonly signal: AbortSignal | undefined;
+	/** Called once, if the disk is full. */
+	readonly onWait: (reason: string) => void;
+}
+
+interface ProofPlan {
+	readonly power: number;
+	readonly diskBytes: number;
+}
+
 /**
  * Chooses the highest power up to `wanted` that fits into `maxBytes` and the test's part of the disk,
  * which is `diskBytes`, and tells the other jobs on the disk.
  */
-export async function planProof(
-	request: ProofSpaceRequest & { readonly wanted: number; readonly maxBytes: number },
-	freeBytesOf = freeDiskBytes,
-): Promise<{ readonly power: number; readonly diskBytes: number }> {
+export async function planProof(request: PlanRequest, freeBytesOf = freeDiskBytes): Promise<ProofPlan> {
+	const { dataDir, wanted, maxBytes, patience } = request;
+	if (patience === undefined || wanted === 0 || maxBytes === 0) return planNow(request, freeBytesOf);
+	const { signal, onWait } = patience;
+	const measureDisk = (): Promise<number> => freeBytesOf(dataDir).finally(() => checkFences(dataDir));
+	for (let isFirstLook = true; ; isFirstLook = false) {
+		const freeBytes = await retryAfterOutage(dataDir, signal, measureDisk);
+		if (!(await isFull(request, freeBytes))) return planNow(request, () => Promise.resolve(freeBytes));
+		if (isFirstLook) onWait("the disk is full: the test waits until there is room for its proof");
+		await sleep(FULL_DISK_POLL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
+	}
+}
+
+async function planNow(request: PlanRequest, freeBytesOf: typeof freeDiskBytes): Promise<ProofPlan> {
 	const { dataDir, exponent, workers, wanted, maxBytes } = request;
 	const { unplanned, ownPart, isShared } = await freeSpace(dataDir, freeBytesOf);
 	const share = await proofSpace(request, () => Promise.resolve(ownPart));
@@ -47,24 +78,10 @@ export async function planProof(
 	return { power, diskBytes };
 }
 
-/**
- * For planProof(): waits while the disk is absent or completely full. A plan made at such a moment would
- * leave a test of months without its proof. `onWait` is called once, if the disk is full.
- */
-export function freeBytesOnceUsable(
-	signal: AbortSignal | undefined,
-	onWait: (reason: string) => void,
-): typeof freeDiskBytes {
-	return async (folder) => {
-		for (let isFirstLook = true; ; isFirstLook = false) {
-			const bytes = await retryAfterOutage(folder, signal, () =>
-				freeDiskBytes(folder).finally(() => checkFences(folder)),
-			);
-			if (bytes > 0) return bytes;
-			if (isFirstLook) onWait("the disk is full: the test waits until there is room for its proof");
-			await sleep(FULL_DISK_POLL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
-		}
-	};
+/** Whether the disk has no room even for the saves of a new test and its smallest proof. */
+async function isFull({ dataDir, exponent }: ProofSpaceRequest, freeBytes: number): Promise<boolean> {
+	const isBegun = (await namesIn(residueFolder(dataDir, exponent))).length > 0;
+	return MAX_SHARE_OF_SPACE * freeBytes <= (isBegun ? 0 : bytesOfSaves(exponent) + bytesOfProof(exponent, 1));
 }
 
 /** The free bytes that no other job has planned with, and the part of them that this job may use. */

@@ -14,6 +14,7 @@ import { attempt } from "../common/attempt.ts";
 import { checksumOf } from "../engine/checksums.ts";
 import { EngineError, type TestKind } from "../engine/engine.ts";
 import { importUnfinishedTest, logUnsupportedWork } from "../engine/prime95-import.ts";
+import { maxPower } from "../engine/proof-power.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { checkFences } from "../platform/write-fence.ts";
@@ -215,6 +216,18 @@ export class WorkFolder {
 		return this.#results
 			.linesAbout(assignment.exponent)
 			.some((line) => aidField.test(line) && completes(assignment, line));
+	}
+
+	/** AutoPrimeNet uploads proofs from this folder. */
+	proofFile(exponent: number, power: number): string {
+		return join(this.path, "proof", `${exponent}-${power}.proof`);
+	}
+
+	/** A process may be killed between a proof and its result. The next one must not add a second proof. */
+	powerOfUnrecordedProof(exponent: number): number | undefined {
+		if (this.#results.linesAbout(exponent).some((line) => line.includes('"proof"'))) return undefined;
+		const powers = Array.from({ length: maxPower(exponent) }, (_, index) => index + 1);
+		return powers.findLast((power) => existsSync(this.proofFile(exponent, power)));
 	}
 
 	/**

@@ -55,6 +55,17 @@ export async function writeAtomically(
 	await syncFolder(folder);
 }
 
+/** Removes a folder with its files, all or none. What a killed process leaves has a temporary name. */
+export async function removeAtomically(folder: string): Promise<void> {
+	const temporary = `${folder}.${process.pid}.tmp`;
+	// The folder may be missing, or on Windows have a file that is open.
+	const path = await rename(folder, temporary).then(
+		() => temporary,
+		() => folder,
+	);
+	await rm(path, { recursive: true, force: true });
+}
+
 interface SmallFileOptions {
 	/** Whether the file must survive a power cut. */
 	readonly isDurable?: boolean;

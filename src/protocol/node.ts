@@ -391,6 +391,8 @@ export class Node {
 					this.#keys.peerKeys.set(output.message.msg_originator, output.message.msg_originator_key);
 				}
 				this.#outbox.rememberIntroduction(output.message);
+				// It may be a message that this node sent under an earlier id.
+				if (output.message.msg_originator_addr === this.#keys.advertise) return;
 				return this.links.addressBook.addOriginator(now, link!, output.message);
 			case "refuted": {
 				const { data: exponent, msg_originator, msg_forwarder } = output.message;

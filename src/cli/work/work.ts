@@ -10,7 +10,6 @@ import { noteJob } from "../../control/slurm-queue.ts";
 import { runOnPrime } from "../../hunting/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
-import { freeBytesOnceUsable } from "../../engine/proof-space.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
@@ -137,7 +136,7 @@ async function work(
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (exponent, stop) => proofFor(exponent, config, log, stop),
+		proofFor: (exponent, stop) => proofFor(exponent, config, { folder, log, signal: stop }),
 		folder,
 		isPaused: () => pauses.reason !== undefined,
 		signal,
@@ -256,17 +255,18 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 async function proofFor(
 	exponent: number,
 	config: WorkConfig,
-	log: Log,
-	signal?: AbortSignal,
+	{ folder, log, signal }: { readonly folder: WorkFolder; readonly log: Log; readonly signal: AbortSignal | undefined },
 ): Promise<ProofOptions | undefined> {
 	const { dir, workers, "proof-power": wanted, "proof-disk": diskGib } = config;
-	const power = wanted === null ? null : Math.min(wanted, maxPower(exponent));
-	// AutoPrimeNet uploads proofs from this folder.
-	const file = (chosen: number): string => join(dir, "proof", `${exponent}-${chosen}.proof`);
-	const { proof, description } = await chooseProof(
-		{ exponent, power, diskGib, file, workers, dataDir: join(dir, DATA_DIR) },
-		freeBytesOnceUsable(signal, (reason) => log(`M${exponent}: ${reason}`)),
-	);
+	const { proof, description } = await chooseProof({
+		exponent,
+		power: folder.powerOfUnrecordedProof(exponent) ?? (wanted === null ? null : Math.min(wanted, maxPower(exponent))),
+		diskGib,
+		file: (power) => folder.proofFile(exponent, power),
+		workers,
+		dataDir: join(dir, DATA_DIR),
+		patience: { signal, onWait: (reason) => log(`M${exponent}: ${reason}`) },
+	});
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`,

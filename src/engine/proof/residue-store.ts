@@ -9,11 +9,11 @@
 import { hash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { readIfPresent, sync } from "../../platform/atomic-file.ts";
+import { readIfPresent, removeAtomically, sync } from "../../platform/atomic-file.ts";
 import { attempt } from "../../common/attempt.ts";
 import type { OnWarning } from "../engine.ts";
 import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
-import { ensureFolder, open, renameSync, rm, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { ensureFolder, open, renameSync, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 
 /** How many residues may wait in memory. Each has up to 35 MB. */
@@ -142,8 +142,9 @@ export class ResidueStore {
 		while (this.#points.includes(iteration));
 	}
 
+	/** If a kill left some of the residues, the next start would make a second proof, of a lower power. */
 	async remove(): Promise<void> {
-		await rm(this.#options.folder, { recursive: true, force: true });
+		await removeAtomically(this.#options.folder);
 	}
 
 	#lowerPower(reason: string): void {

@@ -31,7 +31,7 @@ export async function removeOldFiles(folder: string): Promise<void> {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
 		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) {
-			await rm(path, { force: true });
+			await rm(path, { force: true, recursive: true });
 		}
 	}
 	await removeExpiredSaves(folder);
@@ -117,9 +117,9 @@ async function removeIfFinished(path: string): Promise<void> {
 	if ((await readSummary(path))?.isFinished === true) await removeSaveFiles(path);
 }
 
-/** Removes a save, the one before it, and the residues for its proof. */
+/** The latest save goes last: after a kill, an earlier one alone would look like an unfinished test. */
 async function removeSaveFiles(path: string): Promise<void> {
-	for (const suffix of [".save", ".previous.save", "-residues"]) {
+	for (const suffix of ["-residues", ".previous.save", ".save"]) {
 		await rm(path.replace(/\.save$/, suffix), { force: true, recursive: true });
 	}
 }

@@ -126,7 +126,7 @@ export class SaveStore {
 	}
 
 	async remove(): Promise<void> {
-		await rm(this.#latest, { force: true });
 		await rm(this.#previous, { force: true });
+		await rm(this.#latest, { force: true });
 	}
 }

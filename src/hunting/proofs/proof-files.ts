@@ -23,7 +23,7 @@ import {
 	type TestProgress,
 } from "../../engine/engine.ts";
 import { MAX_PROOF_POWER, powerForSpeed, residueDiskBytes, residueFolder } from "../../engine/proof-power.ts";
-import { freeBytesOnceUsable, planProof } from "../../engine/proof-space.ts";
+import { planProof } from "../../engine/proof-space.ts";
 import type { Input } from "../../node/events.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { copyFile, ensureFolder, open, rename, rm, writeFile, writeFileSync } from "../../platform/retrying-files.ts";
@@ -69,6 +69,8 @@ export class ProofFiles {
 	readonly #incomplete = new Set<string>();
 	/** The latest report of each verification that the engine is running, by hash. */
 	readonly #progress = new Map<string, TestProgress>();
+	/** The downloads that are being verified, and whether they were dropped meanwhile. */
+	readonly #isDroppedDuringCheck = new Map<string, boolean>();
 	/** The .part files that earlier runs have left. The search continues or drops each. */
 	readonly interrupted: readonly PartialDownload[];
 	/**
@@ -106,7 +108,7 @@ export class ProofFiles {
 		const wanted = Math.max(minPower, powerForSpeed(exponent, testSeconds));
 		const onWait = (reason: string): void => this.#options.onFailure(new Error(`M${exponent}: ${reason}`));
 		const request = { dataDir: dirname(folder), exponent, workers, wanted, maxBytes };
-		const { power } = await planProof(request, freeBytesOnceUsable(this.#closed.signal, onWait));
+		const { power } = await planProof({ ...request, patience: { signal: this.#closed.signal, onWait } });
 		onPlan?.({
 			exponent,
 			power,
@@ -220,7 +222,13 @@ export class ProofFiles {
 	 * the input "proof-checked".
 	 */
 	check(exponent: number, hash: string): void {
+		if (this.#downloads.has(hash)) this.#isDroppedDuringCheck.set(hash, false);
 		void this.#verify(exponent, hash)
+			.finally(() => {
+				const isDropped = this.#isDroppedDuringCheck.get(hash) === true;
+				this.#isDroppedDuringCheck.delete(hash);
+				if (isDropped && this.#downloads.has(hash)) this.drop(hash);
+			})
 			.catch((error: unknown): ProofVerdict => this.#report(error) ?? { type: "failed" })
 			.then((verdict) => this.#options.feed({ type: "proof-checked", exponent, verdict }));
 	}
@@ -250,6 +258,8 @@ export class ProofFiles {
 
 	/** Deletes the download with this hash if there is one, otherwise the stored proof. */
 	drop(hash: string): void {
+		// A compute process is still reading the file.
+		if (this.#isDroppedDuringCheck.has(hash)) return void this.#isDroppedDuringCheck.set(hash, true);
 		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
 		this.#enqueue(() => {
 			this.#incomplete.delete(hash);

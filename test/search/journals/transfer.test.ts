@@ -177,7 +177,7 @@ describe("a batch", () => {
 		for (const batch of ann.batches) peer.send("RESULT", [batch]);
 		node.release({ isReversed: true });
 		expect(node.events("page-taken")).toMatchObject([{ seq: 1 }, { seq: 2 }]);
-		expect(node.stores("batches")).toMatchObject([{ isDurable: false }]);
+		expect(node.stores("batches")).toMatchObject([{ isDurable: true }]);
 	});
 
 	it("is kept if its link closes while its signature is checked, and another partner is asked for the rest", () => {

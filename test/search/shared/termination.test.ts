@@ -341,6 +341,16 @@ it("a node asks a partner whether its last batch has arrived, since that may giv
 	expect([node.core.isDone, node.core.deliveredSeq]).toEqual([true, 1]);
 });
 
+it("a batch that was sent but never confirmed does not count as delivered", () => {
+	const node = lastTest();
+	const ann = node.partner({ sum: 1 });
+	node.finish();
+	ann.send("WANT", [[node.key, 1, 1]]);
+	node.pass(SECOND);
+	node.feed({ type: "closed", link: ann.link, reason: "ECONNRESET" });
+	expect([ann.got("RESULT").length, node.core.deliveredSeq]).toEqual([1, 0]);
+});
+
 it("a node announces its last batch before it gives up its lease", () => {
 	const node = lastTest();
 	node.partner();
