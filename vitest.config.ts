@@ -15,8 +15,8 @@ const SMOKE = ["test/end-to-end/{readme,proofs,kills}.live.test.ts", "test/net/{
 const JUDGED = ["test/teaching/judge/{own-daemon,endings,foreign-nodes,network,smallest-node}.live.test.ts"];
 /** These files start Chromium, Firefox and WebKit, each of which keeps a processor busy. */
 const BROWSERS = ["test/web/engines/*.live.test.ts"];
-/** This file is so sensitive to load that it runs alone. */
-const ALONE = ["test/end-to-end/attacks.live.test.ts"];
+/** These files run alone: one is sensitive to load, and the other starts fifteen programs. */
+const ALONE = ["test/end-to-end/attacks.live.test.ts", "test/events/events.live.test.ts"];
 /** All tests in these files are long, so `npm test` need not load them. */
 const LONG = globSync("test/**/*.test.ts", { cwd: root })
 	.filter((file) => readFileSync(join(root, file), "utf8").startsWith("/** @module-tag long */"))

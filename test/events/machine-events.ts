@@ -59,12 +59,15 @@ export async function setClock(context: Context): Promise<void> {
 	const { site, machine, random } = context;
 	const offset = random.pick(["+40", "-40", "+2h", "-2h", "+3d", "-3d", "-400d"]);
 	site.note(`  by ${offset}`);
+	const evictions = (): number => machine.log.filter(({ silent_seconds }) => Number(silent_seconds) > 3_600).length;
 	machine.setClock(offset);
+	await lastFor(context, 3);
 	await makeBusy(context);
 	await lastFor(context, 5, 20);
 	machine.setClock("+0");
 	// A process reads the offset only once a second.
-	await lastFor(context, 2);
+	await lastFor(context, 3);
+	if (evictions() > 0) site.fault(`${machine.name} has taken a jump of its clock for the silence of a peer`);
 }
 
 export async function rename({ machine, random }: Context): Promise<void> {

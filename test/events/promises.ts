@@ -17,8 +17,8 @@ const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[]
 	[/only copy/, ["leave", "leave-unstored"]],
 	[/compute process/, ["restart"]],
 ];
-/** The nodes have different ranges for a while. */
-const ALWAYS_TRUE = new Set(["club moved on", "members idle"]);
+/** Nearly every event can interrupt a test, or leave the nodes with different ranges for a while. */
+const HARMLESS = /its stored residues are right|club moved on|members idle/;
 
 /** The facts that all nodes must state alike, in GET /state and in `status`. */
 function accountOf(state: NodeState): Record<string, unknown> {
@@ -133,10 +133,12 @@ function checkFolder(
 	const results = resultsIn(folder);
 	for (const exponent of wanted) {
 		const lines = results.filter((line) => line.exponent === exponent);
-		if (lines.length > 1 || (lines.length === 0 && !excused.has(exponent))) {
+		// Two nodes may have found different factors, which GIMPS wants both.
+		const distinct = new Set(lines.map(({ factors }) => String(factors)));
+		if (lines.length > distinct.size || (lines.length === 0 && !excused.has(exponent))) {
 			site.fault(`${folder} has ${lines.length} results for M${exponent}`);
 		} else if (!excused.has(exponent) && lines[0]!.status !== "F" && !hasProof(lines[0]!, join(folder, "proof"))) {
-			site.fault(`${folder} has no proof for ${JSON.stringify(lines[0])}`);
+			site.fault(`${folder} lacks the one proof of M${exponent}`);
 		}
 	}
 	return results;
@@ -148,7 +150,7 @@ export function checkWarnings(site: Site): void {
 		if (stray !== undefined) site.fault(`${node.name} prints: ${stray}`);
 		const hasCause = (text: string): boolean =>
 			CAUSES.some(([pattern, events]) => pattern.test(text) && events.some((name) => node.history.has(name)));
-		const warnings = node.log.filter(({ level, msg }) => level !== "info" && !ALWAYS_TRUE.has(msg));
+		const warnings = node.log.filter((line) => line.level !== "info" && !HARMLESS.test(JSON.stringify(line)));
 		const unfounded = warnings.filter((line) => !hasCause(JSON.stringify(line)));
 		for (const [first] of Map.groupBy(unfounded, ({ msg }) => msg).values()) {
 			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);

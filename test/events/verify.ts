@@ -1,4 +1,5 @@
-// `npm run verify:events`: runs any number of seeds of the test of ordinary events (run-seed.ts).
+// `npm run verify:events`: runs any number of seeds of the test of ordinary events (run-seed.ts),
+// or a fault at each of the last steps of a test (last-steps.ts).
 // The exit code is 0 if all hold, 1 if one does not, and 2 if they cannot run.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
@@ -6,6 +7,7 @@ import { ROOT } from "../end-to-end/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";
 import { EVENT_NAMES } from "./schedule.ts";
 import { MODES } from "./site.ts";
+import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
 
 const USAGE = `usage: npm run verify:events -- [OPTIONS]
   --seeds 1-30   the seeds, as numbers or ranges with commas
@@ -13,7 +15,9 @@ const USAGE = `usage: npm run verify:events -- [OPTIONS]
   --clone DIR    another built clone whose program is tested
   --mode NAME    ${MODES.join(", ")}; by default the seed decides
   --events 12    how many events to draw, or a list such as kill@Bob,logout, out of:
-                 ${EVENT_NAMES.join(", ")}`;
+                 ${EVENT_NAMES.join(", ")}
+  --last-steps kill|absent-disk
+                 in place of seeds: this fault at each file operation after a test's last squaring`;
 
 const { values } = parseArgs({
 	options: {
@@ -22,6 +26,7 @@ const { values } = parseArgs({
 		clone: { type: "string", default: ROOT },
 		mode: { type: "string" },
 		events: { type: "string", default: "12" },
+		"last-steps": { type: "string" },
 		help: { type: "boolean", default: false },
 	},
 });
@@ -30,9 +35,12 @@ const waiting = values.seeds.split(",").flatMap((range) => {
 	return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 });
 const givenMode = MODES.find((mode) => mode === values.mode);
+const fault = (["kill", "absent-disk"] as const).find((name) => name === values["last-steps"]);
+const clone = resolve(values.clone);
 const atOnce = Number(values["at-once"]);
-const isUnderstood = waiting.length > 0 && atOnce >= 1 && givenMode === values.mode;
-const refusal = values.help || !isUnderstood ? USAGE : eventsSkipReason();
+const isUnderstood = waiting.length > 0 && atOnce >= 1 && givenMode === values.mode && fault === values["last-steps"];
+const skipReason = fault === undefined ? eventsSkipReason : lastStepsSkipReason;
+const refusal = values.help || !isUnderstood ? USAGE : skipReason();
 if (refusal !== undefined) {
 	process.stderr.write(`${refusal}\n`);
 	process.exit(2);
@@ -40,15 +48,29 @@ if (refusal !== undefined) {
 
 const events = /^\d+$/.test(values.events) ? Number(values.events) : values.events.split(",");
 const counts = { passed: 0, failed: 0 };
-await Promise.all(Array.from({ length: atOnce }, runWaitingSeeds));
+if (fault === undefined) await Promise.all(Array.from({ length: atOnce }, runWaitingSeeds));
+else await hitAllLastSteps();
 process.stdout.write(`${counts.passed} passed, ${counts.failed} failed\n`);
 process.exitCode = counts.failed === 0 ? 0 : 1;
+
+async function hitAllLastSteps(): Promise<void> {
+	for (const command of ["work", "run"] as const) {
+		for (const exponent of Object.values(EXPONENTS)) {
+			const { hits, faults } = await hitLastSteps({ command, exponent, fault: fault!, clone, atOnce });
+			counts.passed += hits - faults.length;
+			counts.failed += faults.length;
+			process.stdout.write(
+				`${command}, M${exponent}: ${hits} operations\n${faults.map((each) => `FAULT ${each}\n`).join("")}`,
+			);
+		}
+	}
+}
 
 async function runWaitingSeeds(): Promise<void> {
 	for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
 		const mode = givenMode ?? MODES[seed % MODES.length]!;
 		const startedAt = performance.now();
-		const failure = await runSeed({ seed, mode, events, clone: resolve(values.clone) });
+		const failure = await runSeed({ seed, mode, events, clone });
 		const seconds = Math.round((performance.now() - startedAt) / 1_000);
 		counts[failure === "" ? "passed" : "failed"]++;
 		process.stdout.write(`seed ${seed} (${mode}, ${seconds} s) ${failure === "" ? "holds" : `fails:\n${failure}`}\n`);

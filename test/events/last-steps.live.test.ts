@@ -1,0 +1,25 @@
+// The riskiest of the file operations after a test's last squaring (last-steps.ts).
+// `npm run verify:events -- --last-steps kill` tries all of them.
+import { expect, test } from "vitest";
+import { ROOT } from "../end-to-end/daemon-process.ts";
+import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
+
+const skipReason = lastStepsSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: faults at the end of a test, because ${skipReason}\n`);
+
+test.skipIf(skipReason !== undefined).for([
+	["kill", "work", /^unlink .*residue$|^(write|fsync) .*results\.json\.txt$|^rename .*worktodo/],
+	["kill", "run", /^(rename|link) .*proof$|^open .*runs\.jsonl$/],
+	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$/],
+] as const)("the fault %s at the end of a test costs %s only time", async ([fault, command, only]) => {
+	const { hits, faults } = await hitLastSteps({
+		command,
+		exponent: EXPONENTS.composite,
+		fault,
+		only,
+		clone: ROOT,
+		atOnce: 1,
+	});
+	expect(faults).toEqual([]);
+	expect(hits).toBeGreaterThanOrEqual(3);
+});

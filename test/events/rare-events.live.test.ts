@@ -1,0 +1,83 @@
+// Events that the seeds do not draw, because they end the program or concern other commands.
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, describe, test } from "vitest";
+import { CLI } from "../end-to-end/daemon-process.ts";
+import { freePorts } from "../end-to-end/ports.ts";
+import { SharedDisk, sharedDiskSkipReason } from "../end-to-end/shared-disk.ts";
+import { TestBed } from "../end-to-end/test-bed.ts";
+import { until } from "../end-to-end/until.ts";
+import { openTerminal } from "./outputs.ts";
+import { eventsSkipReason } from "./run-seed.ts";
+
+const skipReason = eventsSkipReason() ?? sharedDiskSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: rare events, because ${skipReason}\n`);
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
+	test("a node whose folder is deleted says how long it waits, and then ends with 1", async ({ expect }) => {
+		const dataDir = bed.folder();
+		const node = await bed.node(["--data-dir", dataDir]);
+		await node.logged("node started");
+		rmSync(dataDir, { recursive: true, maxRetries: 5 });
+		expect(await node.ended).toMatchObject({ code: 1 });
+		expect((await node.logged("folder out of reach"))["seconds_to_go"]).toBeGreaterThan(0);
+		expect(node.stderr).toContain("was deleted");
+		expect(existsSync(dataDir)).toBe(false);
+	});
+
+	test("a node opens its files again when its share was mounted again", async ({ expect, onTestFinished }) => {
+		const [dataDir, empty] = [bed.folder(), bed.folder()];
+		const disk = new SharedDisk(dataDir);
+		onTestFinished(() => disk.close());
+		const host = await disk.host("n1");
+		const onHost = (script: string): void =>
+			void execFileSync("nsenter", ["--target", host.program![2]!, "--mount", "--pid", "sh", "-ec", script], {
+				stdio: "ignore",
+			});
+		const node = bed.run(["--data-dir", dataDir, "--workers", "0"], host);
+		const { key } = await node.logged("listening");
+		await node.logged("node started");
+		onHost(`mount --bind ${empty} ${dataDir}`);
+		await node.logged("folder out of reach");
+		node.child.kill("SIGSTOP");
+		onHost(`umount --lazy ${dataDir}; umount --lazy ${dataDir}; bindfs ${dataDir} ${dataDir}`);
+		node.child.kill("SIGCONT");
+		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
+		await expect.poll(keys).toEqual([key, key]);
+		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
+	});
+
+	test.for(["hold", "hangUp"] as const)(
+		"a cluster outlives its terminal: %s",
+		async (how, { expect, onTestFinished }) => {
+			const [terminal, dataDir, port] = [await openTerminal(), bed.folder(), await freePorts(2)];
+			const line = `cluster --nodes 1 --workers 0 --base-port ${port} --http ${port + 1} --data-dir ${dataDir}`;
+			const cluster = spawn(process.execPath, [CLI, ...line.split(" ")], {
+				stdio: [terminal.descriptor, terminal.descriptor, terminal.descriptor],
+				env: { TERM: "xterm" },
+			});
+			const ended = once(cluster, "exit");
+			closeSync(terminal.descriptor);
+			onTestFinished(() => {
+				cluster.kill("SIGKILL");
+				terminal.hangUp();
+			});
+			const logged = (text: string): Promise<true> =>
+				until(text, () => readFileSync(join(dataDir, `node-${port}.log`), "utf8").includes(text));
+			await logged("node started");
+			terminal[how]();
+			for (const [route, text] of Object.entries({ sleep: "node asleep", wake_up: "node awake" })) {
+				const url = `http://127.0.0.1:${port + 1}/${port}/${route}`;
+				await until("the cluster answers", async () => (await fetch(url, { method: "POST" })).ok);
+				await logged(text);
+			}
+			cluster.kill("SIGTERM");
+			expect(await ended).toEqual([0, null]);
+		},
+	);
+});
