@@ -10,7 +10,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"own-mistake":
 		"this machine computed [a wrong residue](../design/search.md#5-restarts-lost-data-and-the-end), and continues with a new key; run `gimps-node torture`",
 	"folder-lost":
-		"another host has [taken the folder over](files.md#the-lock) while this node was suspended. The node stops without writing, and exits with 1",
+		"another host has [taken the folder over](files.md#the-lock) while this node was suspended, or the folder was deleted or stayed out of reach. The node stops without writing, and exits with 1",
 	"search-abandoned":
 		"after the third such mistake, the node runs no tests until it is restarted; with `--exit-when-done` it exits with 1",
 	"own-journal-forked":
@@ -30,6 +30,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"proxy-misconfigured":
 		"a browser was refused at the page for visitors, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
 	"table-missed": "with `--join`: the DHT in which nodes find each other does not answer",
+	"folder-away":
+		"its disk is absent, or the folder was deleted. The node holds its writes, and continues if the folder comes back in time",
 	"folder-locked":
 		"a process on another host has locked the folder, and shows no sign of life. The node [takes the folder over](files.md#the-lock) soon",
 	"only-copy":
