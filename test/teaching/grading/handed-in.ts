@@ -77,7 +77,6 @@ export const AT_THE_LIMITS: readonly (readonly [Files, number, number, RegExp])[
 		/never ends.* 1 s/,
 	],
 	[{ "d.py": `${PY}\ndef evict_stale_peers(): bytearray(2 ** 30)` }, 8, 1, /512 MiB/],
-	[{ "e.py": `table = bytearray(20_000_000)\n${PY}` }, 8, 1, /^$/],
 	[{ "f.py": `open("seen.txt", "w").close()\n${PY}` }, 8, 1, /^$/],
 	[{ "g.py": `import os\nassert not os.path.exists("seen.txt")\n${PY}` }, 8, 1, /^$/],
 	[

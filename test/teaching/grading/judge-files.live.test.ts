@@ -33,12 +33,14 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 
 test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
 	const folder = writeFolder(bed.folder(), {
+		// Each case imports the file again, and only one table at a time counts as its memory.
+		"y.py": `table = bytearray(20_000_000)\n${solutionOf("py")}`,
 		"z.js": "for (const all = []; ; ) all.push(new Uint8Array(1e8).fill(1));",
 	});
 	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
 	const { code, stdout } = await judge("--csv", folder);
 	const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
-	expect([code, gradesIn(stdout)]).toEqual([1, [...expected, [0, 0, expect.stringContaining("limit")]]]);
+	expect([code, gradesIn(stdout)]).toEqual([1, [...expected, [8, 1, ""], [0, 0, expect.stringContaining("limit")]]]);
 });
 
 test("each student of a generated class has the grade of their own files alone", { timeout: 600_000 }, async () => {
