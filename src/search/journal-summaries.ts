@@ -43,6 +43,7 @@ interface JournalSummary {
 }
 
 interface PublishedTest {
+	readonly key: string;
 	readonly journal: JournalSummary;
 	readonly time: number;
 	readonly shift: number;
@@ -122,7 +123,7 @@ export class JournalSummaries {
 		}
 		const firstTests = tested.filter((exponent) => !this.#firstTests.has(exponent));
 		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
-		for (const [index, exponent] of tested.entries()) this.#addTest(exponent, { journal, time, shift: shifts[index]! });
+		for (const [index, exponent] of tested.entries()) this.#addTest(exponent, { key, journal, time, shift: shifts[index]! });
 	}
 
 	delete(keys: readonly string[]): void {
@@ -150,7 +151,9 @@ export class JournalSummaries {
 		}
 		// The same random shift means the same test, which its node has published again with a new key.
 		if (test.shift > 0 && test.shift === other.shift) return;
-		const [first, check] = test.time < other.time ? [test, other] : [other, test];
+		// Within one second the key decides, and not the order of arrival, which differs between nodes.
+		const isEarlier = test.time === other.time ? test.key < other.key : test.time < other.time;
+		const [first, check] = isEarlier ? [test, other] : [other, test];
 		this.#firstTests.set(exponent, first);
 		check.journal.tests--;
 		check.journal.checks++;
