@@ -48,7 +48,7 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 	symlinkSync(`${ROOT}node_modules`, join(folder, "node_modules"));
 	writeFileSync(join(folder, "gimps-node"), `#!/bin/sh\nexec "${process.execPath}" "${CLI}" "$@"\n`, { mode: 0o755 });
 	if (spawnSync("nc", ["-h"]).error !== undefined) writeFileSync(join(folder, "nc"), NETCAT, { mode: 0o755 });
-	writeFileSync(join(folder, "node.log"), "");
+	writeFileSync(join(folder, `${first}.log`), "");
 	const env = {
 		...process.env,
 		GIMPS_NODE_NICE: "0",
@@ -70,7 +70,7 @@ test.skipIf(!canRun)("the commands of the README print what it shows", async () 
 
 	for (const command of nodes.split("\n")) run(command);
 	await expect
-		.poll(() => fieldsOf(readFileSync(join(folder, "node.log"), "utf8")))
+		.poll(() => fieldsOf(readFileSync(join(folder, `${first}.log`), "utf8")))
 		.toEqual(expect.arrayContaining(fieldsOf(shownLog)));
 	await expect.poll(run(tail)).toMatch(/INFO.*: \S*gossip/);
 	// nc waits only a second, which a busy machine can miss, and in which a routine PING may arrive too.

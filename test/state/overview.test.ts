@@ -17,6 +17,7 @@ it.each([
 	["is searching", overview()],
 	["is searching", overview({}, { testing: [], above: 521 })],
 	["searches again in 4 s", overview({}, { testing: [], next_look: NOW + 4 })],
+	["is searching", overview({}, { testing: [], above: 9_000, tests_per_second: 3 })],
 	["is asleep", overview({ awake: false })],
 	["is paused (blender is running)", overview({ hunt: { paused: "blender is running" } })],
 	["leaves after its begun tests", overview({ hunt: { is_leaving: true } })],

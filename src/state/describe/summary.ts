@@ -49,8 +49,9 @@ export function describeActivity(
 	if (search.frontier === null && reported.has("search.frontier"))
 		return says("has nothing left to test in its range", "nothing left to test");
 	if (search.next_look !== null) return says(`searches again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
-	// The smallest tests end too soon to be seen running.
-	if ((search.above ?? Infinity) < MIN_SHARED_EXPONENT) return says("is searching", "short tests");
+	// Short tests end too soon to be seen running.
+	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
+	if (hasShortTests) return says("is searching", "short tests");
 	return says("has no test running", "no test running");
 }
 
