@@ -95,7 +95,7 @@ export class Club {
 	warnings({ machines, range }: ClubView): string[] {
 		const [searching] = searchingElsewhere(machines, range);
 		if (searching !== undefined) {
-			const name = machineLabels(machines)(searching.machine);
+			const name = machineNames(machines)(searching.machine);
 			return [`This node's range is done, but ${name} searches ${searching.range}: ${MOVED_ON_HINT}.`];
 		}
 		return Array.from(

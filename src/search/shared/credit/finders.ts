@@ -46,7 +46,7 @@ interface Dependencies extends Pick<PartDependencies, "hasBeenOnline" | "journal
 /** A limit is needed because anybody can claim false primes. */
 const MAX_OBSERVATIONS = 4_096;
 const MAX_STORED_OBSERVATIONS = 16;
-/** Of a key's statements about primes that are not on the list of known ones, the highest are kept. */
+/** Besides those about the known primes of the shared search, only a key's highest statements are kept. */
 const MAX_STATEMENTS_PER_KEY = 4;
 /**
  * The points for a statement in which a key names itself first. They are less than any witness
@@ -214,9 +214,10 @@ export class Finders {
 	addStatement(number: number, statement: FinderRecord): void {
 		const others = (this.#statements.get(number) ?? []).filter(({ exponent }) => exponent !== statement.exponent);
 		const highestFirst = [...others, statement].sort((a, b) => b.exponent - a.exponent);
-		const known = highestFirst.filter(({ exponent }) => isKnownMersenne(exponent));
-		const unknown = highestFirst.filter(({ exponent }) => !isKnownMersenne(exponent));
-		const kept = [...known, ...unknown.slice(0, MAX_STATEMENTS_PER_KEY)];
+		const isAlwaysKept = ({ exponent }: FinderRecord): boolean =>
+			exponent >= MIN_SHARED_EXPONENT && isKnownMersenne(exponent);
+		const rest = highestFirst.filter((each) => !isAlwaysKept(each));
+		const kept = [...highestFirst.filter(isAlwaysKept), ...rest.slice(0, MAX_STATEMENTS_PER_KEY)];
 		this.forget(number);
 		this.#statements.set(number, kept);
 		for (const { exponent, keys } of kept) {
