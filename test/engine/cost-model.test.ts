@@ -10,8 +10,9 @@ function afterTest(exponent: number, seconds: number): CostModel {
 }
 
 it.for([11, 23, 1_277])("a wait for the processor during the test of %i changes no estimate", (exponent) => {
-	for (const next of [41, 9_689])
+	for (const next of [41, 9_689]) {
 		expect(afterTest(exponent, 5).testSeconds(next)).toBe(new CostModel().testSeconds(next));
+	}
 });
 
 it("a test that takes real work does", () => {

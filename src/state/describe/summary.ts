@@ -46,8 +46,9 @@ export function describeActivity(
 			: says("does not search, but passes on results", "not searching");
 	}
 	if (search.testing.length + search.proof_checks.length > 0) return says("is searching", "short tests");
-	if (search.frontier === null && reported.has("search.frontier"))
+	if (search.frontier === null && reported.has("search.frontier")) {
 		return says("has nothing left to test in its range", "nothing left to test");
+	}
 	if (search.next_look !== null) return says(`searches again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
 	// Short tests end too soon to be seen running.
 	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
