@@ -12,7 +12,7 @@ import type { Assignment } from "./assignment.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
 import type { GimpsResult } from "./result.ts";
 import { type WaitingLines, WorkQueue } from "./work-queue.ts";
-import { isOutage } from "../platform/write-fence.ts";
+import { isOutage, retryAfterOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -93,7 +93,8 @@ export class Workers {
 	async run(): Promise<boolean> {
 		const { workers, signal, engine, folder } = this.#options;
 		const saved = (await engine.savedTests()).map(({ exponent }) => exponent);
-		for (const { exponent } of (await folder.read()).forExponents([...saved, ...unfinishedTests(folder.path)])) {
+		const ofPrime95 = await retryAfterOutage(folder.path, signal, () => unfinishedTests(folder.path));
+		for (const { exponent } of (await folder.read()).forExponents([...saved, ...ofPrime95])) {
 			this.#lines.begun.add(exponent);
 		}
 		// If one worker fails, the others stop too.
@@ -122,8 +123,7 @@ export class Workers {
 			if (folder.isLocked) continue;
 			// If the files cannot be read, tests continue, and the next worker that needs a line reports
 			// the error.
-			const worktodo = await folder.read().catch(() => undefined);
-			if (worktodo !== undefined) this.#lines.update(worktodo);
+			await this.#readLines(signal).catch(() => {});
 			// A waiting certificate preempts a job only if all workers are busy with other kinds of work.
 			const otherJobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
 			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert") {
@@ -133,10 +133,10 @@ export class Workers {
 	}
 
 	async #runWorker(worker: number, stop: AbortSignal): Promise<void> {
-		const { folder, log, exitWhenDone, isPaused, onIdle } = this.#options;
+		const { log, exitWhenDone, isPaused, onIdle } = this.#options;
 		for (;;) {
 			stop.throwIfAborted();
-			this.#lines.update(await folder.read());
+			await this.#readLines(stop);
 			const assignment = isPaused() ? undefined : this.#nextLine();
 			if (assignment !== undefined) {
 				this.#hasLoggedOutOfWork = false;
@@ -204,6 +204,11 @@ export class Workers {
 				this.#computations.delete(computation);
 			}
 		}
+	}
+
+	#readLines(signal: AbortSignal): Promise<void> {
+		const { folder } = this.#options;
+		return retryAfterOutage(folder.path, signal, async () => this.#lines.update(await folder.read()));
 	}
 
 	#nextLine(): Assignment | undefined {

@@ -10,7 +10,7 @@ if (skipReason !== undefined) process.stderr.write(`skipped: faults at the end o
 test.skipIf(skipReason !== undefined).for([
 	["kill", "work", /^unlink .*residue$|^(write|fsync) .*results\.json\.txt$|^rename .*worktodo/],
 	["kill", "run", /^(rename|link) .*proof$|^open .*runs\.jsonl$/],
-	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$/],
+	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$|worktodo\.txt\.lck$/],
 ] as const)("the fault %s at the end of a test costs %s only time", async ([fault, command, only]) => {
 	const { hits, faults } = await hitLastSteps({
 		command,

@@ -31,6 +31,16 @@ test.each(["abcd", "badc"])("only the later of two tests is a check, if the batc
 	expect(Object.keys(records).map((key) => summaries.get(key))).toMatchObject([first, check, check, first]);
 });
 
+test.each(["ab", "ba"])("two tests of the same second count alike, if the batches arrive as %s", (order) => {
+	const summaries = new JournalSummaries();
+	for (const key of order) {
+		summaries.add(
+			summarize({ key, seq: 1, prev: "", sig: "", time: 1, records: [[9_697, "L", "0123456789ABCDEF", 0]] }),
+		);
+	}
+	expect([summaries.get("a")?.checks, summaries.get("b")?.checks]).toEqual([0, 1]);
+});
+
 test.each([
 	[[160e6], 160e6],
 	[[160e6, 9_000], null],
