@@ -8,12 +8,13 @@ The script runs until its standard input closes. A line on standard input also e
 ignored during the first SECONDS, or always if SECONDS is 0. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too.
 
 Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet would repeat a request whose answer it has not recorded. It then
-removes AutoPrimeNet's lock files.
+removes AutoPrimeNet's lock files. It also marks them, so that gimps-node can remove those that a kill leaves behind.
 """
 
 import argparse
 import builtins
 import configparser
+import contextlib
 import inspect
 import io
 import logging
@@ -193,9 +194,13 @@ def adapt_to_workers(parse_args):
 
 def track_created_locks(open_file):
     def open_and_track(path, flags, *args, **kwargs):
-        file = open_file(path, flags, *args, **kwargs)
-        if flags & os.O_EXCL and str(path).endswith(".lck"):
-            locks.add(path)
+        if not (flags & os.O_EXCL and str(path).endswith(".lck")):
+            return open_file(path, flags, *args, **kwargs)
+        file = open_file(path, flags & ~os.O_WRONLY | os.O_RDWR, *args, **kwargs)
+        locks.add(path)
+        # The lock also works without its mark, as on a full disk.
+        with contextlib.suppress(OSError):
+            os.write(file, b"AutoPrimeNet for export" if ONLY_UPLOADS else b"AutoPrimeNet for work")
         return file
 
     return open_and_track
@@ -287,7 +292,8 @@ def stop():
     # Leaves time to record the last answer in results_sent.txt.
     time.sleep(0.2)
     for path in list(locks):
-        os.remove(path)
+        with contextlib.suppress(OSError):
+            os.remove(path)
     os._exit(0)
 
 
@@ -316,8 +322,9 @@ try:
 except ImportError:
     # gimps-node has checked for it if AutoPrimeNet needs it.
     pass
-# A terminal sends Ctrl-C to this process too. gimps-node closes the standard input when it exits.
+# A terminal sends Ctrl-C to this process too, and Slurm and systemd SIGTERM. gimps-node closes the standard input when it exits.
 signal.signal(signal.SIGINT, signal.SIG_IGN)
+signal.signal(signal.SIGTERM, signal.SIG_IGN)
 threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
 # With --upload-proofs AutoPrimeNet registers neither a new machine nor a new user, so an ordinary run that fetches no work takes its place.

@@ -53,9 +53,10 @@ async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) =
 		onLog?.(`${holder} has locked ${dataDir}, but shows no sign of life: taking the folder over in ${seconds} s`);
 	const onAway = (seconds: number): void =>
 		onLog?.(`${dataDir} is out of reach: writes are held, and the work ends unless it is back in ${seconds} s`);
+	const onBusy = (reason: string): void => onLog?.(`${reason}: this requeued job waits until it is free`);
 	const onBack = (): void => onLog?.(`${dataDir} can be reached again`);
 	try {
-		return await lockFolder(dataDir, { protects, onWait, onAway, onBack, onLost });
+		return await lockFolder(dataDir, { protects, onWait, onBusy, onAway, onBack, onLost });
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
 		throw new CommandError(`${error.message}: stop that process first, or give another folder with ${folderOption}`);

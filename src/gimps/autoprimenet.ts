@@ -17,11 +17,13 @@ import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { readOutputLines } from "../platform/output-lines.ts";
 import { VERSION } from "../platform/version.ts";
+import { removeAutoPrimeNetLocks } from "./file-lock.ts";
 
 const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
 /** The wrapper has registered this machine, but has not requested work yet. */
 const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
+const UPLOAD_ONLY = "--upload-proofs";
 
 const MIN_BACKOFF_SECONDS = 30;
 const MAX_BACKOFF_SECONDS = 3_600;
@@ -110,7 +112,7 @@ export class AutoPrimeNet {
 
 	/** Like exchange(), but fetches no work. */
 	upload(): Promise<boolean> {
-		return this.#runUntilDone("--upload-proofs");
+		return this.#runUntilDone(UPLOAD_ONLY);
 	}
 
 	async #runUntilDone(...args: readonly string[]): Promise<boolean> {
@@ -158,7 +160,10 @@ export class AutoPrimeNet {
 				this.#stopped.abort();
 				done(null);
 			});
-			child.on("close", done);
+			child.on("close", (code) => {
+				if (code !== 0) removeAutoPrimeNetLocks(folder, extraArgs.includes(UPLOAD_ONLY) ? "export" : "work", log);
+				done(code);
+			});
 		});
 	}
 

@@ -1,6 +1,7 @@
 // Lock files, as GIMPS's programs use them for files that several of them change: only the process
 // that has created FILE.lck may change FILE.
-import { existsSync, linkSync } from "node:fs";
+import { existsSync, linkSync, readdirSync, statSync } from "node:fs";
+import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
@@ -50,6 +51,41 @@ export async function withFileLock<T>(
 	} finally {
 		rmSync(lock, { force: true });
 	}
+}
+
+/**
+ * Deletes the locks that AutoPrimeNet held when it was killed. bin/start-autoprimenet.py writes into
+ * each for which command it runs. Call this only while that command runs no AutoPrimeNet in the folder.
+ * `includesUnmarked` also deletes empty locks, which are those of any other AutoPrimeNet.
+ */
+export function removeAutoPrimeNetLocks(
+	folder: string,
+	command: "work" | "export",
+	log: FileLockOptions["log"],
+	{ includesUnmarked = false } = {},
+): void {
+	const removeIfStale = (lock: string): void => {
+		const owner = readFileSync(lock).toString("latin1");
+		if (owner !== `AutoPrimeNet for ${command}` && !(includesUnmarked && owner === "")) return;
+		rmSync(lock);
+		log(`deleted ${lock}, which an earlier run has left behind`);
+	};
+	for (const lock of locksIn(folder)) attempt(() => removeIfStale(lock), undefined);
+}
+
+/** A warning for each lock that is older than any program should need it. */
+export function oldLockWarnings(folder: string): string[] {
+	return locksIn(folder)
+		.filter((lock) => attempt(() => Date.now() - statSync(lock).mtimeMs > ADVISE_AFTER_MS, false))
+		.map(
+			(lock) =>
+				`${lock} is over ${ADVISE_AFTER_MS / 60_000} minutes old, and may hold up the work: delete it if no program is using it`,
+		);
+}
+
+function locksIn(folder: string): string[] {
+	const names = attempt(() => readdirSync(folder), []);
+	return names.filter((name) => name.endsWith(".lck")).map((name) => join(folder, name));
 }
 
 /**

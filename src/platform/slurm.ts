@@ -9,6 +9,11 @@ export interface SlurmJob {
 	readonly jobsInArray: number;
 }
 
+/** Whether Slurm has started this job before. */
+export function isRequeuedJob(): boolean {
+	return Number(process.env["SLURM_RESTART_COUNT"]) > 0;
+}
+
 /** Undefined outside a job, and on the login host of an interactive one. */
 export function slurmJob(environment: NodeJS.ProcessEnv = process.env): SlurmJob | undefined {
 	const count = (name: string): number | undefined => {

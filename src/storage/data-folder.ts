@@ -6,18 +6,21 @@ import { accessSync, constants, existsSync, readFileSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
-import { forgetLostLease, type Lease, type LeaseOptions, takeLease } from "./folder-lease.ts";
+import { forgetLostLease, isSilent, type Lease, type LeaseOptions, remoteHolder, takeLease } from "./folder-lease.ts";
 import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.ts";
+import { isRequeuedJob } from "../platform/slurm.ts";
 
 /** isLocked() takes the lock for an instant, which must not make a start fail. */
 const LOCK_WAIT_MS = 250;
 /** The same for two simultaneous calls of isLocked(). */
 const PROBE_WAIT_MS = 10;
+const BUSY_RETRY_MS = 2_000;
 
 /**
  * Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used.
@@ -35,12 +38,39 @@ export type FolderLock = Lease;
 
 /**
  * Creates the folder if it is missing, and locks it until release() is called or the process ends.
- * Takes half a minute if a process on another host has left it locked. Rejects with StorageError if
+ * Takes up to 45 s if a process on another host has left it locked. Rejects with StorageError if
  * another process uses it.
  */
 export async function lockFolder(folder: string, options: LeaseOptions = {}): Promise<FolderLock> {
+	const { onBusy, signal } = options;
 	forgetLostLease(folder);
 	makeFolder(folder);
+	for (let isFirstTry = true; ; isFirstTry = false) {
+		try {
+			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, signal);
+			return await lockOnce(folder, options);
+		} catch (error) {
+			// A job's own earlier run may still be ending, and Slurm would never start a failed job again.
+			const isInUse = error instanceof StorageError && error.code === "in-use";
+			if (!isInUse || onBusy === undefined || !isRequeuedJob()) throw error;
+			if (isFirstTry) onBusy(error.message);
+		}
+		await sleep(BUSY_RETRY_MS);
+		signal?.throwIfAborted();
+	}
+}
+
+/**
+ * A file server may keep the lock of a hung host until that host boots again. A new file has no lock,
+ * which leaves the decision to the lease, as on a disk whose locks do not reach other hosts.
+ */
+async function removeLockOfHungHost(folder: string, signal: AbortSignal | undefined): Promise<void> {
+	const isHung = isLocked(folder) === true && (await isSilent(folder, signal));
+	signal?.throwIfAborted();
+	if (isHung) attempt(() => rmSync(join(folder, "lock.sqlite")), undefined);
+}
+
+async function lockOnce(folder: string, options: LeaseOptions): Promise<FolderLock> {
 	const pidFile = join(folder, "lock.pid");
 	let database: DatabaseSync | undefined;
 	let lease: Lease | undefined;

@@ -66,6 +66,8 @@ export interface LeaseOptions {
 	readonly signal?: AbortSignal | undefined;
 	/** Called once if the holder is silent, with the seconds until its folder is taken over. */
 	readonly onWait?: ((holder: string, seconds: number) => void) | undefined;
+	/** Called once if a requeued job waits for a holder that is alive. Without it, that job is refused too. */
+	readonly onBusy?: ((reason: string) => void) | undefined;
 	/** Called when the folder goes out of reach, with the seconds until it counts as lost. */
 	readonly onAway?: ((seconds: number) => void) | undefined;
 	/** Called when it is back. If its disk was mounted again, files that were open are useless now. */

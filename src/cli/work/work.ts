@@ -11,11 +11,13 @@ import { runOnPrime } from "../../hunting/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
+import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
 import { resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
+import { slurmJob } from "../../platform/slurm.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
 import { defineCommand } from "../command.ts";
 import { chooseProof } from "../proof-choice.ts";
@@ -201,6 +203,8 @@ async function work(
 
 	// 4. Do the work.
 	try {
+		// A job that runs AutoPrimeNet itself shares its folder with no other, and nobody would see it wait.
+		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
 		onState("running");
 		if (client === undefined) return await workers.run();

@@ -7,9 +7,12 @@ import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { attempt } from "../../../src/common/attempt.ts";
 import { VERSION } from "../../../src/platform/version.ts";
 import { CLI } from "../../end-to-end/daemon-process.ts";
 import { freePorts } from "../../end-to-end/ports.ts";
+import { descendants, HAS_PROC } from "../../end-to-end/process-tree.ts";
+import { runGimpsNode } from "../gimps-node.ts";
 import { until } from "../../end-to-end/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
@@ -131,6 +134,21 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(await ended).toBe(130);
 		expect(existsSync(join(folder, "other.lck"))).toBe(false);
 	});
+
+	it.skipIf(!HAS_PROC).each(["SIGTERM", "SIGKILL"])(
+		"leaves no lock for the next run after %s to every process",
+		async (signal) => {
+			writeFileSync(join(folder, "autoprimenet.py"), FAKE_CLIENT);
+			const lock = join(folder, "other.lck");
+			const ended = start();
+			await until("it has a lock", () => readFileSync(lock).length > 0);
+			const pids = [child!.pid!, ...descendants(child!.pid!)];
+			for (const pid of pids) attempt(() => process.kill(pid, signal), true);
+			await ended;
+			if (signal === "SIGKILL") await runGimpsNode(["work", "--dir", folder, "--exit-when-done"], { dataDir: folder });
+			expect(existsSync(lock)).toBe(false);
+		},
+	);
 
 	it("names what is missing", async () => {
 		expect(await start("--autoprimenet", join(folder, "none.py"))).toBe(1);
