@@ -5,19 +5,19 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
 import { path } from "../config/values.ts";
-import { lastJobIn } from "../control/slurm-queue.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
-import { ExportFolder, parseResult } from "../gimps/export-folder.ts";
+import { ExportFolder, filesOf, parseResult } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
+import { removeAutoPrimeNetLocks } from "../gimps/file-lock.ts";
 import { notAccepted, REJECTED_FILE, uploadFrom, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
-import { largestFirst } from "../storage/merged-reader.ts";
 import { sanitize } from "../common/printable-name.ts";
+import { type HuntResults, readHuntResults } from "./export/hunt-results.ts";
 import { computerOf, MembersExport } from "./export/members-export.ts";
 import { ProofSource } from "./export/proof-source.ts";
-import { readStoredResults, type StoredResult, type StoredResults, withSiblings } from "./export/stored-results.ts";
+import type { Selection, StoredResult } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
 import { DATA_DIR } from "../control/work-files.ts";
@@ -38,12 +38,6 @@ export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 		help: "path of autoprimenet.py, if it is not in that folder, your home folder or the PATH",
 	},
 });
-
-interface Selection {
-	readonly from: number;
-	readonly to: number | null;
-	readonly all: boolean;
-}
 
 type ExportConfig = Config<typeof EXPORT_OPTIONS> & Selection;
 
@@ -72,14 +66,12 @@ export async function exportForGimps(
 		mkdirSync(folder, { recursive: true });
 		// Two exports at once would add the same results, and upload them twice.
 		lock = await lockFolder(join(folder, DATA_DIR, "export"), { protects: folder });
-		// The other members' results come from a hunt's always-on member, or else from the largest database.
-		const isJob = (each: string): number => Number(lastJobIn(each) !== undefined);
-		const [nodeFolder = "", ...siblings] = largestFirst(nodeFolders).toSorted((a, b) => isJob(a) - isJob(b));
-		const stored = await resultsToExport(nodeFolder, siblings, config);
+		removeAutoPrimeNetLocks(folder, "export", log);
+		const stored = await resultsToExport(nodeFolders, config);
 		const target = new ExportFolder(folder, credit, log);
 		await target.correctUser([...stored.own, ...stored.others]);
 		let isComplete = true;
-		if (config.all) isComplete = await exportAll(nodeFolder, stored, target, credit);
+		if (config.all) isComplete = await exportAll(stored, target, credit);
 		else await exportOwn(stored.own, target);
 		const exported = [...stored.own, ...stored.others].filter(({ record }) => target.has(record));
 		const exponents = exported.map(({ record }) => record.exponent);
@@ -101,12 +93,12 @@ function lowestToUpload({ from, given }: ExportConfig): number {
 	return given.has("from") ? Math.min(from, MIN_USEFUL_EXPONENT) : MIN_USEFUL_EXPONENT;
 }
 
-async function resultsToExport(
-	nodeFolder: string,
-	siblings: readonly string[],
-	config: ExportConfig,
-): Promise<StoredResults> {
-	const stored = await withSiblings(await readStoredResults(nodeFolder, config), siblings, config);
+async function resultsToExport(nodeFolders: readonly string[], config: ExportConfig): Promise<HuntResults> {
+	const stored = await readHuntResults(nodeFolders, config);
+	for (const [folder, { message }] of stored.unreadable) {
+		log(`the folder ${folder} is left out: ${message}`);
+		process.exitCode = 1;
+	}
 	const lowest = config.primenet ? lowestToUpload(config) : 0;
 	const isWanted = ({ record }: StoredResult): boolean => record.exponent >= lowest;
 	const unwanted = [...stored.own, ...stored.others].filter((result) => !isWanted(result));
@@ -126,22 +118,26 @@ async function exportOwn(results: readonly StoredResult[], target: ExportFolder)
 }
 
 /** Returns false if the user has interrupted it. */
-async function exportAll(
-	nodeFolder: string,
-	stored: StoredResults,
-	folder: ExportFolder,
-	credit: Credit,
-): Promise<boolean> {
+async function exportAll(stored: HuntResults, folder: ExportFolder, credit: Credit): Promise<boolean> {
 	const own = stored.own.map((result) => ({
 		...result,
 		fields: { computer: credit.computer ?? computerOf(result.member) },
 	}));
 	// If this node has repeated a member's test without a proof, the test with the proof is worth more.
 	const { first = [], last = [] } = Object.groupBy(own, ({ proof }) => (proof === undefined ? "last" : "first"));
-	await exportOwn(first, folder);
+	const { nodeFolder } = stored;
 	const isComplete = await untilInterrupted(async (signal) => {
 		const proofs = new ProofSource({ nodeFolder, dataDir: join(folder.path, DATA_DIR), proved: stored.proved, signal });
 		const members = new MembersExport(stored, { folder, credit, proofs, log });
+		// A node with a small --proof-disk may delete one proof for each that it fetches.
+		const { here = [], missing = [] } = Object.groupBy(first, ({ proof }) =>
+			filesOf(proof!).length > 0 ? "here" : "missing",
+		);
+		await exportOwn(here, folder);
+		for (const result of missing.filter((each) => folder.lacks(each))) {
+			await proofs.fetchIfMissing(result.key, result.record.exponent, result.proof!);
+			await exportOwn([result], folder);
+		}
 		await members.run().finally(() => proofs.close());
 		await exportOwn(last, folder);
 		members.report();

@@ -1,11 +1,13 @@
 // Writes results and their proofs into a folder as AutoPrimeNet expects them: lines in
-// results.json.txt, and files in proof/. It adds only results that the folder does not have yet, so
+// results.json.txt, and files in proof/. It adds only the results and proofs that the folder lacks, so
 // an export can be repeated at any time, and nothing is uploaded twice.
 import { createHash } from "node:crypto";
 import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { fieldsOf } from "../common/schema.ts";
 import { writeAtomically } from "../platform/atomic-file.ts";
+import { isSystemError } from "../platform/file-error.ts";
 import { ensureFolder } from "../platform/retrying-files.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
@@ -13,7 +15,7 @@ import { withFileLock } from "./file-lock.ts";
 import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
 import type { RunDetails } from "./run-details.ts";
 import { appendText, readText } from "./text-file.ts";
-import { notAccepted, RESULTS_FILE, uploadState } from "./upload-state.ts";
+import { exponentOfProof, notAccepted, proofFiles, RESULTS_FILE, uploadState } from "./upload-state.ts";
 
 export interface ExportedResult {
 	readonly record: ResultRecord;
@@ -30,6 +32,8 @@ export interface ExportedResult {
 
 export interface StoredProof {
 	readonly file: string;
+	/** Other places of that file, in case it is missing or damaged. */
+	readonly copies?: readonly string[];
 	readonly power: number;
 	readonly bytes: number;
 	/** The SHA-256 of the file, in base64url. */
@@ -51,6 +55,8 @@ export class ExportFolder {
 	#present = new Set<string>();
 	/** The text that they stand for, except for lines that were added since. */
 	#parsedText: ByteString = "";
+	/** By identity: the lines whose proofs are not in the folder, and which the server has not accepted yet. */
+	readonly #unproved = new Map<string, ByteString>();
 
 	constructor(path: string, credit: Credit, log: Log) {
 		this.path = path;
@@ -58,6 +64,13 @@ export class ExportFolder {
 		this.#credit = credit;
 		this.#log = log;
 		this.#read();
+		const proved = new Set(proofFiles(path, ".proof").map(exponentOfProof));
+		for (const line of notAccepted(uploadState(path))) {
+			const result = parseResult(line);
+			// Our line names its proof. That of another program is never changed.
+			const lacksField = fieldsOf(result["program"])["name"] === "gimps-node" && result["proof"] === undefined;
+			if (lacksField || !proved.has(Number(result["exponent"]))) this.#unproved.set(identityOfLine(result), line);
+		}
 	}
 
 	/** Whether the folder has this result, whoever computed it. */
@@ -65,20 +78,39 @@ export class ExportFolder {
 		return this.#present.has(identityOfRecord(record));
 	}
 
+	/** Whether the folder lacks this result, or its proof. */
+	lacks({ record, proof }: ExportedResult): boolean {
+		return !this.has(record) || (proof !== undefined && this.#unproved.has(identityOfRecord(record)));
+	}
+
 	add(results: readonly ExportedResult[]): Promise<void> {
 		return this.#withLock(async () => {
 			const earlier = this.#read();
-			const lines: string[] = [];
+			const lines = new Map<string, ByteString>();
+			const completed = new Map<ByteString, ByteString>();
 			for (const result of results) {
-				if (this.has(result.record)) continue;
-				lines.push(`${await this.#copyProofAndFormat(result)}\n`);
-				this.#present.add(identityOfRecord(result.record));
-				this.added.results.push(result);
+				if (!this.lacks(result)) continue;
+				const identity = identityOfRecord(result.record);
+				const md5 = await this.#copyProof(result);
+				const unproved = this.#unproved.get(identity);
+				if (unproved === undefined) {
+					const line = this.#format(result, md5);
+					lines.set(identity, line);
+					if (md5 === undefined) this.#unproved.set(identity, line);
+					this.#present.add(identity);
+					this.added.results.push(result);
+				} else if (md5 !== undefined) {
+					this.#unproved.delete(identity);
+					const line = unproved.includes(md5) ? unproved : this.#format(result, md5, parseResult(unproved));
+					if (lines.has(identity)) lines.set(identity, line);
+					else completed.set(unproved, line);
+				}
 			}
-			if (lines.length === 0) return;
+			await this.#replaceLines(completed);
+			if (lines.size === 0) return;
 			// The lines come last: after an interruption, the next export copies their proofs again.
 			const lineBreak = earlier === "" || earlier.endsWith("\n") ? "" : "\n";
-			const text = toByteString(lineBreak + lines.join(""));
+			const text = `${lineBreak}${[...lines.values()].join("\n")}\n`;
 			appendText(this.#file, text);
 			this.#parsedText = earlier + text;
 		});
@@ -97,13 +129,19 @@ export class ExportFolder {
 			for (const line of notAccepted(uploadState(this.path))) {
 				const result = parseResult(line);
 				if (ours.has(identityOfLine(result)) && (result["user"] ?? user) !== user) {
-					corrected.set(line, toByteString(JSON.stringify({ ...result, user })));
+					const renamed = toByteString(JSON.stringify({ ...result, user }));
+					corrected.set(line, renamed);
+					if (this.#unproved.has(identityOfLine(result))) this.#unproved.set(identityOfLine(result), renamed);
 				}
 			}
-			if (corrected.size === 0) return;
-			const text = readText(this.#file).replaceAll(/[^\r\n]+/g, (line) => corrected.get(line) ?? line);
-			await writeAtomically(this.#file, [Buffer.from(text, "latin1")]);
+			await this.#replaceLines(corrected);
 		});
+	}
+
+	async #replaceLines(replacements: ReadonlyMap<ByteString, ByteString>): Promise<void> {
+		if (replacements.size === 0) return;
+		const text = readText(this.#file).replaceAll(/[^\r\n]+/g, (line) => replacements.get(line) ?? line);
+		await writeAtomically(this.#file, [Buffer.from(text, "latin1")]);
 	}
 
 	#withLock(action: () => Promise<void>): Promise<void> {
@@ -118,16 +156,31 @@ export class ExportFolder {
 		return text;
 	}
 
-	async #copyProofAndFormat({ record, time, details, proof, fields }: ExportedResult): Promise<string> {
-		const md5 = proof && (await copyProof(proof, join(this.path, "proof", `${record.exponent}-${proof.power}.proof`)));
-		if (md5 !== undefined) this.added.proofs++;
-		else if (proof !== undefined) {
+	/** Returns the MD5 of the proof, or undefined if there is none. */
+	async #copyProof({ record, proof }: ExportedResult): Promise<string | undefined> {
+		if (proof === undefined) return undefined;
+		const intact = await findIntact(proof);
+		if (intact === undefined) {
 			this.#log(`M${record.exponent}: ${proof.file} is missing or damaged, so the result has no proof`);
+			return undefined;
 		}
-		if (details?.programLine !== undefined) return details.programLine;
+		const target = join(this.path, "proof", `${record.exponent}-${proof.power}.proof`);
+		await writeAtomically(target, createReadStream(intact.file));
+		this.added.proofs++;
+		// Tells the nodes that they may delete this proof. Their folders may be read-only for this user.
+		for (const file of filesOf(proof)) {
+			attempt(() => writeFileSync(file.replace(/(\.proof)?$/, ".exported"), ""), undefined);
+		}
+		return intact.md5;
+	}
+
+	/** A line that replaces another keeps its user, unless one is given. */
+	#format(result: ExportedResult, md5: string | undefined, replaced: GimpsResult = {}): ByteString {
+		const { record, time, details, proof, fields } = result;
+		if (details?.programLine !== undefined) return toByteString(details.programLine);
 		const summary = proof && md5 !== undefined ? { version: 2, power: proof.power, hashSize: 64, md5 } : undefined;
 		const line = gimpsRecordResult(record, { time, ...this.#credit }, { ...details, proof: summary });
-		return JSON.stringify({ ...line, ...fields });
+		return toByteString(JSON.stringify({ ...line, user: line["user"] ?? replaced["user"], ...fields }));
 	}
 }
 
@@ -149,22 +202,21 @@ export function identityOfLine({ status, exponent, worktype, res64, factors }: G
 	return `${Number(exponent)} ${kind} ${status === "P" ? "prime" : String(res64).toUpperCase()}`;
 }
 
-/**
- * Returns the MD5 of the file, by which GIMPS matches it with its result, or undefined if it is
- * missing or damaged.
- */
-export async function md5IfIntact({ file, hash }: StoredProof): Promise<string | undefined> {
-	if (!existsSync(file)) return undefined;
-	const [md5, sha256] = [createHash("md5"), createHash("sha256")];
-	for await (const piece of createReadStream(file)) for (const each of [md5, sha256]) each.update(piece as Buffer);
-	return sha256.digest("base64url") === hash ? md5.digest("hex") : undefined;
+/** The places of the proof that have a file now. */
+export function filesOf({ file, copies = [] }: StoredProof): string[] {
+	return [...new Set([file, ...copies])].filter((each) => existsSync(each));
 }
 
-async function copyProof(proof: StoredProof, target: string): Promise<string | undefined> {
-	const md5 = await md5IfIntact(proof);
-	if (md5 === undefined) return undefined;
-	await writeAtomically(target, createReadStream(proof.file));
-	// Tells the node that it may delete this proof. Its folder may be read-only for this user.
-	attempt(() => writeFileSync(proof.file.replace(/(\.proof)?$/, ".exported"), ""), undefined);
-	return md5;
+/** The first readable and undamaged file of the proof, with the MD5 by which GIMPS matches it with its result. */
+export async function findIntact(proof: StoredProof): Promise<{ file: string; md5: string } | undefined> {
+	for (const file of filesOf(proof)) {
+		const [md5, sha256] = [createHash("md5"), createHash("sha256")];
+		try {
+			for await (const piece of createReadStream(file)) for (const each of [md5, sha256]) each.update(piece as Buffer);
+		} catch (error) {
+			if (!isSystemError(error)) throw error;
+		}
+		if (sha256.digest("base64url") === proof.hash) return { file, md5: md5.digest("hex") };
+	}
+	return undefined;
 }

@@ -87,12 +87,12 @@ function restoreProofs(folder: string): void {
 	}
 }
 
-function proofFiles(folder: string, extension: string): string[] {
+export function proofFiles(folder: string, extension: string): string[] {
 	return attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(extension));
 }
 
 /** NaN if the name does not start with one, as in 9689-3.proof. */
-function exponentOfProof(name: string): number {
+export function exponentOfProof(name: string): number {
 	return Number.parseInt(name, 10);
 }
 

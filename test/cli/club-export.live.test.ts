@@ -1,6 +1,6 @@
 // `results --export --all`: one member reports the results of a whole club.
 import { hash } from "node:crypto";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { WireRecord } from "../../src/search/record.ts";
@@ -66,6 +66,41 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 	expect(linesIn(out)).toHaveLength(hunt!.unreported);
 	expect(proofsIn(join(out, "proof")).length).toBe(linesIn(out).filter(({ status }) => status === "C").length);
 	expect((await anna.state()).hunt!.unreported).toBe(0);
+});
+
+test("a proof that its node has deleted comes from a peer or another folder, also in a later export", async () => {
+	const [annaDir, danDir] = [bed.folder(), bed.folder()];
+	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0"];
+	const dan = await bed.node([...range, "--data-dir", danDir, "--workers", "1"]);
+	await dan.logged("range settled");
+	const anna = await bed.node([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
+	const [ofAnna, ofDan] = [join(annaDir, `node-${anna.port}`), join(danDir, `node-${dan.port}`)];
+	const names = proofsIn(join(ofDan, "proofs"));
+	await expect.poll(() => proofsIn(join(ofAnna, "proofs"))).toEqual(names);
+	const deleteProofs = (): void => names.forEach((name) => rmSync(join(ofDan, "proofs", name)));
+	const expectComplete = (out: string): void => {
+		const md5s = proofsIn(join(out, "proof")).map((name) => hash("md5", readFileSync(join(out, "proof", name))));
+		expect(md5s).toHaveLength(names.length);
+		const tests = linesIn(out).filter(({ status }) => status === "C");
+		expect(tests).toMatchObject(md5s.map((md5) => ({ proof: { md5 }, user: "club" })));
+	};
+	const [fetched, repeated, salvaged] = [bed.folder(), bed.folder(), bed.folder()];
+	deleteProofs();
+	await exportTo(fetched, danDir, "--all", "--user=club");
+	expectComplete(fetched);
+
+	await Promise.all([dan.end("SIGTERM"), anna.end("SIGTERM")]);
+	deleteProofs();
+	expect(await exportTo(repeated, danDir, "--all", "--user=club")).toContain("the result has no proof");
+	renameSync(ofAnna, join(danDir, "node-anna"));
+	writeFileSync(join(ofDan, "proofs", names[0]!), "cut off");
+	await exportTo(repeated, danDir, "--all");
+	expectComplete(repeated);
+
+	writeFileSync(join(ofDan, "ledger.sqlite"), "damaged".repeat(1_000));
+	const outcome = await runGimpsNode(["results", "--export", salvaged, "--all", "--user=club"], { dataDir: danDir });
+	expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`${ofDan} is left out`) });
+	expectComplete(salvaged);
 });
 
 test("only what is verified is exported, each result once, and never under a wrong name", async () => {

@@ -56,7 +56,7 @@ export class MembersExport {
 		// A prime must not wait behind days of other checks.
 		const isPrime = ({ record }: StoredResult): number => Number(claimsPrime(record));
 		for (const result of others.toSorted((a, b) => isPrime(b) - isPrime(a))) {
-			if (folder.has(result.record)) continue;
+			if (!folder.lacks(result)) continue;
 			const reason = factored.has(result.record.exponent) ? "factored" : await this.#exportTest(result);
 			if (reason !== null) this.#leftOut.set(result, result.record.kind === "factor" ? "false-factor" : reason);
 		}

@@ -5,7 +5,7 @@ import { existsSync, writeFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { createEngine } from "../../engine/create-engine.ts";
 import { type Engine, EngineError } from "../../engine/engine.ts";
-import { md5IfIntact, type StoredProof } from "../../gimps/export-folder.ts";
+import { filesOf, findIntact, type StoredProof } from "../../gimps/export-folder.ts";
 import { looksLikeProofOf } from "../../hunting/proofs/proof-header.ts";
 import { markerOf } from "../../hunting/proofs/prune-proofs.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
@@ -42,15 +42,15 @@ export class ProofSource {
 
 	/** Null if the file is on this machine and proves the residue. Rejects when the signal is aborted. */
 	async verify(key: string, { exponent, res64 }: ResidueRecord, proof: StoredProof): Promise<ProofProblem | null> {
-		this.#options.signal.throwIfAborted();
-		const notFetched = existsSync(proof.file) ? null : await this.#fetch(key, exponent, proof);
+		const notFetched = await this.fetchIfMissing(key, exponent, proof);
 		if (notFetched !== null) return notFetched;
-		if ((await md5IfIntact(proof)) === undefined) return "damaged";
-		if (!(await looksLikeProofOf(exponent, proof.file))) return "false";
-		const marker = markerOf(proof.file, "verified");
+		const { file } = (await findIntact(proof)) ?? {};
+		if (file === undefined) return "damaged";
+		if (!(await looksLikeProofOf(exponent, file))) return "false";
+		const marker = markerOf(file, "verified");
 		const earlier = attempt(() => readTextSync(marker), this.#options.proved.get(exponent));
 		if (earlier === res64) return null;
-		const problem = await this.#check(proof.file, res64);
+		const problem = await this.#check(file, res64);
 		// The node's folder may be read-only for this user.
 		if (problem === null) attempt(() => writeFileSync(marker, res64), undefined);
 		return problem;
@@ -60,8 +60,12 @@ export class ProofSource {
 		await this.#engine?.close();
 	}
 
-	async #fetch(key: string, exponent: number, { file, power, bytes, hash }: StoredProof): Promise<ProofProblem | null> {
+	/** Null if a file of the proof is on this machine afterwards. */
+	async fetchIfMissing(key: string, exponent: number, proof: StoredProof): Promise<ProofProblem | null> {
+		const { file, power, bytes, hash } = proof;
 		const { nodeFolder, signal } = this.#options;
+		signal.throwIfAborted();
+		if (filesOf(proof).length > 0) return null;
 		this.#obstacle ??= isInUse(nodeFolder) ? undefined : "no-node";
 		if (this.#obstacle !== undefined) return this.#obstacle;
 		const isFetching = async (): Promise<boolean> =>

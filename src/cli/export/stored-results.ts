@@ -1,6 +1,5 @@
 // Reads the results that can be reported to GIMPS from a node's database: its own, and those of the
 // other members. Nothing is verified here.
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
@@ -34,7 +33,7 @@ export interface StoredResults {
 	readonly listedFactors: number;
 }
 
-interface Selection {
+export interface Selection {
 	readonly from: number;
 	readonly to: number | null;
 	/** Whether the results of the other members are wanted too. */
@@ -79,19 +78,6 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 	};
 }
 
-/** Adds the own results of the user's other nodes, such as the jobs of a hunt, with the proofs in their folders. */
-export async function withSiblings(
-	stored: StoredResults,
-	siblings: readonly string[],
-	{ from, to }: Selection,
-): Promise<StoredResults> {
-	let { own } = stored;
-	for (const folder of siblings) own = own.concat((await readStoredResults(folder, { from, to, all: false })).own);
-	const idOf = ({ key, record }: StoredResult): string => `${key} ${record.exponent} ${record.kind}`;
-	const ownIds = new Set(own.map(idOf));
-	return { ...stored, own, others: stored.others.filter((result) => !ownIds.has(idOf(result))) };
-}
-
 /** For an own result that runs.jsonl lacks. An empty `programLine` says that the test is not ours. */
 function detailsWithoutFile({ record, proof, provenance }: StoredResult): ExportedResult["details"] {
 	if (provenance !== undefined) return provenance;
@@ -101,11 +87,8 @@ function detailsWithoutFile({ record, proof, provenance }: StoredResult): Export
 	return marker === BY_PROGRAM ? { programLine: "" } : undefined;
 }
 
-/** The copy of a prime's proof outlasts the limit of --proof-disk. */
-function proofFile(nodeFolder: string, exponent: number, hash: string): string {
-	const file = join(nodeFolder, "proofs", `${hash}.proof`);
-	const copy = join(nodeFolder, "proofs", "primes", `M${exponent}.proof`);
-	return existsSync(copy) && !existsSync(file) ? copy : file;
+export function proofFile(nodeFolder: string, hash: string): string {
+	return join(nodeFolder, "proofs", `${hash}.proof`);
 }
 
 function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, isWanted: (key: string) => boolean) {
@@ -126,7 +109,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 				else if (record.kind === "PRP" && key === ownKey) proved.set(record.exponent, record.res64);
 			}
 			for (const { exponent, ...proof } of proofsOf(batch)) {
-				proofs.set(`${key} ${exponent}`, { ...proof, file: proofFile(nodeFolder, exponent, proof.hash) });
+				proofs.set(`${key} ${exponent}`, { ...proof, file: proofFile(nodeFolder, proof.hash) });
 			}
 			for (const record of batch.records) {
 				const provenance = provenanceIn(record);

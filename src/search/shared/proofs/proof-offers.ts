@@ -85,14 +85,14 @@ export class ProofOffers {
 	/**
 	 * The offer that a notice makes; undefined if it makes none, or the proof is not worth checking.
 	 */
-	read(now: number, { key, time, record }: Notice, { isAnyPower = false } = {}): Offer | undefined {
+	read(now: number, { key, time, record }: Notice, { isForExport = false } = {}): Offer | undefined {
 		const { evidence, journals, unixMs } = this.#dependencies;
 		const proof = proofIn(record);
-		if (proof === undefined || key === OWN || evidence.trust.isRejected(key)) return undefined;
+		if (proof === undefined || (key === OWN && !isForExport) || evidence.trust.isRejected(key)) return undefined;
 		const res64 =
 			evidence.knowledge.records(proof.exponent).find((result) => result.key === key && result.kind === "PRP")?.res64 ??
 			null;
-		if (res64 === null || !(isAnyPower || this.#isWorthChecking(proof))) return undefined;
+		if (res64 === null || !(isForExport || this.#isWorthChecking(proof))) return undefined;
 		// An offer from far in the future counts as old, since each restart would make it new again.
 		const offeredAt = 1_000 * time > unixMs(now) + DAY_MS ? 0 : Math.min(1_000 * time, unixMs(now));
 		const journal = journals.table.get(key);

@@ -111,7 +111,7 @@ export class Proofs {
 
 	/** Downloads and checks the proof now, whoever else has checked it. */
 	download(now: number, notice: Notice): void {
-		const offer = this.#offers.read(now, notice, { isAnyPower: true });
+		const offer = this.#offers.read(now, notice, { isForExport: true });
 		if (offer === undefined || this.#jobs.has(offer.exponent)) return;
 		if (this.fetcher.awaitingVerdict.has(offer.exponent)) return;
 		if ([...this.#jobs.values()].some(({ started }) => started?.hash === offer.hash)) return;
@@ -291,6 +291,8 @@ export class Proofs {
 		// invalid.
 		const proved = verdict.type === "holds" ? verdict.res64 : null;
 		if (proved !== null) this.fetcher.finish(exponent);
+		// An own proof that was fetched back for an export is no evidence about anybody.
+		if (offer.journal.number === OWN) return this.#endJob(exponent);
 		if (proved === null && !this.#dependencies.evidence.trust.isTrusted(offer.journal.number)) {
 			this.#untrustedPausedUntil =
 				Math.max(now, this.#untrustedPausedUntil) + PAUSE_FACTOR * Math.min(checkMs, this.#turns.checkMs(offer));

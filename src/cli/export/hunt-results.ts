@@ -1,0 +1,89 @@
+// Combines the results in the folders of several nodes, such as the jobs of a hunt, for one export.
+// A proof is taken from whichever folder has it, and a damaged folder does not affect the others.
+import { readdirSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import { findOccupants, isRunning } from "../../control/occupants.ts";
+import { identityOfRecord } from "../../gimps/export-folder.ts";
+import { isSystemError } from "../../platform/file-error.ts";
+import { largestFirst } from "../../storage/merged-reader.ts";
+import { StorageError } from "../../storage/types.ts";
+import {
+	proofFile,
+	readStoredResults,
+	type Selection,
+	type StoredResult,
+	type StoredResults,
+} from "./stored-results.ts";
+
+export interface HuntResults extends StoredResults {
+	/** The folder of the node that is asked to fetch missing proofs. */
+	readonly nodeFolder: string;
+	readonly unreadable: ReadonlyMap<string, Error>;
+}
+
+/** The folders lie side by side. Rejects with the error of the first if none can be read. */
+export async function readHuntResults(folders: readonly string[], selection: Selection): Promise<HuntResults> {
+	const nodes = await findOccupants(
+		{ "data-dir": dirname(resolve(folders[0]!)) },
+		{ only: ({ kind }) => kind === "node" },
+	);
+	const byFolder = new Map(nodes.map((node) => [node.folder, node]));
+	// Only a running node can fetch proofs, and the always-on member has the most peers.
+	const rankOf = (folder: string): number => {
+		const node = byFolder.get(resolve(folder));
+		if (node === undefined || !isRunning(node)) return 2;
+		return node.job === undefined ? 0 : 1;
+	};
+	const merged = await merge(
+		largestFirst(folders).toSorted((a, b) => rankOf(a) - rankOf(b)),
+		selection,
+	);
+	const files = proofFilesByName([...new Set([resolve(merged.nodeFolder), ...byFolder.keys()])]);
+	const withCopies = (result: StoredResult): StoredResult => {
+		const { proof, record } = result;
+		if (proof === undefined) return result;
+		const copies = [proof.hash, `M${record.exponent}`].flatMap((name) => files.get(`${name}.proof`) ?? []);
+		return { ...result, proof: { ...proof, file: proofFile(merged.nodeFolder, proof.hash), copies } };
+	};
+	return { ...merged, own: merged.own.map(withCopies), others: merged.others.map(withCopies) };
+}
+
+async function merge(folders: readonly string[], selection: Selection): Promise<HuntResults> {
+	const unreadable = new Map<string, Error>();
+	const own: StoredResult[] = [];
+	const others = new Map<string, StoredResult>();
+	let first: { nodeFolder: string; proved: Map<number, string>; listedFactors: number } | undefined;
+	for (const folder of folders) {
+		try {
+			const stored = await readStoredResults(folder, selection);
+			for (const result of stored.own) own.push(result);
+			for (const result of stored.others) {
+				const known = others.get(idOf(result));
+				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
+				others.set(idOf(result), result);
+				// The first node cannot have checked a proof that it does not know.
+				first?.proved.delete(result.record.exponent);
+			}
+			first ??= { nodeFolder: folder, proved: new Map(stored.proved), listedFactors: stored.listedFactors };
+		} catch (error) {
+			if (!(error instanceof StorageError) && !isSystemError(error)) throw error;
+			unreadable.set(folder, error);
+		}
+	}
+	if (first === undefined) throw unreadable.get(folders[0]!)!;
+	for (const result of own) others.delete(idOf(result));
+	return { ...first, own, others: [...others.values()], unreadable };
+}
+
+function idOf({ key, record }: StoredResult): string {
+	return `${key} ${identityOfRecord(record)}`;
+}
+
+/** A proof is named after its hash. That of a prime has a lasting copy, which is named after the number. */
+function proofFilesByName(nodeFolders: readonly string[]): Map<string, string[]> {
+	const files = nodeFolders
+		.flatMap((folder) => [join(folder, "proofs"), join(folder, "proofs", "primes")])
+		.flatMap((folder) => attempt(() => readdirSync(folder), []).map((name) => join(folder, name)));
+	return Map.groupBy(files, (file) => basename(file));
+}
