@@ -186,6 +186,8 @@ export class ResidueStore {
 			const path = this.#path(iteration);
 			try {
 				ensureFolder(folder);
+				// After a take-over, the file may be a hard link into the folder of another node.
+				if (existsSync(path)) rmSync(path);
 				// This need not be atomic, since the hash at the end of the file shows whether it is
 				// complete.
 				writeFileSync(path, content);

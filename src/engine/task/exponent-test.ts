@@ -4,6 +4,7 @@
 // apparent prime is confirmed by a second, independent LL run, normally with a longer Fourier
 // transform. A result is returned only if every check on it has passed: after damage in memory the
 // test restarts from its save, and after a failed proof from its last stored residue that is right.
+import { existsSync } from "node:fs";
 import { explainIfRefused } from "../../platform/file-error.ts";
 import { checksumOfResult, DamagedStateError, type WithChecksum } from "../checksums.ts";
 import {
@@ -24,6 +25,7 @@ import { now } from "../host/machine.ts";
 import { residueFolder, saveBytesBesideProof } from "../proof-power.ts";
 import type { Prover } from "../proof/prover.ts";
 import type { ResidueStore } from "../proof/residue-store.ts";
+import { adoptedMark } from "../saves/adopted-mark.ts";
 import { saveName, type SaveStore, SHORT_TEST_SECONDS, saveStoreFor } from "../saves/saves.ts";
 import { LucasLehmer } from "../sequence/lucas-lehmer.ts";
 import { ProbablePrime } from "../sequence/prp.ts";
@@ -151,6 +153,9 @@ export class ExponentTest {
 		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true } = this.#order;
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
+		const mark = this.#findAdoptedMark();
+		// After one repair, a second failure means that the stored residues were made to pass the audit.
+		if (mark !== undefined && (this.#prover === undefined || this.#failedProofs > 1)) return this.#discardAdopted(mark);
 		const createSquarer = () =>
 			squarers.fastest(exponent, {
 				iterations,
@@ -166,6 +171,12 @@ export class ExponentTest {
 		// The saves are still there, in case the result was damaged during the hours of the steps above.
 		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
+		// The disk may have been absent at the first look.
+		const markAtEnd = mark ?? this.#findAdoptedMark();
+		if (markAtEnd !== undefined) {
+			if (outcome === undefined) return this.#discardAdopted(markAtEnd);
+			await explainIfRefused(rm(markAtEnd, { force: true }));
+		}
 		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
 		// survives a crash.
 		await explainIfRefused(this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed }));
@@ -193,6 +204,28 @@ export class ExponentTest {
 		this.#context.onWarning(
 			`M${exponent}: its proof failed (${reason}): the result is withheld until the error is repaired`,
 		);
+	}
+
+	/** Undefined unless the test continues the save of another node. */
+	#findAdoptedMark(): string | undefined {
+		const { dataDir } = this.#context;
+		if (dataDir === null || this.#kind !== "PRP" || !this.#isFullTest) return undefined;
+		const mark = adoptedMark(dataDir, this.#order.exponent);
+		return existsSync(mark) ? mark : undefined;
+	}
+
+	/** The mark goes last, so that a kill leaves nothing of the other node without it. */
+	async #discardAdopted(mark: string): Promise<undefined> {
+		const { exponent } = this.#order;
+		const { dataDir, onWarning } = this.#context;
+		onWarning(`M${exponent}: no proof confirms the save that was taken over, so the test starts from the beginning`);
+		const remove = async (): Promise<void> => {
+			await this.#storeFor("")!.remove();
+			await rm(residueFolder(dataDir!, exponent), { recursive: true, force: true });
+			await rm(mark, { force: true });
+		};
+		const refusal = await explainIfRefused(remove());
+		if (refusal !== undefined) throw new EngineError(`M${exponent}: cannot delete that save: ${refusal}`);
 	}
 
 	async #removeFiles({ keepsSaves }: { readonly keepsSaves: boolean }): Promise<void> {

@@ -3,10 +3,11 @@
 // Also: a stop reports what it could not save, and a test with a proof gets to its end in jobs that
 // are each too short for any of its stages.
 import { hash } from "node:crypto";
-import { mkdir, mkdtemp, readdir, readFile, rm, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, expect, it, vi } from "vitest";
+import { type Adoption, adoptTest } from "../../../src/engine/adopt-test.ts";
 import { withChecksum } from "../../../src/engine/checksums.ts";
 import { EngineError, type OnWarning, type ResidueResult } from "../../../src/engine/engine.ts";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
@@ -130,6 +131,41 @@ it("after a failed proof, not even a request without a proof gets the wrong resu
 	await leaveTest({ errorAt: 2_000 });
 	await expect(runTest({ stopsAt: /its proof failed/ })).rejects.toThrow("aborted");
 	expect(await runTest({ hasProof: false })).toMatchObject({ prime: true });
+});
+
+/** Moves the files of the test into the folder of another node, and takes them over from there. */
+async function takeOver(maxBytes = Infinity): Promise<Adoption> {
+	const from = join(dataDir, "other");
+	await mkdir(from);
+	await rename(join(dataDir, "tests"), join(from, "tests"));
+	return adoptTest({ exponent: EXPONENT, from, to: dataDir, maxBytes });
+}
+
+it("a test that is taken over continues from its save", async () => {
+	await leaveTest();
+	expect(await takeOver()).toEqual({ done: (EXPONENT - 10) / EXPONENT });
+	expect(await runTest()).toMatchObject({ prime: true, proof: {} });
+	expect(squarings).toBeLessThan(EXPONENT / 2);
+});
+
+it.each(["with a proof", "without a proof", "after a loss of its residues"])(
+	"a forged save that is taken over gives the right result %s",
+	async (how) => {
+		await leaveTest({ errorAt: 2_000 });
+		await takeOver();
+		const original = join(dataDir, "other", "tests", `M${EXPONENT}-prp-residues`, `${POINTS[15]}.residue`);
+		const before = await readFile(original);
+		if (how.includes("loss")) await rm(dirname(residuePath(0)), { recursive: true });
+		expect(await runTest({ hasProof: how !== "without a proof" })).toMatchObject({ prime: true });
+		expect(await readFile(original)).toEqual(before);
+	},
+);
+
+it.each(["residues", "--proof-disk"])("a save is not taken over without %s", async (lacking) => {
+	await leaveTest();
+	if (lacking === "residues") await rm(residuePath(POINTS[15]!));
+	expect(await takeOver(lacking === "residues" ? Infinity : 0)).toEqual({ obstacle: expect.stringContaining(lacking) });
+	expect(await readdir(dataDir)).toEqual(["other"]);
 });
 
 it("a machine on which every proof fails gives no result", async () => {

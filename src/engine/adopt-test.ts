@@ -1,0 +1,91 @@
+// Copies a half-done PRP test from the folder of another node: its save, and the residues for its
+// proof. The other folder is only read, so a kill loses nothing, and its owner can return. The mark
+// (saves/adopted-mark.ts) is written first and the save last, so that no copy is ever trusted.
+import { existsSync } from "node:fs";
+import { link, realpath } from "node:fs/promises";
+import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { readIfPresent, syncFolder, writeAtomically } from "../platform/atomic-file.ts";
+import { ensureFolder, readFile } from "../platform/retrying-files.ts";
+import { checkFences } from "../platform/write-fence.ts";
+import { isZero } from "./integers/residue-bytes.ts";
+import { defaultPower, powerWithin, residueFolder } from "./proof-power.ts";
+import { programFolder } from "./proof-space.ts";
+import { saveBeforeAudit } from "./proof/residue-audit.ts";
+import { lastStoredIteration, proofPoints } from "./proof/residue-store.ts";
+import { adoptedMark } from "./saves/adopted-mark.ts";
+import { decodeSave, type Save } from "./saves/save-file.ts";
+import { hasSave, saveName, SaveStore, testsFolder } from "./saves/saves.ts";
+
+interface AdoptionRequest {
+	readonly exponent: number;
+	/** The folders of the two nodes. */
+	readonly from: string;
+	readonly to: string;
+	/** The disk space that the proof may use in `to`. */
+	readonly maxBytes: number;
+}
+
+/** The completed share of the test, or why it cannot be continued. */
+export type Adoption = { readonly done: number } | { readonly obstacle: string };
+
+/** The test must not be running in `to`. Rejects with the system's errors, and can then be repeated. */
+export async function adoptTest({ exponent, from, to, maxBytes }: AdoptionRequest): Promise<Adoption> {
+	const [source, target] = [residueFolder(from, exponent), residueFolder(to, exponent)];
+	const save = await readSave(from, exponent);
+	const iteration = Math.min(exponent, save?.state.current.iteration ?? lastStoredIteration(source));
+	if (iteration === 0) return { obstacle: explainNoSave(from, exponent) };
+	const power = powerWithin(exponent, defaultPower(exponent), maxBytes);
+	if (power === 0) return { obstacle: "this node's --proof-disk has no room for the proof that would check its save" };
+	const names = residuesForProof(source, exponent, iteration, power);
+	if (names === undefined) return { obstacle: "the residues for its proof are missing, so its save cannot be checked" };
+
+	await writeAtomically(adoptedMark(to, exponent), []);
+	ensureFolder(target);
+	for (const name of names) await linkOrCopy(join(source, name), join(target, name));
+	await syncFolder(target);
+	await new SaveStore(testsFolder(to), saveName(exponent, "PRP"), () => {}).write(save ?? saveBeforeAudit(exponent));
+	return { done: iteration / exponent };
+}
+
+/** Unlike SaveStore, this leaves a damaged file where it is. */
+async function readSave(dataDir: string, exponent: number): Promise<Save | undefined> {
+	for (const suffix of [".save", ".previous.save"]) {
+		const bytes = await readIfPresent(join(testsFolder(dataDir), saveName(exponent, "PRP") + suffix));
+		const save = bytes && attempt(() => decodeSave(bytes), undefined);
+		if (save !== undefined && canContinue(save, exponent)) return save;
+	}
+	return undefined;
+}
+
+/** From a residue of 0, every error check would fail. A save during an audit is behind its stored residues. */
+function canContinue({ iterations, state }: Save, exponent: number): boolean {
+	const isThisTest = state.kind === "PRP" && state.exponent === exponent && iterations === exponent;
+	return isThisTest && state.audit === undefined && state.current.iteration > 0 && !isZero(state.verified.residue);
+}
+
+function explainNoSave(dataDir: string, exponent: number): string {
+	if (hasSave(dataDir, exponent, "LL")) return "a Lucas-Lehmer test has no proof, so its save cannot be checked";
+	if (existsSync(programFolder(dataDir, exponent))) return "its save is that of another program";
+	return "its folder has no usable save of a PRP test";
+}
+
+/** The files up to this iteration for the highest power that has them all. Undefined if there is none. */
+function residuesForProof(folder: string, exponent: number, iteration: number, wanted: number): string[] | undefined {
+	for (let power = wanted; power > 0; power--) {
+		const names = proofPoints(exponent, power)
+			.filter((point) => point <= iteration)
+			.map((point) => `${point}.residue`);
+		// Checking a proof of such a low power would take longer than repeating the work so far.
+		if (names.length === 0 && power < wanted) return undefined;
+		if (names.every((name) => existsSync(join(folder, name)))) return names;
+	}
+	return undefined;
+}
+
+/** A hard link takes neither time nor space, and the residues of a record test have 10 GB. */
+async function linkOrCopy(from: string, to: string): Promise<void> {
+	if (existsSync(to)) return;
+	checkFences(to);
+	await link(await realpath(from), to).catch(async () => writeAtomically(to, [await readFile(from)]));
+}
