@@ -4,6 +4,7 @@
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
+import { hasMarker } from "../control/markers.ts";
 import { describeWhereabouts, findOccupants, isRunning, type Occupant } from "../control/occupants.ts";
 import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { savedShares } from "../engine/saved-work.ts";
@@ -86,8 +87,10 @@ function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): v
 	}
 }
 
-function describeTests({ tests }: Folder): string {
-	return Array.from(tests, ([exponent, done]) => `M${exponent} at ${formatShare(done)}`).join(", ") || "none";
+function describeTests({ tests, folder }: Folder): string {
+	const saved = Array.from(tests, ([exponent, done]) => `M${exponent} at ${formatShare(done)}`).join(", ") || "none";
+	const markers = (["paused", "leaving"] as const).filter((marker) => hasMarker(folder, marker));
+	return [saved, ...markers].join("; ");
 }
 
 function advice(all: readonly Folder[]): string[] {
@@ -103,6 +106,10 @@ function advice(all: readonly Folder[]): string[] {
 		const problem = isJobGone ? `No job will continue ${tests}` : `Nothing is working on ${tests}`;
 		const condition = folders.some(({ mayBeQueued }) => mayBeQueued) ? "Unless a job is waiting to do so" : "To resume";
 		lines.push(`${problem}. ${condition}, ${remedy(folders)}.`);
+		const ofNode = folders.find(({ kind }) => kind === "node");
+		if (isJobGone && ofNode !== undefined) {
+			lines.push(`Or let a running job continue: gimps-node drop ${leftIn(ofNode)[0]} --take-over`);
+		}
 	}
 	return lines;
 }

@@ -1,11 +1,23 @@
 // The commands leave and drop, with which the owner of a running node gives up work.
 import { parseOption, UsageError } from "../config/reading.ts";
 import { integer } from "../config/values.ts";
-import type { Request } from "../control/channel.ts";
+import type { Answer } from "../control/channel.ts";
+import { hasMarker } from "../control/markers.ts";
+import { savedShares } from "../engine/saved-work.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { askNodes, describeNoNode, LOCAL_NODE_OPTIONS, type NodeChoice, select, textOfAnswers } from "./local-nodes.ts";
+import { deliver } from "./lasting-requests.ts";
+import {
+	ask,
+	askNodes,
+	describeNoNode,
+	labelled,
+	LOCAL_NODE_OPTIONS,
+	select,
+	type Selection,
+	textOfAnswers,
+} from "./local-nodes.ts";
 
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
@@ -15,7 +27,8 @@ export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 			.option("undo", switchOption("stay, and take new tests again"))
 			.example("$0 leave", "for the node that was started in this folder"),
 	handler: async (config, { undo }) => {
-		await send(config, { command: "leave", undo });
+		const selection = await select(config);
+		report(selection, await deliver(selection, { command: "leave", undo }));
 	},
 });
 
@@ -30,26 +43,53 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 				describe: "the exponent, as status shows it; with --take-over also the name of a member",
 			})
 			.option("undo", switchOption("let the node test this exponent again"))
-			.option("take-over", switchOption("drop the reservation of a member who has gone, and test the exponent here"))
+			.option(
+				"take-over",
+				switchOption(
+					"drop the reservation of a member who has gone, and test the exponent here: from its save, if its folder is in the data folder",
+				),
+			)
 			.example("$0 drop 160000103", "leave this exponent to other nodes")
 			.example("$0 drop Sophie --take-over", "test all exponents that Sophie had begun"),
 	handler: async (config, { exponent: text, undo, "take-over": takesOver }) => {
 		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT ends such a test");
-		if (takesOver && !/^M?[\d,]+$/i.test(text)) return send(config, { command: "take-over", target: text });
+		const selection = await select(config);
+		if (takesOver && !/^M?[\d,]+$/i.test(text)) return report(selection, await takeOver(selection, text));
 		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
 			source: "exponent",
 			text: text.replace(/^M|,/gi, ""),
 		});
-		return send(config, takesOver ? { command: "take-over", target: exponent } : { command: "drop", exponent, undo });
+		if (takesOver) return report(selection, await takeOver(selection, exponent));
+		const isAnyRunning = selection.runningNodes.length > 0;
+		report(selection, isAnyRunning ? await askNodes(selection, { command: "drop", exponent, undo }) : []);
 	},
 });
 
-async function send(choice: NodeChoice, request: Request): Promise<void> {
-	const selection = await select(choice);
-	if (selection.hasWork && selection.runningNodes.length === 0) {
-		throw new CommandError(
-			`${describeNoNode(selection)}; for gimps-node work, use its option --give-back, or edit worktodo.txt`,
-		);
+/** Only one node must take the tests. Those that are not paused, and have the least work left, are asked first. */
+async function takeOver({ runningNodes }: Selection, target: number | string): Promise<Answer[]> {
+	const candidates = await Promise.all(
+		runningNodes.map(async ({ name, folder }) => {
+			const testsLeft = (await savedShares(folder)).values().reduce((sum, done) => sum + 1 - done, 0);
+			return { name, folder, testsLeft, isPaused: hasMarker(folder, "paused") };
+		}),
+	);
+	candidates.sort((a, b) => Number(a.isPaused) - Number(b.isPaused) || a.testsLeft - b.testsLeft);
+	const refusals = new Map<string, Answer>();
+	for (const { name, folder } of candidates) {
+		const answer = await ask(folder, { command: "take-over", target });
+		const shown = labelled(answer, candidates.length > 1 ? name : undefined);
+		if (answer.isRefused !== true || answer.isFinal === true) return [shown];
+		refusals.set(answer.lines.join(), shown);
 	}
-	process.stderr.write(textOfAnswers(await askNodes(selection, request)));
+	return [...refusals.values()];
+}
+
+/** Throws CommandError if there was nobody to ask, or all have refused. */
+function report(selection: Selection, answers: readonly Answer[]): void {
+	if (answers.length === 0) {
+		const hasWork = selection.occupants.some(({ kind }) => kind === "work");
+		const hint = hasWork ? "; for gimps-node work, use its option --give-back, or edit worktodo.txt" : "";
+		throw new CommandError(describeNoNode(selection) + hint);
+	}
+	process.stderr.write(textOfAnswers(answers));
 }

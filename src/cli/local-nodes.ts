@@ -99,10 +99,15 @@ export async function askNodes(selection: Selection, request: Request): Promise<
 	return Promise.all(
 		runningNodes.map(async ({ name, folder }) => {
 			const answer = await ask(folder, request);
-			const prefix = runningNodes.length > 1 ? `${name}: ` : "";
-			return { ...answer, lines: answer.lines.map((line) => sanitize(prefix + line)) };
+			return labelled(answer, runningNodes.length > 1 ? name : undefined);
 		}),
 	);
+}
+
+/** Makes the answer safe to print, with the name of its folder before each line if one is given. */
+export function labelled(answer: Answer, name: string | undefined): Answer {
+	const prefix = name === undefined ? "" : `${name}: `;
+	return { ...answer, lines: answer.lines.map((line) => sanitize(prefix + line)) };
 }
 
 /** The answers as text. Throws CommandError if all nodes have refused. */
@@ -114,7 +119,7 @@ export function textOfAnswers(answers: readonly Answer[]): string {
 
 /** Asks the process that has locked the folder. `subject` names it if it cannot be asked. */
 export async function ask(folder: string, request: Request, subject = `the node in ${folder}`): Promise<Answer> {
-	const fail = (problem: string): Answer => refuse(`${subject} ${problem}`);
+	const fail = (problem: string): Answer => ({ ...refuse(`${subject} ${problem}`), isUnreached: true });
 	const host = remoteHolder(folder)?.host;
 	const pid = lockHolder(folder);
 	if (host === undefined && processStat(pid)?.isStopped === true) {

@@ -1,12 +1,13 @@
 // The commands pause and resume, for nodes and for `gimps-node work`. Whatever runs in the folder is
-// asked, and answers. For `work` they also take effect if it is started later.
+// asked, and answers. For `work` and for a job in a queue they also take effect if it is started later.
 import { join } from "node:path";
 import { type Answer, hasChannel, say } from "../control/channel.ts";
 import { hasMarker, setMarker } from "../control/markers.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isInUse } from "../storage/idle-folders.ts";
 import { type Command, defineCommand } from "./command.ts";
-import { ask, askNodes, describeNoNode, LOCAL_NODE_OPTIONS, select, textOfAnswers } from "./local-nodes.ts";
+import { deliver } from "./lasting-requests.ts";
+import { ask, describeNoNode, LOCAL_NODE_OPTIONS, select, textOfAnswers } from "./local-nodes.ts";
 import { checkFolder, currentStatus } from "./work/folder-report.ts";
 import { DATA_DIR } from "../control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";
@@ -30,8 +31,9 @@ function define(command: "pause" | "resume", describe: string): Command {
 			const isNodeNamed = argv["data-dir"] !== undefined || config.node !== null;
 			const choice = isNodeNamed || dir === "." ? config : { ...config, "data-dir": join(dir, DATA_DIR) };
 			const selection = await select(choice);
-			const hasNodes = isNodeNamed || selection.runningNodes.length > 0;
-			const answers = hasNodes ? await askNodes(selection, { command }) : [];
+			const answers = await deliver(selection, { command }, { includesWork: argv["data-dir"] === undefined });
+			const hasNodes = answers.length > 0;
+			if (isNodeNamed && !hasNodes) throw new CommandError(describeNoNode(selection));
 			const hasWork = !isNodeNamed && selection.hasWork;
 			if (!hasNodes && !hasWork) answers.push(say(describeNoNode(selection)));
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));

@@ -28,7 +28,7 @@ import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
 import { truncate, openScreen } from "./terminal/screen.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
-import { askWork, checkFolder, workReport } from "./work/folder-report.ts";
+import { checkFolder, workReports } from "./work/folder-report.ts";
 
 const WATCH_INTERVAL_MS = 2_000;
 
@@ -72,14 +72,16 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		const number = /^\d+$/.test(argv.address ?? "") ? Number(argv.address) : null;
 		const query = { config, number, isJson: argv.json, isFolderNamed: argv["data-dir"] !== undefined };
 		if (argv.dir !== undefined && argv.watch) checkFolder(argv.dir);
-		const renderWork = async (dir: string): Promise<string> => workReport(dir, argv.json, await askWork(dir));
+		const renderWork = (dir: string): Promise<string> => workReports(dir, argv.json, config.node);
 		const renderState = async (maxWidth: number): Promise<string> => {
 			if (argv.dir !== undefined && !argv.watch) checkFolder(argv.dir);
 			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
 			const selection = await select({ ...config, node: number ?? config.node });
 			if (exponent !== null) return textOfAnswers(await askNodes(selection, { command: "explain", exponent }));
 			const nodes = findStates(query, selection).then((report) => formatReport(report, argv.json, maxWidth));
-			if (argv["http"] !== undefined || !selection.hasWork) return nodes;
+			const wantsNodes = query.isFolderNamed || (argv.json && selection.runningNodes.length > 0);
+			const hasWork = selection.hasWork || (!wantsNodes && selection.chosen.some(({ kind }) => kind === "work"));
+			if (argv["http"] !== undefined || !hasWork) return nodes;
 			// The work in the current folder is followed by any running nodes.
 			const isMissed = !argv.json && selection.runningNodes.length > 0;
 			const ofNodes = await nodes.catch(ifNoAnswer((message) => (isMissed ? `${message}\n` : "")));

@@ -73,3 +73,6 @@ function skeleton(name: string): string {
 		.replaceAll(/[^\p{L}\p{N}]|\p{Default_Ignorable_Code_Point}/gu, "");
 	return Array.from(letters, (letter) => LATIN.get(letter) ?? letter).join("");
 }
+
+/** What `join --job` calls a node by default. */
+export const JOB_NAME = /^job-\d+$/;

@@ -278,7 +278,8 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 });
 
 export type NodeConfig = Config<typeof NODE_OPTIONS> & {
-	/** Only the command join has this option (cli/club/join.ts). */
+	/** Only the command join has these two options (cli/club/join.ts). */
+	readonly "stay-after-leave"?: boolean;
 	readonly job?: number | null;
 	/** Set by join if `advertise` is the address that this machine happens to have now. */
 	readonly followsOwnAddress?: boolean;

@@ -31,6 +31,10 @@ export type Request =
 export interface Answer {
 	readonly lines: readonly string[];
 	readonly isRefused?: boolean;
+	/** Set with a refusal that does not come from the node, because it could not be asked. */
+	readonly isUnreached?: boolean;
+	/** Set with a refusal that the other nodes of the folder would repeat. */
+	readonly isFinal?: boolean;
 	readonly state?: NodeState;
 	/** What `gimps-node work` gives in place of a state. */
 	readonly work?: unknown;

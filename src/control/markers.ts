@@ -7,7 +7,7 @@ import { isOutOfReach } from "../platform/write-fence.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { StorageError } from "../storage/types.ts";
 
-type Marker = "paused" | "leaving";
+export type Marker = "paused" | "leaving";
 
 export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker));

@@ -67,6 +67,27 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 	return Promise.all([...nodesIn(dataDir), ...workIn(dir)].filter(only).map(locate));
 }
 
+/** The jobs that belong to the same arrays as these occupants, and still wait for their first start. */
+export async function findUnstartedJobs(occupants: readonly Occupant[]): Promise<Occupant[]> {
+	const inArrays = occupants.filter(({ job, number }) => job?.index === String(number));
+	if (inArrays.length === 0) return [];
+	const byArray = new Map(inArrays.map((occupant) => [occupant.job!.id, occupant]));
+	const started = new Set(
+		occupants.filter((each) => each.job !== undefined || isRunning(each)).map(({ name }) => name),
+	);
+	return ((await queuedJobs()) ?? []).flatMap((job): Occupant[] => {
+		const sibling = byArray.get(job.id);
+		if (sibling === undefined || job.index === null) return [];
+		const { kind } = sibling;
+		const name = `${kind}-${job.index}`;
+		if (started.has(name)) return [];
+		const folder = kind === "node" ? join(sibling.folder, "..", name) : join(sibling.folder, "../..", name, DATA_DIR);
+		return [
+			{ kind, name, number: Number(job.index), folder, state: "queued", host: undefined, job, mayBeQueued: false },
+		];
+	});
+}
+
 export function isRunning({ state }: Occupant): boolean {
 	return state === "here" || state === "elsewhere";
 }

@@ -23,12 +23,15 @@ export interface Job {
 export function noteJob(folder: string): void {
 	const { SLURM_JOB_ID, SLURM_ARRAY_JOB_ID, SLURM_ARRAY_TASK_ID: index = null } = process.env;
 	const id = SLURM_ARRAY_JOB_ID ?? SLURM_JOB_ID;
-	const file = join(folder, JOB_FILE);
-	attempt(() => {
-		if (id === undefined) return rmSync(file, { force: true });
-		const job: Job = { id, index, workDir: process.cwd() };
-		writeAtomicallySync(file, `${JSON.stringify(job)}\n`, { isDurable: false });
-	}, undefined);
+	if (id === undefined) attempt(() => rmSync(join(folder, JOB_FILE), { force: true }), undefined);
+	else storeJob(folder, { id, index, workDir: process.cwd() });
+}
+
+export function storeJob(folder: string, job: Job): void {
+	attempt(
+		() => writeAtomicallySync(join(folder, JOB_FILE), `${JSON.stringify(job)}\n`, { isDurable: false }),
+		undefined,
+	);
 }
 
 /** The job that used the folder last; undefined if that was not a job. */
@@ -37,9 +40,9 @@ export function lastJobIn(folder: string): Job | undefined {
 	return typeof job.id === "string" ? job : undefined;
 }
 
-/** This user's jobs that wait or run. Undefined if Slurm cannot be asked from here. */
+/** This user's jobs that wait, run or are ending, as before a requeueing. Undefined if Slurm cannot be asked from here. */
 export async function queuedJobs(): Promise<Job[] | undefined> {
-	const args = ["--me", "--noheader", "--array", "--states=PD,R,S,CF,RQ", "--format=%F|%K|%Z"];
+	const args = ["--me", "--noheader", "--array", "--states=PD,R,S,CF,CG,RQ,RH", "--format=%F|%K|%Z"];
 	const options = { timeout: SQUEUE_TIMEOUT_MS, maxBuffer: 2 ** 26 };
 	const answer = await promisify(execFile)("squeue", args, options).catch(() => undefined);
 	return answer?.stdout

@@ -54,6 +54,7 @@ export function runNode(
 	const lease: LeaseOptions = {
 		signal: stopping.signal,
 		onWait: (holder, seconds) => emit("folder-locked", { holder, seconds_to_go: seconds }),
+		onBusy: (reason) => emit("ledger", { ledger: `${reason}: this requeued job waits until it is free` }),
 		onAway: (seconds) => emit("folder-away", { folder: nodeFolder(config), seconds_to_go: seconds }),
 		onBack: (isRemounted) => {
 			emit("folder-back", { folder: nodeFolder(config) });
@@ -83,7 +84,8 @@ export function runNode(
 				void daemon.done().then(() => stop("done"));
 				void daemon.gaveUp().then(() => stop("gave-up"));
 			}
-			void daemon.left().then(() => stop("requested"));
+			const left = daemon.left();
+			if (config["stay-after-leave"] !== true) void left.then(() => stop("requested"));
 			const reason = await Promise.race([stopRequested, daemon.keySpent(), remount.promise]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;

@@ -3,7 +3,7 @@
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, type TestContext, test, vi } from "vitest";
-import type { DaemonProcess, ProcessOptions } from "./daemon-process.ts";
+import { CLI, type DaemonProcess, type ProcessOptions } from "./daemon-process.ts";
 import { descendants } from "./process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "./shared-disk.ts";
 import { TestBed } from "./test-bed.ts";
@@ -17,6 +17,12 @@ vi.setConfig({ testTimeout: 240_000 });
 /** A known prime whose test takes minutes. */
 const EXPONENT = 3_021_377;
 const HUNT = `--from ${EXPONENT} --to ${EXPONENT} --prove-above 0 --generate-every 0 --throttle 10`;
+
+/** A host that shares this one's file locks. */
+function withSharedLocks(name: string): ProcessOptions {
+	const script = `echo ${name} >/proc/sys/kernel/hostname; ip link set lo up; exec "$@"`;
+	return { program: ["unshare", "--uts", "--net", "sh", "-ec", script, "sh", process.execPath, CLI] };
+}
 
 function setUp({ onTestFinished }: TestContext) {
 	const bed = new TestBed();
@@ -86,6 +92,20 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		await winner.end("SIGTERM");
 		context.expect(winner.log.filter(({ msg }) => msg === "ledger")).toEqual([]);
 		context.expect(await results()).toContain('"exponent":9689');
+	});
+
+	test("goes to a requeued job, which waits while its holder lives, although a hung host keeps its lock", async (context) => {
+		const { node } = setUp(context);
+		const first = node(withSharedLocks("n1"));
+		const { key } = await first.logged("listening");
+		const second = node({ ...withSharedLocks("n2"), env: { SLURM_RESTART_COUNT: "1" } });
+		await until("it waits", () => second.stdout.includes("this requeued job waits"));
+		const wake = suspend(first);
+		await second.logged("folder locked");
+		await second.logged("listening", { key });
+		wake();
+		context.expect(await first.ended).toMatchObject({ code: 1 });
+		context.expect(await second.end("SIGTERM")).toMatchObject({ code: 0 });
 	});
 
 	test("is not written to by a node that wakes up after it has lost it", async (context) => {

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../config/options.ts";
-import { type Config, gatherOptions, optionGroup, readConfig } from "../../config/reading.ts";
+import { type Config, flagOption, gatherOptions, optionGroup, readConfig } from "../../config/reading.ts";
 import { integer } from "../../config/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
@@ -25,6 +25,9 @@ const JOIN_OPTIONS = {
 			help: "number of a job on a cluster, which keeps the folder node-N and the name job-N on any host, and takes a free port",
 			read: integer(0, Number.MAX_SAFE_INTEGER),
 		},
+		"stay-after-leave": flagOption(
+			"after leave, idle instead of exiting, also after a restart: for a pod, which would be started again",
+		),
 	}),
 };
 

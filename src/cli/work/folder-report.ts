@@ -2,10 +2,13 @@
 // files in the folder, so it also works while `gimps-node work` is not running. Work that runs on
 // this host is also asked, since on a full disk its status file goes stale.
 import { existsSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { UsageError } from "../../config/reading.ts";
 import { hasChannel } from "../../control/channel.ts";
+import { hasMarker } from "../../control/markers.ts";
+import { describeWhereabouts, findOccupants, type Occupant } from "../../control/occupants.ts";
+import { oldLockWarnings } from "../../gimps/file-lock.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, uploadState } from "../../gimps/upload-state.ts";
@@ -33,13 +36,25 @@ export function currentStatus(folder: string): WorkStatus | undefined {
 }
 
 /** Undefined unless work runs in this folder on this host, and answers. Version 1.1.0 does not. */
-export async function askWork(folder: string): Promise<WorkStatus | undefined> {
+async function askWork(folder: string): Promise<WorkStatus | undefined> {
 	const dataDir = join(folder, DATA_DIR);
 	if (!hasChannel(dataDir) || remoteHolder(dataDir) !== undefined || !isInUse(dataDir)) return undefined;
 	return (await ask(dataDir, { command: "state" })).work as WorkStatus | undefined;
 }
 
-export function workReport(folder: string, isJson: boolean, live?: WorkStatus): string {
+/** The report on the work in `dir`, or else one for each job of an array in it. `index` chooses one job. */
+export async function workReports(dir: string, isJson: boolean, index: number | null): Promise<string> {
+	const all = await findOccupants({ "data-dir": join(dir, DATA_DIR), dir }, { only: ({ kind }) => kind === "work" });
+	const own = all.find(({ number }) => number === null);
+	const jobs = all.filter(({ number }) => (index === null ? own === undefined : number === index));
+	if (jobs.length === 0) return workReport(dir, isJson, await askWork(dir), own);
+	const reports = jobs.map(async (job) =>
+		workReport(dirname(job.folder), isJson, await askWork(dirname(job.folder)), job),
+	);
+	return (await Promise.all(reports)).join(isJson ? "" : "\n");
+}
+
+export function workReport(folder: string, isJson: boolean, live?: WorkStatus, occupant?: Occupant): string {
 	const read = (...names: readonly string[]): string =>
 		fromByteString(attempt(() => readText(join(folder, ...names)), ""));
 	const status = live ?? currentStatus(folder);
@@ -61,13 +76,14 @@ export function workReport(folder: string, isJson: boolean, live?: WorkStatus): 
 		unsent: { results: upload.unsent.length, proofs: upload.proofs },
 		rejected: upload.rejected.size,
 		// The status of an earlier version has none.
-		warnings: status?.warnings ?? [],
+		warnings: [...(status?.warnings ?? []), ...oldLockWarnings(folder)],
+		...(occupant?.number != null && { folder, state: occupant.state }),
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings } = report;
 	return [
-		`folder   ${folder}: ${running ? (paused ?? "working") : "not running; start it again with: gimps-node work"}`,
+		`folder   ${folder}: ${running ? (paused ?? "working") : describeIdle(occupant)}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
@@ -76,6 +92,14 @@ export function workReport(folder: string, isJson: boolean, live?: WorkStatus): 
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");
+}
+
+function describeIdle(occupant: Occupant | undefined): string {
+	if (occupant?.job === undefined) return "not running; start it again with: gimps-node work";
+	if (occupant.state === "elsewhere") return `no recent status from ${occupant.host}`;
+	return (
+		describeWhereabouts(occupant) + (hasMarker(occupant.folder, "paused") ? "; paused until gimps-node resume" : "")
+	);
 }
 
 function describeWorker({ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number]): string {

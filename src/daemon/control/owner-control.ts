@@ -9,7 +9,7 @@ import { type Answer, refuse, type Request, say, serveChannel } from "../../cont
 import type { RecentEvents } from "../../reports/recent-events.ts";
 import { explainExponent } from "./explain.ts";
 import { hasMarker, setMarker } from "../../control/markers.ts";
-import { takeOver } from "./take-over.ts";
+import { TakeOver } from "./take-over.ts";
 import type { PauseGate } from "./pause-gate.ts";
 import { createPauses, type Pauses } from "../../control/pauses.ts";
 import { noteJob } from "../../control/slurm-queue.ts";
@@ -27,6 +27,8 @@ export class OwnerControl {
 	readonly #isShared: boolean;
 	readonly #pauses: Pauses;
 	readonly #hasWorkers: boolean;
+	readonly #staysAfterLeave: boolean;
+	readonly #takeOvers: TakeOver;
 	/** Resolves once the node has loaded its results. */
 	readonly #loaded = Promise.withResolvers<{ readonly readNodeState: () => NodeState; readonly club: Club }>();
 	#closeChannel: (() => void) | undefined;
@@ -36,6 +38,8 @@ export class OwnerControl {
 		this.#folder = nodeFolder(config);
 		this.#isShared = config.search === "shared";
 		this.#hasWorkers = config.workers > 0;
+		this.#staysAfterLeave = config["stay-after-leave"] === true;
+		this.#takeOvers = new TakeOver(config, node);
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",
@@ -90,9 +94,9 @@ export class OwnerControl {
 		this.#closeChannel = undefined;
 	}
 
-	/** The next start searches again. */
+	/** The next start searches again, unless it may come without the owner asking for it. */
 	onLeft(): void {
-		setMarker(this.#folder, "leaving", false);
+		if (!this.#staysAfterLeave) setMarker(this.#folder, "leaving", false);
 		this.#node.recorder.write("left", {});
 	}
 
@@ -119,7 +123,7 @@ export class OwnerControl {
 			case "drop":
 				return this.#onceStored(this.#drop(request.exponent, !request.undo));
 			case "take-over":
-				return this.#onceStored(this.#takeOver(request.target, club));
+				return this.#onceStored(await this.#takeOver(request.target, club));
 			case "download-proof":
 				if (this.#node.core.status().links.length === 0) return refuse("no peer is connected");
 				this.#node.feed({ type: "download-proof", key: request.key, proof: request.proof });
@@ -151,11 +155,12 @@ export class OwnerControl {
 		if (!isLeaving) return say("the node stays", ...caveats);
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
 		const copies = [...(await this.#describeSoleCopies()), ...(await this.#describeCopiesOfClub(club))];
+		const ends = this.#staysAfterLeave ? "stays idle" : "exits";
 		if (begun.length === 0) {
-			return say("the node takes no new tests, has none to finish, and exits", ...copies, ...caveats);
+			return say(`the node takes no new tests, has none to finish, and ${ends}`, ...copies, ...caveats);
 		}
 		return say(
-			`the node takes no new tests, and exits after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
+			`the node takes no new tests, and ${ends} after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
 			"gimps-node drop EXPONENT ends a test at once",
 			...copies,
@@ -220,12 +225,12 @@ export class OwnerControl {
 		);
 	}
 
-	#takeOver(target: number | string, club: Club): Answer {
+	async #takeOver(target: number | string, club: Club): Promise<Answer> {
 		const view = club.observe();
 		if (view === null) return NOT_SHARED;
 		if (!this.#hasWorkers) return refuse("this node has no workers: run the command on a machine that tests");
 		if (this.#node.core.isLeaving) return refuse("the node is leaving: run gimps-node leave --undo first");
-		return takeOver(target, view, this.#node);
+		return this.#takeOvers.request(target, view);
 	}
 
 	#explain(exponent: number, state: NodeState): Answer {

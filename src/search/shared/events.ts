@@ -227,7 +227,7 @@ export type SharedInput =
 	/** The user wants the node never to test this exponent, or takes that back. */
 	| { readonly type: "drop-test"; readonly exponent: number; readonly isDropped: boolean }
 	/** The user wants the node to test this exponent, although others have reserved it. */
-	| { readonly type: "take-over"; readonly exponent: number }
+	| { readonly type: "take-over"; readonly exponent: number; readonly savedShare?: number }
 	| { readonly type: "linked"; readonly partner: Partner }
 	| { readonly type: "unlinked"; readonly link: number }
 	| { readonly type: "shared-message"; readonly from: Partner; readonly message: SharedPayload }

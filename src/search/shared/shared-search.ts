@@ -328,7 +328,7 @@ export class SharedSearch {
 				else scheduler.begun.dropped.delete(input.exponent);
 				return this.#agenda.store(now, { isUrgent: true });
 			case "take-over":
-				scheduler.begun.takeOver(now, input.exponent);
+				scheduler.begun.takeOver(now, input.exponent, input.savedShare);
 				return this.#agenda.store(now, { isUrgent: true });
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);

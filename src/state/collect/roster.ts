@@ -1,7 +1,7 @@
 // What each member of a club is doing, as far as this node can tell, and the rows in which the
 // overview lists them. Pure.
 import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
-import { memberLabel, memberNames } from "../../common/member-names.ts";
+import { JOB_NAME, memberLabel, memberNames } from "../../common/member-names.ts";
 import { blockOf } from "../../search/blocks.ts";
 import type { MemberStatus } from "../../search/member-status.ts";
 import type { KeyStatus } from "../../search/shared/status.ts";
@@ -10,8 +10,7 @@ import type { KeyStatus } from "../../search/shared/status.ts";
 const IDLE_AFTER_SECONDS = 60;
 /** With fewer exponents left, there may be no work for everybody. */
 const PLENTY_OF_EXPONENTS = 100;
-/** What `join --job` calls a node by default. These share a row too. */
-const JOB_NAME = /^job-\d+$/;
+/** The jobs of a hunt share a row too. */
 const ALL_JOBS = "job-*";
 
 export type Range = Pick<MemberStatus, "from" | "to">;

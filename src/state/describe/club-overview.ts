@@ -1,5 +1,6 @@
 // What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
 // and what its members are doing.
+import { JOB_NAME } from "../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../search/limits.ts";
 import type { Activity, ClubMember } from "../node-state.ts";
 import {
@@ -129,7 +130,8 @@ export function reservationTable({ club, search }: ShownState): OverviewTable {
 	const { reservations = [], reservations_omitted: omitted = 0 } = club ?? {};
 	const shown = reservations.slice(0, MAX_RESERVATION_ROWS);
 	const place = search.workers > 0 ? "here" : "on a machine with workers";
-	const abandoned = reservations.find(({ activity }) => activity === "silent");
+	// A silent job may only be waiting in the queue, which its peers cannot see.
+	const abandoned = reservations.find(({ activity, member }) => activity === "silent" && !JOB_NAME.test(member));
 	return {
 		title: "Reserved by others",
 		columns: ["Number", "Member", "Last reported", "Expires"],

@@ -177,15 +177,16 @@ export class BegunTests {
 
 	/**
 	 * Reserves an exponent of a member who has gone, and tests it before any new one. If that member
-	 * returns, it answers with its progress, and the usual rule decides who continues.
+	 * returns, it answers with its progress, and the usual rule decides who continues. A test with a
+	 * save is taken even if nobody reserves it.
 	 */
-	takeOver(now: number, exponent: number): void {
+	takeOver(now: number, exponent: number, savedShare = 0): void {
 		const rivals = this.#dependencies.reservations.rivalsOf(now, exponent);
 		const earlier = this.#entries.get(exponent);
-		if (rivals.length === 0 || (earlier !== undefined && earlier.isLeft !== true)) return;
-		const ignoresUntil = Math.max(...rivals.map(({ writtenAt }) => writtenAt));
+		if ((rivals.length === 0 && savedShare === 0) || (earlier !== undefined && earlier.isLeft !== true)) return;
+		const ignoresUntil = Math.max(0, ...rivals.map(({ writtenAt }) => writtenAt));
 		this.dropped.delete(exponent);
-		this.restore([{ exponent, reason: "own-block", done: earlier?.done ?? 0, ignoresUntil }]);
+		this.restore([{ exponent, reason: "own-block", done: Math.max(earlier?.done ?? 0, savedShare), ignoresUntil }]);
 		this.update(now);
 	}
 

@@ -1,0 +1,63 @@
+// Delivers pause, resume and leave to the nodes and jobs of a folder. Those that run are asked. A job
+// that waits in Slurm's queue, or cannot be reached, gets a marker, which it finds at its next start.
+import { type Answer, refuse, say } from "../control/channel.ts";
+import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
+import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
+import { lastJobIn, storeJob } from "../control/slurm-queue.ts";
+import { ask, labelled, type Selection } from "./local-nodes.ts";
+
+type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };
+
+interface Wish {
+	readonly marker: Marker;
+	readonly isSet: boolean;
+	/** What the job then does at its next start. */
+	readonly effect: string;
+}
+
+const WISHES = {
+	pause: { marker: "paused", isSet: true, effect: "is paused, until gimps-node resume" },
+	resume: { marker: "paused", isSet: false, effect: "continues" },
+	leave: { marker: "leaving", isSet: true, effect: "finishes its begun tests, and exits" },
+	stay: { marker: "leaving", isSet: false, effect: "takes new tests" },
+} as const satisfies Record<string, Wish>;
+
+/** Empty if the request concerns nobody. The work in the folder itself is left to the caller. */
+export async function deliver(
+	selection: Selection,
+	request: LastingRequest,
+	{ includesWork = false } = {},
+): Promise<Answer[]> {
+	const { chosen, node, occupants } = selection;
+	const wish: Wish = WISHES[request.command === "leave" && request.undo ? "stay" : request.command];
+	const unstarted = wish.isSet ? await findUnstartedJobs(occupants) : [];
+	const recipients = [...chosen, ...unstarted.filter(({ number }) => node === null || number === node)]
+		.filter(({ kind, number }) => kind === "node" || (includesWork && number !== null))
+		.filter((occupant) => isConcerned(occupant, wish));
+	return Promise.all(
+		recipients.map(async (occupant) => {
+			const needsName = recipients.length > 1 || !isRunning(occupant);
+			return labelled(await deliverTo(occupant, request, wish), needsName ? occupant.name : undefined);
+		}),
+	);
+}
+
+/** A cancelled job must lose its marker too, or it would idle when it is submitted again. */
+function isConcerned({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: Wish): boolean {
+	if (state !== "stopped" || mayBeQueued) return true;
+	return (job !== undefined || kind === "work") && !isSet && hasMarker(folder, marker);
+}
+
+async function deliverTo(occupant: Occupant, request: LastingRequest, wish: Wish): Promise<Answer> {
+	const { folder, job, kind } = occupant;
+	let situation = describeWhereabouts(occupant);
+	if (isRunning(occupant)) {
+		const answer = await ask(folder, request, `the ${kind} in ${folder}`);
+		if (answer.isUnreached !== true || job === undefined) return answer;
+		situation = answer.lines.join("; ");
+	}
+	const refusal = setMarker(folder, wish.marker, wish.isSet);
+	if (refusal !== undefined) return refuse(`${situation}; ${refusal}`);
+	if (job !== undefined && lastJobIn(folder) === undefined) storeJob(folder, job);
+	return say(`${situation}; at its next start it ${wish.effect}`);
+}
