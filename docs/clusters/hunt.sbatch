@@ -24,6 +24,7 @@ job=${SLURM_ARRAY_JOB_ID}_$index
 # Copy the arguments. A --program with {card} in it is repeated for each allotted card.
 arguments=()
 programs=0
+workers=$GIMPS_NODE_WORKERS
 chooses_cores=$GIMPS_NODE_CORES$GIMPS_NODE_WORKERS$GIMPS_NODE_THREADS
 while (($#)); do
 	case $1 in
@@ -38,6 +39,8 @@ while (($#)); do
 		;;
 	*)
 		[[ ! $1 =~ ^--(cores|workers|threads)(=|$) ]] || chooses_cores=yes
+		[[ $1 != --workers ]] || workers=$2
+		[[ $1 != --workers=* ]] || workers=${1#*=}
 		arguments+=("$1")
 		shift
 		;;
@@ -60,6 +63,11 @@ fi
 export GIMPS_NODE_EXIT_WHEN_DONE=true
 if [[ ${arguments[0]} == join ]]; then
 	export GIMPS_NODE_JOB=$index
+	# Jobs that start after the end of the range learn of it from the always-on member.
+	if [[ $workers == 0 && $programs == 0 && ! $GIMPS_NODE_PROGRAM ]]; then
+		GIMPS_NODE_EXIT_WHEN_DONE=false
+		note "this is the always-on member: it stays after the range, until you run scancel $job"
+	fi
 else
 	mkdir -p "work-$index" || exit
 	export GIMPS_NODE_DIR=work-$index GIMPS_NODE_COMPUTER=job-$index

@@ -1,4 +1,4 @@
-# Runs a club on Kubernetes. hunting/kubernetes.md in the manual explains it, and says what was tried.
+# Runs a club on Kubernetes. hunting/kubernetes.md in the manual explains it.
 # Set the image, the number of replicas, and the size of a pod and its volume.
 apiVersion: v1
 kind: Service
@@ -40,8 +40,8 @@ spec:
       containers:
         - name: node
           image: registry.example.org/gimps-node
-          # No --exit-when-done: a StatefulSet would start the pod again.
-          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME)]
+          # A StatefulSet restarts a pod that exits, so the node stays after its range, and after `leave`.
+          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME), --stay-after-leave]
           env:
             - name: POD_NAME
               valueFrom:

@@ -62,6 +62,17 @@ function invite(exponent: number): void {
 	expect(invited.status).toBe(0);
 }
 
+/** Runs a command as on the login host, and returns its exit code and its output. */
+async function command(line: string): Promise<string> {
+	const env = { PATH: `${join(folder, "bin")}:${process.env["PATH"]}` };
+	const run = bed.run(line.split(" "), { cwd: folder, env });
+	return `${(await run.ended).code} ${run.stdout}${run.stderr}`;
+}
+
+function setQueue(...indexes: readonly number[]): void {
+	install("squeue", indexes.map((index) => `echo '70|${index}|${folder}'`).join("\n"));
+}
+
 function requeued(): string[] {
 	const file = join(folder, "requeued");
 	return existsSync(file) ? readFileSync(file, "utf8").trim().split("\n") : [];
@@ -141,6 +152,55 @@ describe.skipIf(process.platform !== "linux")("the job script", () => {
 		expect(next.stderr).not.toContain("pausing");
 		expect(await savedShare("work-3/gimps-data")).toBeGreaterThan(saved);
 		expect(requeued()).toEqual(["70_3", "70_3"]);
+	});
+
+	test("pause, resume and status reach an array of `work` in the queue, also before its first start", async () => {
+		await submit(["work"]).ended;
+		setQueue(3, 4);
+		expect(await command("pause")).toMatch(/^0 work-3: job 3 is in the queue.*\nwork-4: job 4 is in the queue.*\n$/);
+		expect(await command("status")).toMatch(/^0 folder +work-3: job 3 is in the queue; paused/);
+		for (const index of [3, 4]) writeFileSync(join(folder, `work-${index}/worktodo.txt`), "Test=607\n");
+		const late = submit(["work"], { SLURM_ARRAY_TASK_ID: "4" });
+		await until("it pauses", () => late.stderr.includes("paused and saved"));
+		await command("resume");
+		for (const job of [late, submit(["work"])]) {
+			await job.ended;
+			expect(job.stdout).toContain('"exponent":607');
+		}
+	});
+
+	test("another job takes over the test of a cancelled job, but not of a queued one", async () => {
+		invite(SHORT);
+		const args = ["join", "club.txt", "--prove-above", "0", "--nice", "0"];
+		const first = submit([...args, "--throttle", "10"]);
+		const residues = join(folder, `gimps-data/node-3/tests/M${SHORT}-prp-residues`);
+		await until("a residue is stored", () => readdirSync(residues).length > 0);
+		await first.end("SIGUSR1");
+		setQueue(3, 4);
+		await command("pause --node 4");
+		const heir = submit(args, { SLURM_ARRAY_TASK_ID: "4" });
+		await until("it takes commands", () => existsSync(join(folder, "gimps-data/node-4/control")));
+		expect(await command("drop node-3 --take-over")).toMatch(/^1 .*job 3 is in the queue/);
+		setQueue(4);
+		expect(await command("drop node-3 --take-over")).toContain(`M${SHORT} continues at`);
+		expect(await savedShare("gimps-data/node-4")).toBe(await savedShare("gimps-data/node-3"));
+		await command("resume");
+		await until("the prime has its proof", () =>
+			existsSync(join(folder, `gimps-data/node-4/proofs/primes/M${SHORT}.proof`)),
+		);
+		expect(heir.stdout).not.toContain("from the beginning");
+	});
+
+	test("the always-on member does not end with the range, but leaves if it is told so in the queue", async () => {
+		invite(9_689);
+		await submit(["join", "club.txt"]).ended;
+		const member = await submit(["join", "club.txt", "--workers=0", "--http", "0"]).listening();
+		await member.logged("range settled");
+		expect(await command("status --node 3")).toContain("relaying");
+		await member.end("SIGUSR1");
+		setQueue(3);
+		expect(await command("leave")).toMatch(/^0 node-3: job 3 is in the queue/);
+		await submit(["join", "club.txt", "--workers", "0"]).logged("node left");
 	});
 
 	test.for([

@@ -33,7 +33,9 @@ test("the service and the policy select the pods, and open only the port for pee
 	expect(policy.spec.ingress).toEqual([{ ports: [{ port: portNamed("peers") }] }]);
 });
 
-test("its pods meet, pass their probes, share a range, and keep their keys", async ({ skip }) => {
+test("its pods meet, pass their probes, share a range, keep their keys, and do not rejoin after leave", async ({
+	skip,
+}) => {
 	const reason = labSkipReason();
 	skip(reason !== undefined, reason);
 	const folder = bed.folder();
@@ -67,13 +69,17 @@ test("its pods meet, pass their probes, share a range, and keep their keys", asy
 
 	const { key, name } = await pods[1].logged("listening");
 	expect(name).toBe(names[1]);
+	await bed.run(["leave", "--data-dir", join(folder, `data-${names[1]}`)]).ended;
+	await pods[1].logged("node left");
 	process.kill(descendants(pods[1].pid)[0]!, "SIGTERM");
 	expect((await pods[1].ended).code).toBe(0);
-	await (await start(1)).logged("listening", { key, name });
+	const restarted = await start(1);
+	await restarted.logged("listening", { key, name });
+	await restarted.logged("node left");
 });
 
 function sectionOfManual(): string {
-	return readFileSync(`${ROOT}docs/hunting/kubernetes.md`, "utf8").split("## Kubernetes")[1]!;
+	return readFileSync(`${ROOT}docs/hunting/kubernetes.md`, "utf8");
 }
 
 /** This clone stands in for the image, in a read-only root folder with the system's libraries. */
