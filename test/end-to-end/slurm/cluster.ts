@@ -5,6 +5,7 @@ import { spawnSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../src/common/attempt.ts";
 import { DaemonProcess, ROOT } from "../daemon-process.ts";
 import { labSkipReason, NetworkLab } from "../network-lab.ts";
 import { descendants } from "../process-tree.ts";
@@ -44,8 +45,8 @@ export class SlurmCluster {
 	}
 
 	/** Starts a shell command on the login host, as an ordinary user in the home folder. */
-	spawn(command: string): DaemonProcess {
-		const user = `setpriv --reuid=${USER_ID} --regid=${USER_ID} --clear-groups`;
+	spawn(command: string, userId = USER_ID): DaemonProcess {
+		const user = `setpriv --reuid=${userId} --regid=${userId} --clear-groups`;
 		const variables = `HOME=${this.home} PATH=${this.#folder}/bin:/usr/bin:/bin SLURM_CONF=${this.#folder}/slurm.conf`;
 		const script = `hostname login; cd ${this.home}; exec ${user} env -i ${variables} bash -c "$0"`;
 		const program = [...this.#lab.on("login"), "unshare", "--uts", "sh", "-ec", script] as const;
@@ -53,8 +54,8 @@ export class SlurmCluster {
 	}
 
 	/** Like spawn(). Resolves with the output, and rejects if the command fails. */
-	async run(command: string): Promise<string> {
-		const started = this.spawn(command);
+	async run(command: string, userId = USER_ID): Promise<string> {
+		const started = this.spawn(command, userId);
 		const { code } = await started.ended;
 		const output = (started.stdout + started.stderr).trim();
 		if (code !== 0) throw new Error(`${command} exits with ${code}: ${output}`);
@@ -67,6 +68,18 @@ export class SlurmCluster {
 		const daemon = this.#daemons.get(host)!;
 		process.kill(descendants(daemon.pid)[0]!, "SIGKILL");
 		await daemon.ended;
+	}
+
+	/** The host falls silent too, but its processes stay, and keep their locks. crash() ends that. */
+	hang(host: string): void {
+		this.#lab.cut(host);
+		const [, ...pids] = descendants(this.#daemons.get(host)!.pid);
+		for (const pid of pids) attempt(() => process.kill(pid, "SIGSTOP"), true);
+	}
+
+	/** Changes a job or a partition, as the administrator. */
+	async update(settings: string): Promise<void> {
+		await this.run(`scontrol update ${settings}`, 0);
 	}
 
 	boot(host: string): void {

@@ -1,26 +1,31 @@
 // `npm run verify:slurm` follows docs/hunting/slurm.md on a real Slurm (cluster.ts), as an ordinary user:
-// six jobs on three hosts, time limits, a preemption, a killed host, and an array that shrinks. It needs
-// root and Debian's Slurm, and takes about a quarter of an hour.
+// four jobs on three hosts with a small --proof-disk, a pause across a time limit, a cancelled job whose
+// test is taken over, a hung host, a killed host and a preemption. Each fault comes when the one before
+// it is over, so a busy machine only makes it slower. It needs root and Debian's Slurm, and takes about
+// ten minutes.
 import { strict as assert } from "node:assert";
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../src/common/attempt.ts";
+import { lastStoredIteration } from "../../../src/engine/proof/residue-store.ts";
+import { savedShares } from "../../../src/engine/saved-work.ts";
 import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { openFrom } from "../../node/scripted-peers.ts";
 import type { LogLine } from "../daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 
-const JOBS = [1, 2, 3, 4, 5, 6];
+const JOBS = [1, 2, 3, 4];
 /** From 750,000 on, tests are reserved like those of weeks on any machine. */
 const FROM = 750_000;
-/** Until all faults have happened, this throttle makes tests of a minute outlast several jobs. */
-const THROTTLE = 15;
-const EXPONENTS = openFrom(FROM, 8);
+/** While the faults happen, this throttle makes tests of a minute outlast several jobs. */
+const THROTTLE = 10;
+const EXPONENTS = openFrom(FROM, 6);
 const TO = EXPONENTS.at(-1);
-/** A job gets the warning of its time limit after 30 to 60 s. */
-const FRESH_MS = 20_000;
+/** Enough for a test with a proof of power 3, or for three such proofs. */
+const PROOF_DISK_GIB = 0.001_07;
+const TIME_LIMIT_MINUTES = 120;
 const STEP_TIMEOUT_MS = 40 * 60_000;
 
 const reason = slurmSkipReason();
@@ -48,51 +53,30 @@ async function hunt(): Promise<void> {
 	await type(`gimps-node invite club.txt --from ${FROM} --to ${TO} --peers login:5001`);
 	slurm.spawn("exec gimps-node join club.txt --workers 0 --name login --proof-disk 100 >login.log 2>&1");
 	await type("cp ../gimps-node/docs/clusters/hunt.sbatch .");
-	setThrottle(THROTTLE);
-	const script = "hunt.sbatch join club.txt --prove-above 0 --nice 0";
-	const submit = (array: string): Promise<string> =>
-		type(`BASH_ENV=$HOME/throttle.sh sbatch --parsable --array=${array} --time=2 --mem=1G ${script}`);
-	const array = await submit("1-6");
-
-	const isRequeued = (job: number): boolean => textOf(job).includes("stopped; requeueing");
-	await step("each job has reached its time limit", () => JOBS.every(isRequeued));
-	// The script has logged nothing since it started the node.
-	const isRunning = (job: number): boolean => /starts on(?![^]*hunt\.sbatch:)[^]*"listening"/.test(textOf(job));
-	await step(
-		"most tests are past their factoring",
-		() => JOBS.filter((job) => halfDoneTests(job).length > 0).length > 2,
-	);
-	// A job that is about to requeue itself would be gone before Slurm could preempt it.
-	const isFresh = (job: number): boolean => Date.now() - Date.parse(lines(job, "listening").at(-1).time) < FRESH_MS;
-	await step("each job has just started again", () => JOBS.every((job) => isRunning(job) && isFresh(job)));
-
-	const [preempted, crashed, others] = ["n1", "n2", "n3"].map((host) =>
-		JOBS.filter((job) => hostsOf(job).at(-1) === host),
-	);
-	const startsBefore = crashed!.map((job) => lines(job, "listening").length);
-	await type("sbatch --partition=owner --nodelist=n1 --exclusive --output=/dev/null --wrap 'sleep 10'");
-	await slurm.crash("n2");
-	await step("Slurm has preempted n1", () => preempted!.some((job) => textOf(job).includes("DUE TO PREEMPTION")));
-
-	const unfinished = [...preempted!, ...others!].filter((job) => halfDoneTests(job).length > 0).slice(-2);
-	assert(unfinished.length > 0, "no test is half done: this machine needs a lower THROTTLE");
-	await type(`scancel ${unfinished.map((job) => `${array}_${job}`).join(" ")}`);
-	const isDown = async (): Promise<boolean> => (await slurm.run("sinfo -h -n n2 -p idle -o %T")).startsWith("down");
-	await step("Slurm has noticed that n2 is dead", isDown);
-	slurm.boot("n2");
-	await step("the jobs of n2 run again", () =>
-		crashed!.every((job, index) => lines(job, "listening").length > startsBefore[index]!),
-	);
-	const queued = await slurm.run("squeue --noheader --array --format=%K");
-	assert(!unfinished.some((job) => queued.split("\n").includes(String(job))), "a cancelled job has come back");
-	const status = (await type("gimps-node status")).replaceAll(",", "");
-	const unnamed = unfinished.flatMap(halfDoneTests).filter((exponent) => !status.includes(exponent));
-
 	setThrottle(100);
-	await submit(unfinished.join(","));
+	const script = `hunt.sbatch join club.txt --prove-above 0 --nice 0 --proof-disk ${PROOF_DISK_GIB}`;
+	const options = `--parsable --array=${JOBS.join(",")} --time=${TIME_LIMIT_MINUTES} --mem=1G`;
+	const array = await type(`BASH_ENV=$HOME/throttle.sh sbatch ${options} ${script}`);
+	await step("all jobs run", () => JOBS.every((job) => startsOf(job) > 0));
+	await step("a test is half done", () => JOBS.some((job) => halfDoneTests(job).length > 0));
+
+	setThrottle(THROTTLE);
+	await pauseAcrossTimeLimit(array);
+	const cancelled = await cancelAndTakeOver(array);
+	const remaining = JOBS.filter((job) => job !== cancelled);
+	await type("gimps-node resume");
+	await loseTwoHosts(remaining);
+	setThrottle(100);
+	const isTesting = (job: number): boolean => runsOf(job).at(-1).includes("proof planned");
+	await step("the tests continue", () => remaining.some(isTesting));
+	await expectRestart(remaining, "a preemption", () =>
+		type("sbatch --partition=owner --nodes=2 --exclusive --output=/dev/null --wrap true"),
+	);
+
 	await step("the queue is empty", async () => (await slurm.run("squeue --noheader")) === "");
-	assert.deepEqual(unnamed, [], "status did not name these half-done tests");
-	for (const job of JOBS) {
+	assert.equal(startsOf(cancelled), 2, "the cancelled job has come back");
+	for (const job of remaining) {
+		assert.doesNotMatch(textOf(job), /starts from the beginning|its proof failed|is refused/);
 		const starts = lines(job, "listening");
 		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
 		const hosts = new Set(hostsOf(job));
@@ -101,6 +85,67 @@ async function hunt(): Promise<void> {
 		assert(lines(job, "range settled").length > 0, `job ${job} has ended before the range`);
 		assert(lines(job, "cores divided").every(({ workers }) => workers === 1));
 	}
+}
+
+/** Afterwards all jobs run again, and only one is not paused. */
+async function pauseAcrossTimeLimit(array: string): Promise<void> {
+	await type("gimps-node pause");
+	const resumed = JOBS.find((job) => halfDoneTests(job).length > 0)!;
+	await expectRestart(JOBS, "their time limit", async () => {
+		await slurm.update("PartitionName=idle State=DOWN");
+		await slurm.update(`JobId=${array} TimeLimit=2`);
+		const pending = "squeue --noheader --array --states=PD | wc -l";
+		await step("all jobs wait in the queue", async () => Number(await slurm.run(pending)) === JOBS.length);
+		assert.doesNotMatch(await type("gimps-node status"), /take-over|No job will|Nothing is working/);
+		assert.match(await type(`gimps-node resume --node ${resumed}`), /is in the queue/);
+		await slurm.update(`JobId=${array} TimeLimit=${TIME_LIMIT_MINUTES}`);
+		await slurm.update("PartitionName=idle State=UP");
+	});
+	await step("one job continues, and the others are still paused", () =>
+		JOBS.every((job) => (job === resumed ? /"proof planned"/ : /"msg":"[^"]*paused"/).test(runsOf(job).at(-1))),
+	);
+}
+
+/** Returns the cancelled job. */
+async function cancelAndTakeOver(array: string): Promise<number> {
+	const cancelled = JOBS.findLast((job) => halfDoneTests(job).length > 0)!;
+	const exponent = Number(halfDoneTests(cancelled)[0]);
+	await type(`scancel ${array}_${cancelled}`);
+	const queue = "squeue --noheader --array --format=%K";
+	await step("that job has ended", async () => !(await slurm.run(queue)).includes(String(cancelled)));
+	assert.match(await type("gimps-node status"), new RegExp(`No job will continue .*M${exponent}`));
+	const answer = await type(`gimps-node drop job-${cancelled} --take-over`);
+	assert(answer.includes(`M${exponent} continues at`));
+	const heirs = JOBS.filter((job) => lines(job, "test taken over").length > 0);
+	assert.equal(heirs.length, 1);
+	const shareOf = async (job: number): Promise<number> =>
+		(await savedShares(join(testsFolder(job), ".."))).get(exponent)!;
+	assert((await shareOf(heirs[0]!)) >= (await shareOf(cancelled)), "the last save was not taken over");
+	return cancelled;
+}
+
+/** One host hangs with its locks until its jobs run elsewhere. Another is killed, and boots again. */
+async function loseTwoHosts(jobs: readonly number[]): Promise<void> {
+	const hostOf = (job: number): string => hostsOf(job).at(-1);
+	const [hung = "", killed = ""] = new Set(jobs.map(hostOf));
+	const affected = jobs.filter((job) => [hung, killed].includes(hostOf(job)));
+	await expectRestart(affected, `${hung} has hung and ${killed} was killed`, async () => {
+		slurm.hang(hung);
+		await slurm.crash(killed);
+		const state = `sinfo --noheader --nodes=${killed} --partition=idle --format=%T`;
+		await step(`Slurm has given ${killed} up`, async () => (await slurm.run(state)).startsWith("down"));
+		slurm.boot(killed);
+	});
+	await slurm.crash(hung);
+}
+
+async function expectRestart(jobs: readonly number[], cause: string, provoke: () => Promise<unknown>): Promise<void> {
+	const before = jobs.map(startsOf);
+	await provoke();
+	await step(`jobs ${jobs.join(", ")} run again after ${cause}`, async () => {
+		assert.equal(await slurm.run("squeue --noheader --states=FAILED"), "", "a job has failed");
+		return jobs.every((job, index) => startsOf(job) > before[index]!);
+	});
 }
 
 /** A requeued job keeps its arguments, but its shell reads this file again. */
@@ -112,7 +157,7 @@ function setThrottle(percent: number): void {
 function checkStops(): void {
 	let count = 0;
 	for (const job of JOBS) {
-		const runs = textOf(job).split(/^hunt\.sbatch: \S+ job .*$/m);
+		const runs = runsOf(job);
 		const exponentsIn = (run: string, msg: string): unknown[] => linesIn(run, msg).map(({ exponent }) => exponent);
 		for (const [index, run] of runs.entries()) {
 			const signalledAt = Date.parse(/^hunt\.sbatch: (\S+) saving/m.exec(run)?.[1] ?? "");
@@ -120,7 +165,9 @@ function checkStops(): void {
 			const continued = exponentsIn(runs[index + 1] ?? "", "proof planned");
 			const givenUp = exponentsIn(run, "test given up");
 			const exponent = exponentsIn(run, "proof planned").find((each) => !givenUp.includes(each));
-			if (Number.isNaN(signalledAt) || !continued.includes(exponent)) continue;
+			// A paused job has saved before the signal.
+			const isPaused = /"msg":"[^"]*paused"(?![^]*resumed")/.test(run);
+			if (isPaused || Number.isNaN(signalledAt) || !continued.includes(exponent)) continue;
 			// Slurm may signal the compute process a moment before the script reads its clock.
 			const times = [...(saveTimes.get(`${job} ${Number(exponent)}`) ?? [])];
 			// A test that is still being factored may have no such save yet.
@@ -142,6 +189,10 @@ async function checkExport(): Promise<void> {
 	const tests = results.filter(({ worktype }) => String(worktype).startsWith("PRP"));
 	const proofs = readdirSync(join(slurm.home, "for-gimps/proof"));
 	assert.equal(proofs.length, tests.length);
+	assert(
+		results.every(({ status, proof }) => status === "F" || proof !== undefined),
+		"a test has no proof",
+	);
 	for (const proof of proofs) await slurm.run(`gimps-node verify for-gimps/proof/${proof} --nice 0 --data-dir checks`);
 	console.log(`one export has all ${EXPONENTS.length} exponents: ${tests.length} with valid proofs, and factors`);
 }
@@ -163,6 +214,15 @@ async function step(what: string, isDone: () => boolean | Promise<boolean>): Pro
 	console.log(`${new Date().toISOString().slice(11, 19)} ${what}`);
 }
 
+function startsOf(job: number): number {
+	return lines(job, "listening").length;
+}
+
+/** The job's log, divided at its starts. */
+function runsOf(job: number): string[] {
+	return textOf(job).split(/^hunt\.sbatch: \S+ job .*$/m);
+}
+
 function hostsOf(job: number): string[] {
 	return textOf(job).match(/(?<=starts on )\S+/g) ?? [];
 }
@@ -177,7 +237,7 @@ function savesOf(job: number): string[] {
 
 function halfDoneTests(job: number): string[] {
 	const exponents = savesOf(job).flatMap((name) => /^M(\d+)-prp/.exec(name)?.[1] ?? []);
-	return exponents.filter((exponent) => attempt(() => statSync(`${testsFolder(job)}/M${exponent}-prp-residues`), null));
+	return exponents.filter((exponent) => lastStoredIteration(`${testsFolder(job)}/M${exponent}-prp-residues`) > 0);
 }
 
 /**
