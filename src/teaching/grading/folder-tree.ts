@@ -29,7 +29,7 @@ export interface Entry {
 
 const DEFINES_RESPOND: Readonly<Record<Language, RegExp>> = {
 	py: /^[ \t]*(async\s+)?def\s+respond\b|^respond\s*=/m,
-	js: /\b(function|const|let|var)\s+respond\b|\bexports\.respond\b/,
+	js: /\b(function|const|let|var)\s+respond\b(?!\s*=\s*require\b)|\bexports\.respond\b/,
 };
 const EXPORTS_RESPOND: Readonly<Record<Language, RegExp>> = {
 	py: /^from \S+ import (\*|.*\brespond\b)/m,

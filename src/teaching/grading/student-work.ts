@@ -37,6 +37,7 @@ const PREFERENCES: readonly Preference[] = [
 	({ name }) => !isBackup(name),
 	({ respond, name }) => respond !== undefined || /(^|\/)respond/i.test(name),
 	({ name }) => hasStandardName(name),
+	({ respond, name }) => respond !== undefined || hasStandardName(name),
 	({ name }) => !/(^|\/)(dist|build)\//.test(name),
 	({ upload }) => upload,
 	({ name }) => -name.split("/").length,
@@ -49,20 +50,19 @@ export async function readWork(entries: readonly Entry[], read: ReadFile): Promi
 	const files = entries.flatMap(ownFilesOf);
 	const candidates = [];
 	for (const file of findCandidates(files)) candidates.push({ file, ...(await readWithImports(file, files, read)) });
-	const imported = new Set(candidates.flatMap(({ file, imports }) => (isBackup(file.name) ? [] : imports)));
+	const helpers = new Set(candidates.flatMap(({ file, imports }) => imports.filter((each) => isHelperOf(file, each))));
 	const mainFiles = bestOf(
 		candidates.map(({ file }) => file),
-		[({ path }) => !imported.has(path)],
+		[(file) => !helpers.has(file)],
 	);
 	const chosen = bestOf(mainFiles, PREFERENCES);
 	const isUsable = chosen.length === 1 || chosen.some((file) => isSolution(file) || file.respond !== undefined);
-	const archives = files.filter(({ path }) => ARCHIVE.test(path));
-	if (!isUsable) {
-		const notes = archives.map(({ path }) => `${path} is an archive: unpack it, and grade again.`);
-		return { submissions: [await explainMissingWork(entries, files, read)], notes };
-	}
+	const written = chosen.find(({ respond }) => respond === "defines" || respond === "exports");
+	const notes = files
+		.filter(({ path, attempt }) => ARCHIVE.test(path) && (written === undefined || attempt > written.attempt))
+		.map(({ path }) => `${path} is an archive: unpack it, and grade again.`);
+	if (!isUsable) return { submissions: [await explainMissingWork(entries, files, read)], notes };
 
-	const notes: string[] = [];
 	const others = mainFiles.filter((file) => !chosen.includes(file));
 	if (others.length > 0) notes.push(`Assumed that the solution is ${listPaths(chosen)}, and not ${listPaths(others)}.`);
 	if (chosen.length > 1) notes.push(`Assumed that one student wrote ${listPaths(chosen)}. Each has a row.`);
@@ -100,8 +100,8 @@ async function readWithImports(
 	main: OwnFile,
 	files: readonly OwnFile[],
 	read: ReadFile,
-): Promise<{ readonly submission: Submission | Unreadable; readonly imports: readonly string[] }> {
-	const imports: string[] = [];
+): Promise<{ readonly submission: Submission | Unreadable; readonly imports: readonly OwnFile[] }> {
+	const imports: OwnFile[] = [];
 	const submission = await readSubmission(main.path, read, async (relativePath) => {
 		const wanted = folderOf(main.name) + relativePath;
 		const plain = wanted.normalize().toLowerCase();
@@ -112,12 +112,19 @@ async function readWithImports(
 		// A solution may also import the files of its clone, which the tree leaves out.
 		if (found === undefined) return main.isInOwnFolder ? read(folderOf(main.path) + relativePath) : null;
 		if (found === main) return null;
-		imports.push(found.path);
+		imports.push(found);
 		return read(found.path);
 	});
-	// A node.py that only imports the solution is a program around it, and not the main file.
-	const isCaller = main.respond !== "defines" && main.name.endsWith("node.py");
-	return { submission, imports: isCaller ? [] : imports };
+	return { submission, imports };
+}
+
+/** An imported file is a helper, unless it is the solution and the importer only runs or tests it. */
+function isHelperOf(importer: OwnFile, imported: OwnFile): boolean {
+	if (isBackup(importer.name)) return false;
+	if (importer.name.endsWith("node.py") && importer.respond !== "defines") return false;
+	if (hasStandardName(importer.name) || imported.respond === undefined || imported.respond === "starter") return true;
+	if (!hasStandardName(imported.name)) return importer.respond !== undefined;
+	return importer.respond === "defines" && importer.attempt >= imported.attempt;
 }
 
 async function explainMissingWork(

@@ -54,3 +54,32 @@ test.each([
 	expect(found.studentCount).toBe(studentCount);
 	expect(found.notes.join("\n")).toEqual(note === "" ? "" : expect.stringContaining(note));
 });
+
+test.each([
+	["respond.py", "respond_demo.py", "import respond"],
+	["respond.py", "respond_try.py", "from respond import respond"],
+	["flooding.py", "respond2.py", "import flooding"],
+	["respond.js", "respond-check.js", 'import respond from "./respond.js";'],
+	["flooding.js", "run.js", 'const respond = require("./flooding.js");'],
+])("%s is graded, and not %s, which only runs it", async (solution, script, code) => {
+	const { submissions } = await read({
+		[`ann/${solution}`]: solutionOf(solution.endsWith(".py") ? "py" : "js"),
+		[`ann/${script}`]: code,
+		"bob.py": solutionOf("py"),
+	});
+	expect(submissions.map(({ file }) => file)).toEqual([`c/ann/${solution}`, "c/bob.py"]);
+});
+
+test("an archive beside a file without a solution is pointed out", async () => {
+	const { notes } = await read({ "ann/respond.py": "", "ann/work.zip": "PK", "bob.py": solutionOf("py") });
+	expect(notes).toEqual(["c/ann/work.zip is an archive: unpack it, and grade again."]);
+});
+
+test("a file of an earlier attempt does not make the latest solution its helper", async () => {
+	const latest = "hw_ann_attempt_2026-03-02-11-00-00_respond.py";
+	const { submissions } = await read({
+		"hw_ann_attempt_2026-03-01-11-00-00_main.py": `import respond\n${solutionOf("py")}`,
+		[latest]: solutionOf("py"),
+	});
+	expect(submissions.map(({ file }) => file)).toEqual([`c/${latest}`]);
+});
