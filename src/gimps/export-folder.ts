@@ -55,7 +55,7 @@ export class ExportFolder {
 	#present = new Set<string>();
 	/** The text that they stand for, except for lines that were added since. */
 	#parsedText: ByteString = "";
-	/** By identity: the lines whose proofs are not in the folder, and which the server has not accepted yet. */
+	/** By identity: the lines that were exported without a proof, and which the server has not accepted yet. */
 	readonly #unproved = new Map<string, ByteString>();
 
 	constructor(path: string, credit: Credit, log: Log) {
@@ -67,9 +67,10 @@ export class ExportFolder {
 		const proved = new Set(proofFiles(path, ".proof").map(exponentOfProof));
 		for (const line of notAccepted(uploadState(path))) {
 			const result = parseResult(line);
-			// Our line names its proof. That of another program is never changed.
-			const lacksField = fieldsOf(result["program"])["name"] === "gimps-node" && result["proof"] === undefined;
-			if (lacksField || !proved.has(Number(result["exponent"]))) this.#unproved.set(identityOfLine(result), line);
+			// Our line names a proof only if that was exported. The line of another program does not tell.
+			const isOurs = fieldsOf(result["program"])["name"] === "gimps-node";
+			const hasProof = isOurs ? result["proof"] !== undefined : proved.has(Number(result["exponent"]));
+			if (!hasProof) this.#unproved.set(identityOfLine(result), line);
 		}
 	}
 
