@@ -21,7 +21,7 @@ const JOBS = [1, 2, 3, 4];
 const FROM = 750_000;
 /** While the faults happen, this throttle makes tests of a minute outlast several jobs. */
 const THROTTLE = 10;
-const EXPONENTS = openFrom(FROM, 6);
+const EXPONENTS = openFrom(FROM, 5);
 const TO = EXPONENTS.at(-1);
 /** Enough for a test with a proof of power 3, or for three such proofs. */
 const PROOF_DISK_GIB = 0.001_07;
@@ -62,9 +62,9 @@ async function hunt(): Promise<void> {
 
 	setThrottle(THROTTLE);
 	await pauseAcrossTimeLimit(array);
+	await type("gimps-node resume");
 	const cancelled = await cancelAndTakeOver(array);
 	const remaining = JOBS.filter((job) => job !== cancelled);
-	await type("gimps-node resume");
 	await loseTwoHosts(remaining);
 	setThrottle(100);
 	const isTesting = (job: number): boolean => runsOf(job).at(-1).includes("proof planned");

@@ -1102,6 +1102,12 @@ describe("an exponent that the user takes over", () => {
 		return { node, ann };
 	}
 
+	it("is not yielded to a lease, whichever key has it", () => {
+		const { node } = takingOver();
+		for (const name of ["ann", "bob", "cyd", "dan", "eve", "fay"]) node.author(name).lease([A]);
+		expect(node.tests).toEqual([A]);
+	});
+
 	it("is reserved and tested here, also after a restart", () => {
 		const { node } = takingOver();
 		node.restart({ searches: true });

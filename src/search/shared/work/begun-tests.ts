@@ -156,6 +156,10 @@ export class BegunTests {
 		return this.#entries.get(exponent)?.isLeft === true;
 	}
 
+	isTakenOver(exponent: number): boolean {
+		return this.#entries.get(exponent)?.ignoresUntil !== undefined;
+	}
+
 	/** The tests that this node is going to finish, running or not. */
 	list(): Pick<BegunTest, "exponent" | "reason" | "done">[] {
 		const entries = [...this.#entries.values()].filter(({ isLeft }) => isLeft !== true);

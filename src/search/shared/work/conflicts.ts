@@ -13,6 +13,7 @@ import type { PartDependencies } from "../part-dependencies.ts";
 
 export interface ConflictDependencies extends Pick<PartDependencies, "journals" | "secondsPerTest" | "shareDone"> {
 	readonly free: Pick<FreeBlocks, "hasTimedOut">;
+	readonly isTakenOver: (exponent: number) => boolean;
 	readonly leases: Leases;
 	readonly own: OwnBlocks;
 }
@@ -36,8 +37,11 @@ export function resolveConflicts(now: number, other: Journal, parts: ConflictDep
  * This node may keep the block after all, for example because others have held it too
  * long without finishing it.
  */
-function tryToYield(now: number, block: number, { free, own, secondsPerTest, shareDone }: ConflictDependencies): void {
+function tryToYield(now: number, block: number, parts: ConflictDependencies): void {
+	const { free, isTakenOver, own, secondsPerTest, shareDone } = parts;
 	const running = own.runningIn(block);
+	// The lease of a member who has gone is passed on until it expires, so it does not show a return.
+	if (running.some(isTakenOver)) return;
 	const hasDoneMuchWork = running.some(
 		(exponent) => shareDone(exponent) * secondsPerTest(exponent) >= MAX_YIELDED_WORK_SECONDS,
 	);

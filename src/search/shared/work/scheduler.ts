@@ -106,6 +106,7 @@ export class Scheduler {
 		this.#conflictDependencies = {
 			...common,
 			free: this.#free,
+			isTakenOver: (exponent) => this.begun.isTakenOver(exponent),
 			shareDone: (exponent) => this.begun.shareDone(exponent),
 		};
 	}
