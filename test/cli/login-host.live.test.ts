@@ -1,4 +1,5 @@
 // `status` and `results` on the login host of a cluster, whose shared disk has the folders of all jobs.
+import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
@@ -71,8 +72,11 @@ it.skipIf(skipReason !== undefined)("results has those of all folders once, and 
 	for (const each of [job(2, 9_689, "--peers 5001 --exit-when-done"), job(3, 9_941, "--exit-when-done")]) {
 		expect(await each.ended).toMatchObject({ code: 0 });
 	}
-	const indexChangedAt = (): bigint => statSync(join(dir, "node-5001", "ledger.sqlite-shm"), { bigint: true }).mtimeNs;
+	const index = join(dir, "node-5001", "ledger.sqlite-shm");
+	const indexChangedAt = (): bigint => statSync(index, { bigint: true }).mtimeNs;
 	running.child.kill("SIGSTOP");
+	// The node has mapped this file, and its host would write the changed pages up to half a minute later.
+	execFileSync("nsenter", ["--target", String(running.pid), "--mount", "sync", index]);
 	const before = indexChangedAt();
 	const exponentsIn = (text: string): string[] => Array.from(text.matchAll(/"exponent":(\d+)/g), ([, p]) => p!).sort();
 	const [all, ofOne] = [await command("results --mine"), await command("results --mine --port 5003")];
