@@ -1,8 +1,7 @@
 // Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
 // delete their only copy. delivered.json remembers how much of the journal a peer has confirmed as
-// stored, and proof-files.ts marks such proofs. What was only sent does not count.
-// In a club the peers that had a copy may have
-// gone since, so the members who remain count too.
+// stored, and proof-files.ts marks such proofs. What was only sent does not count. In a club the
+// peers that had a copy may have gone since, so the members who remain count too.
 import { join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../common/json-values.ts";

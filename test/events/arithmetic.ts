@@ -2,6 +2,7 @@
 import { hash } from "node:crypto";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import { attempt } from "../../src/common/attempt.ts";
 
 /** The fields of a GIMPS result line that the test reads. */
@@ -19,7 +20,7 @@ export const PRIMES = [4_253, 4_423, 9_689, 9_941, 44_497];
 /** A node publishes nothing about a number that has a factor 2kp + 1 with k up to this. */
 const MAX_QUICK_K = 40;
 
-const residues = new Map<string, string>();
+const residues = new Map<string, Promise<string>>();
 
 /** The exponents in a range that need a result. */
 export function candidatesBetween(from: number, to: number): number[] {
@@ -28,12 +29,12 @@ export function candidatesBetween(from: number, to: number): number[] {
 	return range(from, to).filter((p) => isPrime(p) && !hasQuickFactor(p));
 }
 
-export function isCorrect({ exponent, status, worktype, res64, factors = [] }: ResultLine): boolean {
+export async function isCorrect({ exponent, status, worktype, res64, factors = [] }: ResultLine): Promise<boolean> {
 	if ((status === "P") !== PRIMES.includes(exponent)) return false;
 	if (status !== "C") return factors.every((factor) => isFactor(BigInt(factor), exponent));
 	const test = `${worktype} ${exponent}`;
 	if (!residues.has(test)) residues.set(test, computeResidue(exponent, worktype === "LL"));
-	return res64 === residues.get(test);
+	return res64 === (await residues.get(test));
 }
 
 /** Whether the folder has the proof that the line names, and that proof is about the line's residue. */
@@ -48,13 +49,15 @@ export function hasProof({ exponent, proof, res64 = toRes64(1n) }: ResultLine, f
 	return hash("md5", file) === proof?.md5.toLowerCase() && proved === res64;
 }
 
-function computeResidue(exponent: number, isLucasLehmer: boolean): string {
+/** This can take seconds, and must not keep other seeds from starting. */
+async function computeResidue(exponent: number, isLucasLehmer: boolean): Promise<string> {
 	const p = BigInt(exponent);
 	const mersenne = (1n << p) - 1n;
 	let x = isLucasLehmer ? 4n : 3n;
 	for (let left = isLucasLehmer ? exponent - 2 : exponent; left > 0; left--) {
 		x = isLucasLehmer ? x * x - 2n : x * x;
 		while (x > mersenne) x = (x & mersenne) + (x >> p);
+		if (left % 256 === 0) await setImmediate();
 	}
 	return isLucasLehmer ? toRes64(x) : fermatResidue(x, exponent);
 }

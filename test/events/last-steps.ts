@@ -101,13 +101,13 @@ async function runWithFault(
 	if (command === "run") await exitCodeOf(start(`results ${node} --export ${folder}`));
 
 	const read = (path: string): string => attempt(() => readFileSync(path, "utf8"), "");
-	const results = jsonLines<ResultLine>(read(join(folder, "results.json.txt"))).map((result) => {
+	const results = jsonLines<ResultLine>(read(join(folder, "results.json.txt"))).map(async (result) => {
 		const proof = hasProof(result, join(folder, "proof")) ? `proved ${result.proof!.md5}` : "without its one proof";
-		return `${isCorrect(result) ? "correct" : "wrong"}, ${proof}`;
+		return `${(await isCorrect(result)) ? "correct" : "wrong"}, ${proof}`;
 	});
 	return {
 		operations: read(trace).trimEnd().split(/ *\n/),
-		outcome: [`exit ${code}`, ...results].join("; ") + read(join(disk, "worktodo.txt")),
+		outcome: [`exit ${code}`, ...(await Promise.all(results))].join("; ") + read(join(disk, "worktodo.txt")),
 		output: processes.map(({ stdout, stderr }) => (command === "run" ? stdout : "") + stderr).join("\n"),
 	};
 }

@@ -39,7 +39,7 @@ export async function runSeed(options: SeedOptions): Promise<string> {
 		hasStdin: true,
 		tied: false,
 	});
-	const faults = (await run.ended).code === 0 ? faultsIn(folder) : [`the test itself has failed: ${run.stderr}`];
+	const faults = (await run.ended).code === 0 ? await faultsIn(folder) : [`the test itself has failed: ${run.stderr}`];
 	if (faults.length === 0) {
 		rmSync(folder, { recursive: true, maxRetries: 5 });
 		return "";
@@ -54,10 +54,11 @@ export async function runSeed(options: SeedOptions): Promise<string> {
 }
 
 /** The residues are computed in this process, which needs each only once for all seeds. */
-function faultsIn(folder: string): string[] {
+async function faultsIn(folder: string): Promise<string[]> {
 	const outcome: { faults: string[]; results: ResultLine[] } = JSON.parse(
 		readFileSync(join(folder, "outcome.json"), "utf8"),
 	);
-	const wrong = outcome.results.filter((line) => !isCorrect(line));
+	const verdicts = await Promise.all(outcome.results.map(isCorrect));
+	const wrong = outcome.results.filter((_, index) => !verdicts[index]);
 	return [...outcome.faults, ...wrong.map((line) => `wrong result: ${JSON.stringify(line)}`)];
 }

@@ -3,9 +3,9 @@
 // have later batches, and using their numbers again would fork the journal.
 //
 // Nearly every start is an ordinary one, so the wait ends soon after the first peer has answered,
-// unlike that after a known loss (recovery.ts).
-// Tests run meanwhile, and their results are stored unsigned. If the peers with the
-// later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
+// unlike that after a known loss (recovery.ts). Tests run meanwhile, and their results are stored
+// unsigned. If the peers with the later batches are switched off, the journal does fork, and
+// forked-journals.ts saves its results.
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
