@@ -72,8 +72,15 @@ export class PlanFile {
 
 	async #readAllPlans(): Promise<Readonly<Record<string, Plan>>> {
 		const bytes = this.#path === undefined ? undefined : await readIfPresent(this.#path).catch(() => undefined);
-		return attempt(() => (bytes === undefined ? {} : JSON.parse(bytes.toString())), {});
+		// Whatever is damaged is measured again.
+		const plans = attempt(() => Object.entries(JSON.parse(bytes?.toString() ?? "{}")), []);
+		return Object.fromEntries(plans.map(([key, plan]) => [key, Array.isArray(plan) ? plan.filter(isEntry) : []]));
 	}
+}
+
+/** The kernel and the shape need no check here: they are only looked up among those that exist. */
+function isEntry(value: Partial<PlanEntry> | null): value is PlanEntry {
+	return typeof value?.length === "number";
 }
 
 /**
