@@ -80,7 +80,9 @@ async function watchCopies({ site, machine }: Context): Promise<() => string[]> 
 	const has = (batches: string, exponent: number, kinds: string): boolean =>
 		new RegExp(`\\[${exponent},"[${kinds}]"`).test(batches);
 	const ownBatches = batchesAt(machine, `= '${key}'`);
-	const own = [...new Set(results.map(({ exponent }) => exponent))].filter((exponent) => has(ownBatches, exponent, "FLR"));
+	const own = [...new Set(results.map(({ exponent }) => exponent))].filter((exponent) =>
+		has(ownBatches, exponent, "FLR"),
+	);
 	const proofs = [...proofsIn(machine.folder)].filter(([hash]) => ownBatches.includes(hash));
 	return () => {
 		const copies = others.map((node) => attempt(() => batchesAt(node, `= '${key}'`), "")).join("\n");
