@@ -123,8 +123,9 @@ export class JournalSummaries {
 		}
 		const firstTests = tested.filter((exponent) => !this.#firstTests.has(exponent));
 		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
-		for (const [index, exponent] of tested.entries())
+		for (const [index, exponent] of tested.entries()) {
 			this.#addTest(exponent, { key, journal, time, shift: shifts[index]! });
+		}
 	}
 
 	delete(keys: readonly string[]): void {

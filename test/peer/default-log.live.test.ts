@@ -11,10 +11,11 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasJq = process.platform !== "win32" && spawnSync("jq", ["--version"]).status === 0;
-if (!hasJq)
+if (!hasJq) {
 	process.stderr.write(
 		"skipped: the jq command of docs/running/monitoring.md, because it needs jq and a POSIX shell\n",
 	);
+}
 
 test.skipIf(!hasJq)(
 	"the command of docs/running/monitoring.md follows a PRIME through four nodes, as shown there",

@@ -172,5 +172,6 @@ export function missingFrom(current: readonly string[], released: readonly strin
 	return released.filter((row) => !current.some((each) => each === row || each.startsWith(`${row} `)));
 }
 
-if (import.meta.main)
+if (import.meta.main) {
 	process.stdout.write(`${JSON.stringify(await outputs(resolve(process.argv[2] ?? ROOT)), null, "\t")}\n`);
+}

@@ -27,8 +27,9 @@ export function builtFoldersUsedBy(root: string, files: readonly string[]): stri
 	for (const file of reached) {
 		if (!existsSync(join(root, file))) continue;
 		for (const [, folder] of readFileSync(join(root, file), "utf8").matchAll(/[/}]dist\/(\w+)/g)) folders.add(folder!);
-		for (const { target, isFile, isTypeOnly } of readImports(root, file))
+		for (const { target, isFile, isTypeOnly } of readImports(root, file)) {
 			if (isFile && !isTypeOnly) reached.add(target);
+		}
 	}
 	return [...folders];
 }

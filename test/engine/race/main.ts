@@ -58,8 +58,9 @@ try {
 
 async function main(): Promise<void> {
 	if (rivals.length === 0) throw new Error("give mprime or a clone, as in: npm run bench:mprime -- ~/mprime/mprime");
-	if (!(Number(options.rounds) >= 1 && Number(options.seconds) > 0))
+	if (!(Number(options.rounds) >= 1 && Number(options.seconds) > 0)) {
 		throw new Error("--rounds and --seconds take positive numbers");
+	}
 	const kinds = options.only.split(",").filter((kind) => kind !== "cores" || !isBusy);
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
