@@ -1,5 +1,5 @@
 // Reads the imports of TypeScript files, for the tests that check who may import what.
-import { readdirSync, readFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 export interface Import {
@@ -26,4 +26,18 @@ export function readImports(root: string, file: string): Import[] {
 		const target = isFile ? join(dirname(file), from).replaceAll("\\", "/") : from;
 		return { file, target, isFile, isTypeOnly: type !== undefined };
 	});
+}
+
+/** The folders of the build that these files or their imports name. */
+export function builtFoldersUsedBy(root: string, files: readonly string[]): string[] {
+	const folders = new Set<string>();
+	const reached = new Set(files);
+	for (const file of reached) {
+		if (!existsSync(join(root, file))) continue;
+		for (const [, folder] of readFileSync(join(root, file), "utf8").matchAll(/[/}]dist\/(\w+)/g)) folders.add(folder!);
+		for (const { target, isFile, isTypeOnly } of readImports(root, file)) {
+			if (isFile && !isTypeOnly) reached.add(target);
+		}
+	}
+	return [...folders];
 }

@@ -1,10 +1,9 @@
 // Builds what the chosen test files use before they run, however vitest was started. A live test may
 // use all of dist/. Any other uses the folders of dist/ that it or its imports name.
 import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
-import { join, relative } from "node:path";
+import { relative } from "node:path";
 import type { TestProject } from "vitest/node";
-import { readImports } from "../import-graph.ts";
+import { builtFoldersUsedBy } from "../import-graph.ts";
 
 export function setup(project: TestProject): void {
 	const { root, watch } = project.vitest.config;
@@ -19,17 +18,4 @@ export function setup(project: TestProject): void {
 	};
 	buildFor(project.vitest.state.getPaths());
 	project.onTestsRerun((specifications) => buildFor(specifications.map(({ moduleId }) => moduleId)));
-}
-
-export function builtFoldersUsedBy(root: string, files: readonly string[]): string[] {
-	const folders = new Set<string>();
-	const reached = new Set(files);
-	for (const file of reached) {
-		if (!existsSync(join(root, file))) continue;
-		for (const [, folder] of readFileSync(join(root, file), "utf8").matchAll(/[/}]dist\/(\w+)/g)) folders.add(folder!);
-		for (const { target, isFile, isTypeOnly } of readImports(root, file)) {
-			if (isFile && !isTypeOnly) reached.add(target);
-		}
-	}
-	return [...folders];
 }
