@@ -122,15 +122,18 @@ export class BigIntSquarer implements Squarer {
 
 	/** Nothing is rounded. But a modulus that has changed in memory must be reported like an error. */
 	takeRoundOff(): number {
-		const isDamaged = this.#isMersenne && this.#modulus + 1n !== 1n << BigInt(this.exponent);
-		return isDamaged ? 0.5 : 0;
+		return this.#isDamaged ? 0.5 : 0;
 	}
 
 	assertIntact(): void {
-		if (this.takeRoundOff() > 0) throw new DamagedStateError("the modulus has changed in memory");
+		if (this.#isDamaged) throw new DamagedStateError("the modulus has changed in memory");
 	}
 
 	close(): void {}
+
+	get #isDamaged(): boolean {
+		return this.#isMersenne && this.#modulus + 1n !== 1n << BigInt(this.exponent);
+	}
 
 	/**
 	 * Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from
