@@ -210,7 +210,7 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		from: WHILE_SQUARING,
 		target: /^BigIntSquarer.modulus/,
 		message: /round-off/,
-		removal: ["squaring/bigint-squarer.ts", "isDamaged ? 0.5 : 0", "0"],
+		removal: ["squaring/bigint-squarer.ts", "this.#isMersenne && this.#modulus + 1n", "false && this.#modulus + 1n"],
 	},
 	"exponent-of-p-1": {
 		scenario: "first stage of P-1",
