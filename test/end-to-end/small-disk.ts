@@ -44,6 +44,11 @@ export class SmallDisk {
 		return ["nsenter", "--target", String(this.#init), "--mount", "--"];
 	}
 
+	/** The path of the disk for this process. */
+	get folderFromOutside(): string {
+		return `/proc/${this.#init}/root${this.folder}`;
+	}
+
 	/** Fills the disk completely. */
 	fill(): void {
 		// This always ends with "no space left".

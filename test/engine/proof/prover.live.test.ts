@@ -1,7 +1,7 @@
 // The engine's proofs, from the first stored residue to the file, checked by the reference
 // verifier, also after stops and damage.
 import { cpSync, existsSync, rmSync } from "node:fs";
-import { mkdir, mkdtemp, readdir, readFile, rename, rm, symlink, truncate, writeFile } from "node:fs/promises";
+import { mkdir, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
@@ -13,6 +13,7 @@ import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
+import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { referenceAccepts, encodeProof, referenceProof } from "./reference-proof.ts";
 import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";
@@ -235,9 +236,13 @@ describe("the stored residues", () => {
 		expect(await later.read(points[2]!)).toBeDefined();
 	});
 
-	it.skipIf(!existsSync("/dev/full"))("wait in memory while the disk is full", async () => {
+	it("wait in memory while the disk is full", async ({ skip, onTestFinished }) => {
+		const reason = diskSkipReason();
+		if (reason !== undefined) skip(reason);
+		const disk = await SmallDisk.open(dataDir, 64);
+		onTestFinished(() => disk.close());
 		const lines: string[] = [];
-		const folder = join(dataDir, "residues");
+		const folder = join(disk.folderFromOutside, "residues");
 		const store = new ResidueStore({
 			folder,
 			exponent: 127,
@@ -247,11 +252,11 @@ describe("the stored residues", () => {
 		});
 		const points = proofPoints(127, 3);
 		await mkdir(folder);
-		// Only the first write fails, because the store removes the failed file, which is this link.
-		await symlink("/dev/full", join(folder, `${points[0]}.residue`));
+		disk.fill();
 		for (const point of points.slice(0, 2)) {
 			store.add(point, bigIntToBytes(powerResidue(127, point), 16));
 			expect(await readdir(folder)).toHaveLength(point === points[0] ? 0 : 2);
+			if (point === points[0]) disk.empty();
 		}
 		for (const point of points.slice(0, 2)) {
 			expect(await store.read(point)).toEqual(
