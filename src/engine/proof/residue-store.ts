@@ -7,7 +7,7 @@
 // enough, the power is lowered: the points of a lower power are every second one, so half of the
 // files are freed.
 import { hash } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { readIfPresent, removeAtomically, sync } from "../../platform/atomic-file.ts";
 import { attempt } from "../../common/attempt.ts";
@@ -187,7 +187,7 @@ export class ResidueStore {
 			try {
 				ensureFolder(folder);
 				// After a take-over, the file may be a hard link into the folder of another node.
-				if (existsSync(path)) rmSync(path);
+				if (existsSync(path) && statSync(path).nlink > 1) rmSync(path);
 				// This need not be atomic, since the hash at the end of the file shows whether it is
 				// complete.
 				writeFileSync(path, content);
