@@ -106,7 +106,7 @@ test.skipIf(!hasScript)("the live view counts down to the eviction of a silent n
 
 test.skipIf(!hasScript)("a cluster writes plain lines on a dumb terminal", async () => {
 	const { started } = await cluster({ TERM: "dumb" });
-	await untilShown(started, new RegExp(`\\d\\d:\\d\\d:\\d\\d \\d+ \\w+ met \\w+\r\n`));
+	await untilShown(started, new RegExp(`\\d\\d:\\d\\d:\\d\\d \\d+ \\w+ met \\d+( \\w+)?\r\n`));
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
 	expect(started.stdout).not.toContain("\u001B");
