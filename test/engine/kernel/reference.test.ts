@@ -39,7 +39,7 @@ test.each([
 	expect(valueOf(toWords(matrix, exponent), exponent)).toBe(expected);
 });
 
-describe("ARITHMETIC", () => {
+describe("the page on the squaring", () => {
 	const page = readFileSync(new URL("../../../docs/design/arithmetic.md", import.meta.url), "utf8");
 	const cellsOf = (label: string): string[] => page.split(`\n| ${label} |`)[1]!.split(" |\n")[0]!.split("|");
 	const numbersOf = (label: string): number[] => cellsOf(label).map(Number);

@@ -1,6 +1,6 @@
 // The engine's proofs, from the first stored residue to the file, checked by the reference
 // verifier, also after stops and damage.
-import { cpSync, existsSync, rmSync } from "node:fs";
+import { cpSync, rmSync } from "node:fs";
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";

@@ -120,7 +120,7 @@ it.for([false, true])("a test that ends without a result is no longer reserved (
 	node.pass(SECOND);
 	const [exponent] = node.tests as [number];
 	if (isDropped) {
-		// As HUNTING says: change the range, and delete the files of the test.
+		// The owner changes the range, and deletes the files of the test.
 		node.restart({ from: HUNT + 1_000_000, loadsLate: true });
 		node.feed({ type: "files-found", saves: [], downloads: [] });
 		node.load();
