@@ -12,6 +12,7 @@ const DISK_TROUBLE: readonly EventName[] = ["full-disk", "absent-disk", "leave-u
 /** A warning or an error is true only on a machine that had one of these events. Any other is a fault. */
 const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[] = [
 	[/is full|ENOSPC|disk I\/O error/, ["full-disk", "leave-unstored"]],
+	[/residues cannot be written|allow only a proof of power/, ["full-disk", "leave-unstored"]],
 	[/out of reach|ENOENT/, ["absent-disk"]],
 	[/cannot keep/, DISK_TROUBLE],
 	[/only copy/, ["leave", "leave-unstored"]],
