@@ -9,6 +9,8 @@ import type { WireRecord } from "./record.ts";
 const MAX_NAME_LENGTH = 64;
 /** Bounds the memory. Repeated tests of further exponents count as first tests. */
 const MAX_FIRST_TESTS = 65_536;
+/** Further tests of one exponent count as checks. */
+const MAX_TESTS_PER_EXPONENT = 8;
 /** At least this many of the latest batches with results are kept, to measure the pace of a club. */
 const LATEST_BATCHES = 512;
 /** Every record begins with an exponent. No journal has a result for this one. */
@@ -76,7 +78,8 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
  */
 export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
-	readonly #firstTests = new Map<number, PublishedTest>();
+	/** By exponent, the earliest first. */
+	readonly #tests = new Map<number, readonly PublishedTest[]>();
 	/** The exponents with a test or a factor, and the journal that had it first. */
 	readonly #withResult = new Map<number, JournalSummary>();
 	/** The results for which that map had no room. */
@@ -121,7 +124,7 @@ export class JournalSummaries {
 			if (this.#withResult.size < MAX_FIRST_TESTS) this.#withResult.set(exponent, journal);
 			else this.#furtherResults++;
 		}
-		const firstTests = tested.filter((exponent) => !this.#firstTests.has(exponent));
+		const firstTests = tested.filter((exponent) => !this.#tests.has(exponent));
 		if (firstTests.length + factored.length > 0) this.#addResults({ time, tested: firstTests, factored });
 		for (const [index, exponent] of tested.entries()) {
 			this.#addTest(exponent, { key, journal, time, shift: shifts[index]! });
@@ -132,8 +135,9 @@ export class JournalSummaries {
 		if (keys.length === 0) return;
 		const journals = new Set(keys.map((key) => this.#byKey.get(key)));
 		for (const key of keys) this.#byKey.delete(key);
-		for (const [exponent, { journal }] of this.#firstTests) {
-			if (journals.has(journal)) this.#firstTests.delete(exponent);
+		const remains = ({ journal }: PublishedTest): boolean => !journals.has(journal);
+		for (const [exponent, tests] of this.#tests) {
+			if (!tests.every(remains)) this.#setTests(exponent, tests.filter(remains));
 		}
 		for (const [exponent, journal] of this.#withResult) if (journals.has(journal)) this.#withResult.delete(exponent);
 	}
@@ -145,19 +149,30 @@ export class JournalSummaries {
 	}
 
 	#addTest(exponent: number, test: PublishedTest): void {
-		const other = this.#firstTests.get(exponent);
-		test.journal.tests++;
-		if (other === undefined) {
-			if (this.#firstTests.size < MAX_FIRST_TESTS) this.#firstTests.set(exponent, test);
-			return;
-		}
+		const others = this.#tests.get(exponent) ?? [];
+		if (others.length === 0 && this.#tests.size >= MAX_FIRST_TESTS) test.journal.tests++;
+		else this.#setTests(exponent, [...others, test].sort(compareTests));
+	}
+
+	#setTests(exponent: number, tests: readonly PublishedTest[]): void {
+		const kept = tests.slice(0, MAX_TESTS_PER_EXPONENT);
+		addToCounts(this.#tests.get(exponent) ?? [], -1);
+		addToCounts(kept, 1);
+		for (const { journal } of tests.slice(kept.length)) journal.checks++;
+		if (kept.length === 0) this.#tests.delete(exponent);
+		else this.#tests.set(exponent, kept);
+	}
+}
+
+/** Within one second the key decides, and not the order of arrival, which differs between nodes. */
+function compareTests(a: PublishedTest, b: PublishedTest): number {
+	return a.time - b.time || Number(a.key > b.key) - Number(a.key < b.key);
+}
+
+function addToCounts(earliestFirst: readonly PublishedTest[], amount: 1 | -1): void {
+	for (const [index, { journal, shift }] of earliestFirst.entries()) {
 		// The same random shift means the same test, which its node has published again with a new key.
-		if (test.shift > 0 && test.shift === other.shift) return;
-		// Within one second the key decides, and not the order of arrival, which differs between nodes.
-		const isEarlier = test.time === other.time ? test.key < other.key : test.time < other.time;
-		const [first, check] = isEarlier ? [test, other] : [other, test];
-		this.#firstTests.set(exponent, first);
-		check.journal.tests--;
-		check.journal.checks++;
+		const isFirstTest = index === 0 || (shift > 0 && shift === earliestFirst[0]!.shift);
+		journal[isFirstTest ? "tests" : "checks"] += amount;
 	}
 }

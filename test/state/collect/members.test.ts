@@ -12,24 +12,27 @@ test("a key has its latest name in plain text, and no credit for imported factor
 	expect(byKey.get("a")).toMatchObject({ name: "Ada L", factors: 1, tests: 0, checks: 0 });
 });
 
-test.each(["abcd", "badc"])("only the later of two tests is a check, if the batches arrive as %s", (order) => {
-	const res64 = "0123456789ABCDEF";
-	const records = {
-		a: [9_697, "R", res64, 5],
-		b: [9_697, "R", res64, 6],
-		c: [9_697, "V", res64],
-		d: [9_697, "R", res64, 5],
-	} as const;
-	const summaries = new JournalSummaries();
-	for (const key of order as Iterable<keyof typeof records>) {
-		summaries.add(summarize({ key, seq: 1, prev: "", sig: "", time: key.codePointAt(0)!, records: [records[key]] }));
-	}
-	const [first, check] = [
-		{ tests: 1, checks: 0 },
-		{ tests: 0, checks: 1 },
-	];
-	expect(Object.keys(records).map((key) => summaries.get(key))).toMatchObject([first, check, check, first]);
-});
+test.each(["abcd", "badc", "bdac", "dabc", "dbac"])(
+	"only the later of two tests is a check, if the batches arrive as %s",
+	(order) => {
+		const res64 = "0123456789ABCDEF";
+		const records = {
+			a: [9_697, "R", res64, 5],
+			b: [9_697, "R", res64, 6],
+			c: [9_697, "V", res64],
+			d: [9_697, "R", res64, 5],
+		} as const;
+		const summaries = new JournalSummaries();
+		for (const key of order as Iterable<keyof typeof records>) {
+			summaries.add(summarize({ key, seq: 1, prev: "", sig: "", time: key.codePointAt(0)!, records: [records[key]] }));
+		}
+		const [first, check] = [
+			{ tests: 1, checks: 0 },
+			{ tests: 0, checks: 1 },
+		];
+		expect(Object.keys(records).map((key) => summaries.get(key))).toMatchObject([first, check, check, first]);
+	},
+);
 
 test.each(["ab", "ba"])("two tests of the same second count alike, if the batches arrive as %s", (order) => {
 	const summaries = new JournalSummaries();
