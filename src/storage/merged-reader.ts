@@ -32,6 +32,7 @@ export class MergedReader {
 	/** Why databases were left out. */
 	readonly problems: StorageError[] = [];
 	readonly #sources: Source[] = [];
+	readonly #unsigned = new Map<string, Batch>();
 	readonly #lastSeqs = new Map<string, number>();
 
 	/** Batches that are stored later are not seen. Throws StorageError if no database can be read. */
@@ -48,7 +49,7 @@ export class MergedReader {
 		if (this.problems.length === folders.length) throw this.problems[0];
 	}
 
-	/** Yields each batch once. Throws StorageError. */
+	/** Yields each batch once, and then the results that are not signed yet. Throws StorageError. */
 	*batches(range: BatchRange): Generator<Batch> {
 		for (const { reader, parts } of this.#sources) {
 			for (const batch of reader.batches(range)) {
@@ -56,6 +57,7 @@ export class MergedReader {
 				if (part !== undefined && batch.seq > part.after && batch.seq <= part.last) yield batch;
 			}
 		}
+		yield* this.#unsigned.values().filter(({ key }) => key === (range.key ?? key));
 	}
 
 	close(): void {
@@ -77,6 +79,8 @@ export class MergedReader {
 			// A copy of the database alone has no key.
 			const ownKey = attempt(() => readPublicKey(folder), undefined);
 			if (ownKey !== undefined) this.ownKeys.add(ownKey);
+			const unsigned = reader.unsignedBatch();
+			if (unsigned !== undefined) this.#unsigned.set(unsigned.key, unsigned);
 			for (const { key } of agenda?.mistakes ?? []) this.mistakenKeys.add(key);
 			for (const key of standing.known) this.trustedKeys.add(key);
 			for (const key of standing.wrong) this.rejectedKeys.add(key);

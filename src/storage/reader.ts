@@ -3,7 +3,7 @@
 // copy, since even a reader on another host would disturb the node (database-copy.ts).
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { attempt } from "../common/attempt.ts";
 import { atExit } from "../platform/at-exit.ts";
@@ -12,6 +12,7 @@ import type { Batch } from "../search/batch.ts";
 import { databasePath, openForReading } from "./database.ts";
 import { copyDatabase } from "./database-copy.ts";
 import { remoteHolder } from "./folder-lease.ts";
+import { readPublicKey } from "./identity.ts";
 import { StorageError, type StoredState } from "./types.ts";
 import { readSmallTables } from "./schema.ts";
 import { query, toStorageError } from "./sqlite.ts";
@@ -51,7 +52,7 @@ export class DatabaseReader {
 
 	/**
 	 * Yields the signed batches of results in the order in which they were stored, including those
-	 * that are stored meanwhile. Throws StorageError.
+	 * that are stored meanwhile, and then unsignedBatch(). Throws StorageError.
 	 */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
@@ -65,6 +66,19 @@ export class DatabaseReader {
 			}
 			afterId = rows.at(-1)?.[0];
 		}
+		const unsigned = this.unsignedBatch();
+		if (unsigned !== undefined && (key === undefined || key === unsigned.key)) yield unsigned;
+	}
+
+	/**
+	 * The node's own results that wait for its signature (search/journals/head-check.ts), as a batch with
+	 * the number 0. Undefined if there are none, or the folder has no key. Throws StorageError.
+	 */
+	unsignedBatch(): Batch | undefined {
+		const records = this.values().unwritten;
+		const key = records.length === 0 ? undefined : attempt(() => readPublicKey(dirname(this.#path)), undefined);
+		if (key === undefined) return undefined;
+		return { key, seq: 0, prev: "", sig: "", time: Math.floor(Date.now() / 1_000), records };
 	}
 
 	/** Reads the other content, such as the primes and the trusted keys. Throws StorageError. */

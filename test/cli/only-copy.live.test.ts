@@ -39,6 +39,33 @@ test("leave warns until a peer has had everything, also after a restart", async 
 	expect(await leave()).toContain("its peers have all results");
 });
 
+test("a member that stops before it has met a peer still lists and exports its new results, once", async () => {
+	const [dataDir, out, port] = [bed.folder(), bed.folder(), await freePorts()];
+	const peer = await bed.node([]);
+	const own = ["--workers", "1", "--from=9697", "--port", `${port}`, "--data-dir", dataDir];
+	const exported = async (): Promise<string> => (await runGimpsNode(["results", "--export", out], { dataDir })).stderr;
+	const listed = async () => (await runGimpsNode(["results"], { dataDir })).stdout.match(/(?<="exponent":)\d+/g);
+	await (
+		await bed.node([...own, "--to=9697", `--peers=${peer.port}`, "--exit-when-done"])
+	).ended;
+	await peer.end("SIGTERM");
+
+	const alone = await bed.node([...own, "--to=9719", "--log-level", "debug"]);
+	await alone.logged("range settled");
+	await alone.end("SIGTERM");
+	// Its folder could be a backup, so it must not sign.
+	expect(alone.log.map(({ msg }) => msg)).not.toContain("page written");
+	expect(await listed()).toEqual(["9697", "9719"]);
+	expect(await exported()).toContain("added 2 results");
+
+	const newPeer = await bed.node([]);
+	await (
+		await bed.node([...own, "--to=9719", `--peers=${newPeer.port}`, "--exit-when-done"])
+	).ended;
+	expect(await listed()).toEqual(["9697", "9719"]);
+	expect(await exported()).toContain("added 0 results");
+});
+
 test("the last member of a club is told that it keeps the results of one who has gone", async () => {
 	const [dataDir, invitation, port] = [bed.folder(), join(bed.folder(), "club.txt"), await freePorts()];
 	const run = async (...args: string[]): Promise<string> => (await runGimpsNode(args, { dataDir })).stderr;

@@ -1,10 +1,10 @@
-// Reads the batches of a journal from a node's folder, as their numbers and signatures.
+// Reads the signed batches of a journal from a node's folder, as their numbers and signatures.
 import { DatabaseReader } from "../../src/storage/reader.ts";
 
 export function storedBatches(folder: string, key: string): string[] {
 	const reader = new DatabaseReader(folder);
 	try {
-		return [...reader.batches({ key })].map(({ seq, sig }) => `${seq} ${sig}`);
+		return [...reader.batches({ key })].filter(({ seq }) => seq > 0).map(({ seq, sig }) => `${seq} ${sig}`);
 	} finally {
 		reader.close();
 	}

@@ -55,11 +55,6 @@ export class HeadCheck {
 		if (!this.isWaiting) onEnded(now, seq > this.#storedSeq);
 	}
 
-	/** A node that stops signs its last results, unless it has been told of later batches. */
-	onStop(): void {
-		this.isWaiting &&= this.#isBehind;
-	}
-
 	get #isBehind(): boolean {
 		const { partners, table } = this.#dependencies;
 		return partners.withBatch(table.own.key, table.own.seq + 1).length > 0;

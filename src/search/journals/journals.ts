@@ -173,7 +173,6 @@ export class Journals {
 
 	/** Signs the pending results, or stores them unsigned if that could fork the journal. */
 	stop(now: number): void {
-		this.#headCheck.onStop();
 		this.writer.flush(now);
 	}
 

@@ -50,3 +50,32 @@ test("a node that is restored from a backup stores the rest of its journal befor
 	network.run(30_000);
 	expect(restored!.database.batchesOf(restored!.key)).toEqual(peer!.database.batchesOf(restored!.key));
 });
+
+test.each([
+	{ how: "is stopped before it has met its peer", isStopped: true },
+	{ how: "meets its peer only after 25 s", isStopped: false },
+])("a restored node that $how continues its journal", ({ isStopped }) => {
+	const network = new SharedNetwork({ seed: 1, nodes: 2, from: 100_000, to: null, secondsPerTest: 2 });
+	const [restored, peer] = [network.daemons[0]!, network.daemons[1]!];
+	network.start();
+	network.run(30_000);
+	restored.stop();
+	const { key } = restored;
+	const restoreBackup = restored.database.backUp();
+	restored.up();
+	network.run(60_000);
+	restored.stop();
+	peer.stop();
+	const published = [...peer.database.batchesOf(key)];
+	restoreBackup();
+	restored.up();
+	network.run(25_000);
+	if (isStopped) {
+		restored.stop();
+		restored.up();
+	}
+	peer.up();
+	network.run(60_000);
+	expect(restored.database.batchesOf(key).slice(0, published.length)).toEqual(published);
+	expect(peer.database.batchesOf(key).length).toBeGreaterThan(published.length);
+});
