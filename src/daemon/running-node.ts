@@ -67,15 +67,15 @@ export function runNode(
 		},
 	};
 	let daemon: Daemon;
-	const start = async (): Promise<Daemon> =>
+	const start = async (isRestart: boolean): Promise<Daemon> =>
 		(daemon = await startDaemon(config, {
 			...dependencies,
 			recent,
-			lease,
+			lease: { ...lease, isRestart },
 			respond: await respond,
 			signal: stopping.signal,
 		}));
-	let starting = start();
+	let starting = start(/* isRestart */ false);
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
 		await started;
@@ -89,8 +89,9 @@ export function runNode(
 			const reason = await Promise.race([stopRequested, daemon.keySpent(), remount.promise]);
 			await daemon.stop();
 			if (reason !== undefined) return reason;
+			if (stopping.signal.aborted) return stopRequested;
 			remount = Promise.withResolvers();
-			await (starting = start());
+			await (starting = start(/* isRestart */ true));
 		}
 	};
 	const stopped = supervise()

@@ -48,6 +48,10 @@ export function removeFence(leaseFile: string): void {
 	fences.delete(leaseFile);
 }
 
+export function removeFenceIfLost(leaseFile: string): void {
+	if (fences.get(leaseFile)?.look() === "taken") removeFence(leaseFile);
+}
+
 export function fencesAround(path: string): Fence[] {
 	if (fences.size === 0) return [];
 	const inside = resolve(path) + sep;

@@ -8,7 +8,15 @@ import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
-import { forgetLostLease, isSilent, type Lease, type LeaseOptions, remoteHolder, takeLease } from "./folder-lease.ts";
+import {
+	forgetLostLease,
+	isSilent,
+	type Lease,
+	type LeaseOptions,
+	remoteHolder,
+	takeLease,
+	untilFolderIsBack,
+} from "./folder-lease.ts";
 import { StorageError } from "./types.ts";
 import { explainSqlite, isBusy, isSqliteError, lacksLocks, openSqlite } from "./sqlite.ts";
 import { atExit } from "../platform/at-exit.ts";
@@ -44,7 +52,8 @@ export type FolderLock = Lease;
 export async function lockFolder(folder: string, options: LeaseOptions = {}): Promise<FolderLock> {
 	const { onBusy, signal } = options;
 	forgetLostLease(folder);
-	makeFolder(folder);
+	if (options.isRestart === true) await untilFolderIsBack(folder, options);
+	else makeFolder(folder);
 	for (let isFirstTry = true; ; isFirstTry = false) {
 		try {
 			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, signal);

@@ -1,7 +1,7 @@
 // Owns the SQLite database, and answers the daemon's requests in the order in which they arrive.
 // Usually runs as a worker thread (see node-database.ts). Consecutive writes that are waiting go
 // into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
-import { statSync } from "node:fs";
+import { type Stats, statSync } from "node:fs";
 import { type MessagePort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
 import { databasePath, markDamaged, openDatabase } from "./database.ts";
@@ -39,8 +39,7 @@ export function serveDatabase(folder: string, port: MessagePort): void {
 
 function answerRequests(folder: string, port: MessagePort, store: Store): void {
 	const path = databasePath(folder);
-	const currentInode = (): number | undefined => statSync(path, { throwIfNoEntry: false })?.ino;
-	const openedInode = currentInode();
+	const opened = statSync(path);
 	let syncTimer: NodeJS.Timeout | undefined;
 
 	const sync = (): void => {
@@ -59,10 +58,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		if (changes.length === 0) return;
 		let reply = success(null);
 		try {
-			// Writing to a deleted file would succeed, but the data could never be read again.
-			if (currentInode() !== openedInode) {
-				throw new StorageError("unusable", `${path} was deleted or replaced while the node ran: start it again`);
-			}
+			assertSameFile(path, opened);
 			store.write(changes);
 		} catch (error) {
 			reply = handleError(folder, error);
@@ -108,6 +104,15 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		}
 		write(changes);
 	});
+}
+
+/** Writing to a deleted file would succeed, but the data could never be read again. */
+function assertSameFile(path: string, opened: Stats): void {
+	const current = statSync(path, { throwIfNoEntry: false });
+	if (current?.ino === opened.ino) return;
+	// The node opens its files again by itself if its disk was mounted again.
+	const code = current === undefined || current.dev === opened.dev ? "lost" : "unusable";
+	throw new StorageError(code, `${path} was deleted or replaced while the node ran: start it again`);
 }
 
 const success = (value: unknown): Reply => ({ type: "done", value });

@@ -9,7 +9,7 @@
 //   (platform/write-fence.ts), and so finds out in time.
 // - A holder that cannot read the file writes nothing, and keeps looking: the disk may come back.
 import { randomUUID } from "node:crypto";
-import { closeSync, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
+import { closeSync, existsSync, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { hostname } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +19,14 @@ import { isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 import { renameSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
-import { addFence, type Fence, fencesAround, readTenure, removeFence, type Tenure } from "../platform/write-fence.ts";
+import {
+	addFence,
+	type Fence,
+	readTenure,
+	removeFence,
+	removeFenceIfLost,
+	type Tenure,
+} from "../platform/write-fence.ts";
 import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
@@ -36,6 +43,7 @@ const SETTLE_MS = 2_000;
 const OUTAGE_MS = 600_000;
 /** The same if the disk is there, and shows that the folder or the lease was deleted. */
 const DELETION_MS = 20_000;
+const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
 const WATCH_INTERVAL_MS = 250;
 /** A heartbeat overwrites the file in place, which needs no free space if its length stays the same. */
 const FILE_LENGTH = 512;
@@ -62,6 +70,8 @@ export interface Holder extends Place {
 export interface LeaseOptions {
 	/** The folder in which writes stop if the lease is lost. Default: the leased folder. */
 	readonly protects?: string | undefined;
+	/** This process has used the folder before. If it is missing, it is awaited and not created. */
+	readonly isRestart?: boolean;
 	/** Ends the wait for a silent holder, with the signal's reason. */
 	readonly signal?: AbortSignal | undefined;
 	/** Called once if the holder is silent, with the seconds until its folder is taken over. */
@@ -120,10 +130,23 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 	}
 }
 
-/** Lets this process start again in a folder that it has lost. */
+/** Lets this process start again in a folder that it has lost, or has released while it was out of reach. */
 export function forgetLostLease(folder: string): void {
-	const fence = fencesAround(folder).find(({ leaseFile }) => leaseFile === leaseFileIn(folder));
-	if (fence !== undefined && readTenure(fence) !== "held") removeFence(fence.leaseFile);
+	removeFenceIfLost(leaseFileIn(folder));
+}
+
+/** Waits for a folder that was locked before, as long as a holder would. Then rejects with StorageError. */
+export async function untilFolderIsBack(folder: string, { onAway, onBack, signal }: LeaseOptions): Promise<void> {
+	// The folder itself may be an empty mount point.
+	const isThere = (): boolean => existsSync(join(folder, "lock.sqlite"));
+	if (isThere()) return;
+	onAway?.(OUTAGE_MS / 1_000);
+	for (let waitedMs = 0; !isThere(); waitedMs += WATCH_INTERVAL_MS) {
+		if (waitedMs >= OUTAGE_MS) throw new StorageError("lost", `the data folder ${folder} ${STAYED_AWAY}`);
+		await sleep(WATCH_INTERVAL_MS);
+		signal?.throwIfAborted();
+	}
+	onBack?.(false);
 }
 
 /** The holder of the lease, if it is on another host or in another container. It may have crashed. */
@@ -224,11 +247,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 			// If this keeps failing, another host may take the folder, which the fence then notices.
 			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
 		} else if (tenure === "out-of-reach" && missedBeats++ * HEARTBEAT_MS >= patienceMs()) {
-			lose(
-				opened.showsDeletion()
-					? "or its lock.lease was deleted"
-					: `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`,
-			);
+			lose(opened.showsDeletion() ? "or its lock.lease was deleted" : STAYED_AWAY);
 		}
 	};
 	const timer = setInterval(beat, HEARTBEAT_MS).unref();

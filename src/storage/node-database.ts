@@ -68,7 +68,7 @@ export async function openNodeDatabase(options: OpenOptions): Promise<NodeDataba
 		if (reply.type === "error") throw new StorageError(reply.code, reply.message);
 		const { restored, report } = reply.value as { readonly restored: StoredState; readonly report?: string };
 		if (report !== undefined) onReport(report);
-		return new NodeDatabase(folder, server, lock, restored);
+		return new NodeDatabase(options, server, lock, restored);
 	} catch (error) {
 		await shutDown(server, lock);
 		throw error;
@@ -106,6 +106,7 @@ export class NodeDatabase {
 	/** The requests that wait for a reply, oldest first. */
 	readonly #pending: PromiseWithResolvers<unknown>[] = [];
 	readonly #closeRequested = new AbortController();
+	#onLost: OpenOptions["onLost"];
 	#closing: Promise<void> | undefined;
 	/**
 	 * Once this is set, all further requests reject with it: the database is closed, or a bug has
@@ -113,8 +114,9 @@ export class NodeDatabase {
 	 */
 	#finalError: unknown;
 
-	constructor(folder: string, server: Server, lock: FolderLock, restored: StoredState) {
+	constructor({ folder, onLost }: OpenOptions, server: Server, lock: FolderLock, restored: StoredState) {
 		this.#folder = folder;
+		this.#onLost = onLost;
 		this.restored = restored;
 		this.#server = server;
 		this.#lock = lock;
@@ -140,6 +142,11 @@ export class NodeDatabase {
 		const rows = { ...change, durable, batches: (change.batches ?? []).map(toRow) };
 		await this.#request({ type: "write", change: rows }).catch((error: unknown) => {
 			this.#assertHeld();
+			// The folder is there without the database, so no later write can succeed.
+			if (error instanceof StorageError && error.code === "lost") {
+				this.#onLost?.(error);
+				this.#onLost = undefined;
+			}
 			throw error;
 		});
 		// A change that was written during a takeover may be missing there, so it must not be announced.

@@ -44,7 +44,7 @@ export interface StoredPrime {
 
 export type StorageErrorCode =
 	| "in-use" // Another process holds the lock of the data folder.
-	| "lost" // A process on another host has taken the data folder over.
+	| "lost" // Another host has taken the data folder over, or it or its database is gone.
 	| "gap" // A batch was to be stored before its predecessor. Only this change is refused.
 	| "damaged" // A node that finds this while it runs replaces the database at its next start, and salvages what it can.
 	| "newer" // A later version of this program has written the database.

@@ -1,6 +1,6 @@
-// The disk is full or read-only, or the database is deleted, while a node runs. The node logs one
-// clear line, continues its search, and publishes only results that are stored. When there is space
-// again, it stores the others.
+// The disk is full or read-only while a node runs. The node logs one clear line, continues its
+// search, and publishes only results that are stored. When there is space again, it stores the
+// others. A node whose database is deleted ends.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
@@ -96,7 +96,7 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 	});
 
-	test("whose database is deleted: nothing more is published, one line says what to do, and no batch number is used twice", async () => {
+	test("whose database is deleted: the node ends with 1, one line says what to do, and no batch number is used twice", async () => {
 		const node = await start();
 		await until("a batch is published", async () => (await published()) > 0, TIMEOUT_MS);
 		disk.remove(join(`node-${port + 1}`, "ledger.sqlite"));
@@ -106,8 +106,9 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 			TIMEOUT_MS,
 		);
 		expect(line["reason"]).toContain("start it again");
+		expect(await node.ended).toMatchObject({ code: 1 });
+		expect(node.stderr).toMatch(/^gimps-node: .*ledger.sqlite was deleted.*start it again\n$/);
 		const received = await published();
-		await node.end("SIGTERM");
 		const again = await start();
 		await until(
 			"it has its journal again",

@@ -1,7 +1,8 @@
 // Events that the seeds do not draw, because they end the program or concern other commands.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, existsSync, readFileSync, rmSync } from "node:fs";
+import { closeSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, describe, test } from "vitest";
 import { CLI } from "../end-to-end/daemon-process.ts";
@@ -23,7 +24,10 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		const dataDir = bed.folder();
 		const node = await bed.node(["--data-dir", dataDir]);
 		await node.logged("node started");
+		// A node that saw only its database gone would end at once.
+		node.child.kill("SIGSTOP");
 		rmSync(dataDir, { recursive: true, maxRetries: 5 });
+		node.child.kill("SIGCONT");
 		expect(await node.ended).toMatchObject({ code: 1 });
 		expect((await node.logged("folder out of reach"))["seconds_to_go"]).toBeGreaterThan(0);
 		expect(node.stderr).toContain("was deleted");
@@ -47,6 +51,34 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		node.child.kill("SIGSTOP");
 		onHost(`umount --lazy ${dataDir}; umount --lazy ${dataDir}; bindfs ${dataDir} ${dataDir}`);
 		node.child.kill("SIGCONT");
+		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
+		await expect.poll(keys).toEqual([key, key]);
+		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
+	});
+
+	test("a node waits for a disk that goes away again while it opens its files", async ({ expect, onTestFinished }) => {
+		const [link, first, second] = [join(bed.folder(), "disk"), bed.folder(), mkdtempSync("/dev/shm/gimps-node-")];
+		onTestFinished(() => rmSync(second, { recursive: true }));
+		symlinkSync(first, link);
+		const node = await bed.node(["--data-dir", link]);
+		const { key } = await node.logged("listening");
+		await node.logged("node started");
+		// This peer sees when the node begins to stop, and delays the end of that.
+		const peer = connect({ host: "127.0.0.1", port: node.port, allowHalfOpen: true }).resume();
+		peer.write('{"msg_type":"PING","msg_id":1,"msg_forwarder":70001,"msg_originator":70001,"ttl":0,"data":null}\n');
+		await once(peer, "data");
+		node.child.kill("SIGSTOP");
+		cpSync(first, second, { recursive: true });
+		rmSync(link);
+		symlinkSync(second, link);
+		node.child.kill("SIGCONT");
+		await once(peer, "end");
+		rmSync(link);
+		peer.destroy();
+		await node.logged("node stopped");
+		await until("the node misses its folder", () => existsSync(link) || node.log.at(-1).msg !== "node stopped");
+		expect(existsSync(link)).toBe(false);
+		symlinkSync(second, link);
 		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
 		await expect.poll(keys).toEqual([key, key]);
 		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });

@@ -10,7 +10,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"own-mistake":
 		"this machine computed [a wrong residue](../design/search.md#5-restarts-lost-data-and-the-end), and continues with a new key; run `gimps-node torture`",
 	"folder-lost":
-		"another host has [taken the folder over](files.md#the-lock) while this node was suspended, or the folder was deleted or stayed out of reach. The node stops without writing, and exits with 1",
+		"another host has [taken the folder over](files.md#the-lock) while this node was suspended, or the folder or its database was deleted or stayed out of reach. The node stops without writing, and exits with 1",
 	"search-abandoned":
 		"after the third such mistake, the node runs no tests until it is restarted; with `--exit-when-done` it exits with 1",
 	"own-journal-forked":
