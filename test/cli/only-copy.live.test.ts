@@ -44,14 +44,14 @@ test("a member that stops before it has met a peer still lists and exports its n
 	const peer = await bed.node([]);
 	const own = ["--workers", "1", "--from=9697", "--port", `${port}`, "--data-dir", dataDir];
 	const exported = async (): Promise<string> => (await runGimpsNode(["results", "--export", out], { dataDir })).stderr;
-	const listed = async () => (await runGimpsNode(["results"], { dataDir })).stdout.match(/(?<="exponent":)\d+/g);
+	const listed = async () => (await runGimpsNode(["results"], { dataDir })).out.match(/(?<="exponent":)\d+/g);
 	await (
 		await bed.node([...own, "--to=9697", `--peers=${peer.port}`, "--exit-when-done"])
 	).ended;
 	await peer.end("SIGTERM");
 
 	const alone = await bed.node([...own, "--to=9719", "--log-level", "debug"]);
-	await alone.logged("range settled");
+	await expect.poll(async () => (await alone.state()).search.left).toBe(0);
 	await alone.end("SIGTERM");
 	// Its folder could be a backup, so it must not sign.
 	expect(alone.log.map(({ msg }) => msg)).not.toContain("page written");

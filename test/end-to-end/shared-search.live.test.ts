@@ -50,7 +50,7 @@ class NodeGroup {
 	batches(index: number): Batch[] {
 		const reader = new DatabaseReader(join(this.folder, `node-${this.#first + index}`));
 		try {
-			return [...reader.batches()];
+			return [...reader.batches()].filter(({ seq }) => seq > 0);
 		} finally {
 			reader.close();
 		}

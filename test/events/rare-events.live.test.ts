@@ -1,7 +1,7 @@
-// Events that the seeds do not draw, because they end the program or concern other commands.
+// Events that the seeds do not draw, because they end the program, or need other commands or nodes.
 import { execFileSync, spawn } from "node:child_process";
 import { once } from "node:events";
-import { closeSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from "node:fs";
+import { closeSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, describe, test } from "vitest";
@@ -82,6 +82,18 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
 		await expect.poll(keys).toEqual([key, key]);
 		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
+	});
+
+	test("a node dials all addresses of a name, whose nodes do not know each other", async ({ expect }) => {
+		const [hosts, port] = [join(bed.folder(), "hosts"), await freePorts()];
+		writeFileSync(hosts, "127.0.0.2 seeds\n127.0.0.3 seeds\n");
+		for (const last of [2, 3]) await bed.node(`--host 127.0.0.${last} --port ${port} --id 7000${last}`.split(" "));
+		const withHosts = `mount --bind ${hosts} /etc/hosts; RESOLV_MULTI=on exec "$@"`;
+		const node = await bed.node(["--peers", `seeds:${port}`], {
+			program: ["unshare", "--mount", "sh", "-ec", withHosts, "-", process.execPath, CLI],
+		});
+		const peers = async () => new Set((await node.state()).links.map(({ peer }) => peer));
+		await expect.poll(peers).toEqual(new Set([70_002, 70_003]));
 	});
 
 	test.for(["hold", "hangUp"] as const)(

@@ -4,13 +4,17 @@ import { createHash } from "node:crypto";
 import { mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, expect, test } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
 import type { Input } from "../../../src/node/events.ts";
 import { ProofFiles } from "../../../src/hunting/proofs/proof-files.ts";
 import { EngineError, type ProofVerdict } from "../../../src/engine/engine.ts";
 import { encodeHeader } from "../../../src/engine/proof/proof-file.ts";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
+import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
 import { until } from "../../end-to-end/until.ts";
+
+const skipReason = diskSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: proofs on a full disk, because ${skipReason}\n`);
 
 /** An exponent whose proof has more than one piece. */
 const EXPONENT = 100_003;
@@ -74,6 +78,21 @@ test("an own proof is published although another proof vanishes during the clean
 	expect(await addOwnProof(open())).toBe(HASH);
 });
 
+test.skipIf(skipReason !== undefined)("a disk that has just become full costs no unexported proof", async () => {
+	const mountPoint = folder;
+	const disk = await SmallDisk.open(mountPoint, 128);
+	onTestFinished(() => disk.close());
+	folder = disk.folderFromOutside;
+	const files = open();
+	try {
+		for (const power of [1, 2, 3]) await addOwnProof(files, proofOf(power, `M${EXPONENT}`));
+		expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toHaveLength(3);
+	} finally {
+		files.close();
+		folder = mountPoint;
+	}
+});
+
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
 	expect(await addOwnProof(files)).toBe(HASH);
@@ -91,6 +110,9 @@ test("the node's own proof is read in pieces; a missing one is empty", async () 
 	});
 	files.readPiece(3, "x".repeat(43), 0);
 	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
+	expect(await files.unsent(), "a proof that was only read may not have arrived").toEqual([EXPONENT]);
+	files.markDelivered(HASH);
+	expect(await files.unsent()).toEqual([]);
 	files.drop(HASH);
 	await until("the proof is deleted", async () => (await readdir(folder)).length === 0);
 });
