@@ -83,7 +83,7 @@ export function listOccupants(occupants: readonly Occupant[]): string {
 }
 
 /** Whether this user may not look into the folder, and so cannot know what runs there. */
-function isClosed(folder: string): boolean {
+export function isClosed(folder: string): boolean {
 	try {
 		accessSync(folder, constants.R_OK);
 		return false;

@@ -69,6 +69,7 @@ export async function exportForGimps(
 		removeAutoPrimeNetLocks(folder, "export", log);
 		const stored = await resultsToExport(nodeFolders, config);
 		const target = new ExportFolder(folder, credit, log);
+		target.removePartialProofs();
 		await target.correctUser([...stored.own, ...stored.others]);
 		let isComplete = true;
 		if (config.all) isComplete = await exportAll(stored, target, credit);

@@ -21,7 +21,7 @@ import { MergedReader } from "../storage/merged-reader.ts";
 import type { BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
 import { namesIn } from "./export/stored-results.ts";
-import { listOccupants, LOCAL_NODE_OPTIONS, select } from "./local-nodes.ts";
+import { isClosed, listOccupants, LOCAL_NODE_OPTIONS, select } from "./local-nodes.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 
 const RESULTS_OPTIONS = optionGroup("Results:", {
@@ -165,7 +165,8 @@ async function findDatabaseFolders(
 ): Promise<string[]> {
 	if (existsSync(databasePath(dataDir))) return [dataDir];
 	const { occupants, chosen } = await select({ "data-dir": dataDir, node });
-	const all = occupants.filter(({ kind, folder }) => kind === "node" && existsSync(databasePath(folder)));
+	const mayHaveDatabase = (folder: string): boolean => existsSync(databasePath(folder)) || isClosed(folder);
+	const all = occupants.filter(({ kind, folder }) => kind === "node" && mayHaveDatabase(folder));
 	const exact = all.find(({ number }) => number === (node ?? port));
 	if (exact !== undefined && (node !== null || all.every(({ job }) => job === undefined))) return [exact.folder];
 	const folders = all.filter((each) => chosen.includes(each)).map(({ folder }) => folder);

@@ -6,9 +6,9 @@ import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf } from "../common/schema.ts";
-import { writeAtomically } from "../platform/atomic-file.ts";
+import { writeAtomically, writerPidOf } from "../platform/atomic-file.ts";
 import { isSystemError } from "../platform/file-error.ts";
-import { ensureFolder } from "../platform/retrying-files.ts";
+import { ensureFolder, rmSync } from "../platform/retrying-files.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
 import { withFileLock } from "./file-lock.ts";
@@ -55,7 +55,7 @@ export class ExportFolder {
 	#present = new Set<string>();
 	/** The text that they stand for, except for lines that were added since. */
 	#parsedText: ByteString = "";
-	/** By identity: the lines that were exported without a proof, and which the server has not accepted yet. */
+	/** By identity: the lines whose proof is not in the folder, and which the server has not accepted yet. */
 	readonly #unproved = new Map<string, ByteString>();
 
 	constructor(path: string, credit: Credit, log: Log) {
@@ -65,12 +65,22 @@ export class ExportFolder {
 		this.#log = log;
 		this.#read();
 		const proved = new Set(proofFiles(path, ".proof").map(exponentOfProof));
-		for (const line of notAccepted(uploadState(path))) {
+		const upload = uploadState(path);
+		for (const line of notAccepted(upload)) {
 			const result = parseResult(line);
 			// Our line names a proof only if that was exported. The line of another program does not tell.
 			const isOurs = fieldsOf(result["program"])["name"] === "gimps-node";
-			const hasProof = isOurs ? result["proof"] !== undefined : proved.has(Number(result["exponent"]));
+			const hasFile = proved.has(Number(result["exponent"]));
+			const mayBeUploaded = upload.rejected.has(line);
+			const hasProof = isOurs ? result["proof"] !== undefined && (hasFile || mayBeUploaded) : hasFile;
 			if (!hasProof) this.#unproved.set(identityOfLine(result), line);
+		}
+	}
+
+	/** Deletes the unfinished copies of an export that was killed. No other export may be running. */
+	removePartialProofs(): void {
+		for (const name of proofFiles(this.path, ".tmp")) {
+			if (writerPidOf(name) !== undefined) rmSync(join(this.path, "proof", name), { force: true });
 		}
 	}
 

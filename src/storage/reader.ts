@@ -39,7 +39,9 @@ export class DatabaseReader {
 	/** Throws StorageError if the folder contains no database that this version can read. */
 	constructor(folder: string) {
 		this.#path = databasePath(folder);
-		if (!existsSync(this.#path)) throw new StorageError("unusable", `there is no database in ${folder}`);
+		if (!existsSync(this.#path)) {
+			throw new StorageError("unusable", `there is no database in ${folder} that this user can read`);
+		}
 		const mayBeShared = remoteHolder(folder) !== undefined || (process.platform === "linux" && !isOnLocalDisk(folder));
 		try {
 			this.#database = openForReading(mayBeShared ? this.#makeCopy() : this.#path);

@@ -97,6 +97,14 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 	await exportTo(repeated, danDir, "--all");
 	expectComplete(repeated);
 
+	// The export loses a proof, and has a partial copy, as after a kill.
+	const exported = readdirSync(join(repeated, "proof"));
+	const lost = join(repeated, "proof", exported[0]!);
+	renameSync(lost, `${lost}.1.tmp`);
+	expect(await exportTo(repeated, danDir, "--all")).toContain("added 0 results and 1 proof");
+	expect(readdirSync(join(repeated, "proof"))).toEqual(exported);
+	expectComplete(repeated);
+
 	writeFileSync(join(ofDan, "ledger.sqlite"), "damaged".repeat(1_000));
 	const outcome = await runGimpsNode(["results", "--export", salvaged, "--all", "--user=club"], { dataDir: danDir });
 	expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`${ofDan} is left out`) });

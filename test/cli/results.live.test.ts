@@ -208,7 +208,8 @@ describe("gimps-node results", () => {
 			{ exponent: 10_037 },
 		]);
 		expect(readFileSync(join(out, "proof", "10007-1.proof"))).toEqual(proof);
-		// AutoPrimeNet deletes a proof after its upload.
+		// AutoPrimeNet sends the results, and then uploads and deletes their proofs.
+		writeFileSync(join(out, "results_sent.txt"), written);
 		rmSync(join(out, "proof", "10007-1.proof"));
 		expect((await results("--data-dir", folder, "--export", out)).stderr).toContain("added 0 results and 0 proofs");
 		expect([readFileSync(join(out, "results.json.txt"), "utf8"), readdirSync(join(out, "proof"))]).toEqual([

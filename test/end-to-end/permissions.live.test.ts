@@ -94,3 +94,16 @@ test.skipIf(skipReason !== undefined).each([
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
 	},
 );
+
+test.skipIf(skipReason !== undefined)("results names the folder of a job that it may not read", async () => {
+	const folder = bed.folder();
+	chownSync(folder, USER, USER);
+	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;
+	await (await bed.node(["--data-dir", folder], options)).end("SIGTERM");
+	mkdirSync(join(folder, "node-1"), { mode: 0o700 });
+	for (const args of [[], ["--export", "for-gimps"]]) {
+		const results = bed.run(["results", "--data-dir", folder, "--all", ...args], options);
+		expect((await results.ended).code).toBe(1);
+		expect(results.stderr).toMatch(/is left out: .*node-1\b/);
+	}
+});
