@@ -13,8 +13,10 @@ import { defaultPower, powerWithin, residueFolder } from "./proof-power.ts";
 import { programFolder } from "./proof-space.ts";
 import { saveBeforeAudit } from "./proof/residue-audit.ts";
 import { lastStoredIteration, proofPoints } from "./proof/residue-store.ts";
+import { savedShares } from "./saved-work.ts";
 import { adoptedMark } from "./saves/adopted-mark.ts";
 import { decodeSave, type Save } from "./saves/save-file.ts";
+import { namesIn } from "./saves/saved-tests.ts";
 import { hasSave, saveName, SaveStore, testsFolder } from "./saves/saves.ts";
 
 interface AdoptionRequest {
@@ -46,6 +48,17 @@ export async function adoptTest({ exponent, from, to, maxBytes }: AdoptionReques
 	await syncFolder(target);
 	await new SaveStore(testsFolder(to), saveName(exponent, "PRP"), () => {}).write(save ?? saveBeforeAudit(exponent));
 	return { done: iteration / exponent };
+}
+
+/** Like savedShares(), and with the tests whose saves are lost, which continue from their last residue. */
+export async function adoptableShares(dataDir: string): Promise<Map<number, number>> {
+	const shares = await savedShares(dataDir);
+	for (const name of await namesIn(testsFolder(dataDir))) {
+		const exponent = Number(/^M(\d+)-prp-residues$/.exec(name)?.[1]);
+		if (Number.isNaN(exponent) || shares.has(exponent)) continue;
+		shares.set(exponent, lastStoredIteration(residueFolder(dataDir, exponent)) / exponent);
+	}
+	return shares;
 }
 
 /** Unlike SaveStore, this leaves a damaged file where it is. */

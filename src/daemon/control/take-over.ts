@@ -148,6 +148,7 @@ export class TakeOver {
 }
 
 async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
+	const { adoptableShares } = await import("../../engine/adopt-test.ts");
 	const nodes = await findOccupants(
 		{ "data-dir": dirname(ownFolder) },
 		{ only: ({ kind, folder }) => kind === "node" && folder !== ownFolder },
@@ -156,7 +157,7 @@ async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
 		nodes.map(async (node) => ({
 			...node,
 			key: attempt(() => readPublicKey(node.folder), undefined),
-			saves: await savedShares(node.folder),
+			saves: await adoptableShares(node.folder),
 		})),
 	);
 }
