@@ -3,7 +3,7 @@
 import { type Answer, refuse, say } from "../control/channel.ts";
 import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
 import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
-import { lastJobIn, storeJob } from "../control/slurm-queue.ts";
+import { type Job, lastJobIn, storeJob } from "../control/slurm-queue.ts";
 import { ask, labelled, type Selection } from "./local-nodes.ts";
 
 type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };
@@ -28,10 +28,10 @@ export async function deliver(
 	request: LastingRequest,
 	{ includesWork = false } = {},
 ): Promise<Answer[]> {
-	const { chosen, node, occupants } = selection;
+	const { chosen } = selection;
 	const wish: Wish = WISHES[request.command === "leave" && request.undo ? "stay" : request.command];
-	const unstarted = wish.isSet ? await findUnstartedJobs(occupants) : [];
-	const recipients = [...chosen, ...unstarted.filter(({ number }) => node === null || number === node)]
+	const unstarted = wish.isSet ? await chooseUnstarted(selection) : [];
+	const recipients = [...chosen, ...unstarted]
 		.filter(({ kind, number }) => kind === "node" || (includesWork && number !== null))
 		.filter((occupant) => isConcerned(occupant, wish));
 	return Promise.all(
@@ -40,6 +40,19 @@ export async function deliver(
 			return labelled(await deliverTo(occupant, request, wish), needsName ? occupant.name : undefined);
 		}),
 	);
+}
+
+/** Also prints a warning for each array that cannot be reached. */
+async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
+	const { node, occupants } = selection;
+	const isChosen = ({ index }: Job): boolean => node === null || index === String(node);
+	const { unstarted, unplaced } = await findUnstartedJobs(selection, occupants);
+	for (const id of new Set(unplaced.filter(isChosen).map((job) => job.id))) {
+		process.stderr.write(
+			`warning: this does not reach the jobs of Slurm's array ${id} that have no folder here: repeat it once one has started\n`,
+		);
+	}
+	return unstarted.filter(({ job }) => isChosen(job!));
 }
 
 /** A cancelled job must lose its marker too, or it would idle when it is submitted again. */

@@ -1,13 +1,13 @@
 // Says what a folder holds (nodes, `gimps-node work`, and the jobs of either), and where each of them
 // runs. Every command and every piece of advice starts from this answer. It changes nothing on the
 // disk, so it can be used on a cluster's login host at any time.
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { databasePath } from "../storage/database.ts";
 import { isSilent, remoteHolder } from "../storage/folder-lease.ts";
 import { isInUse } from "../storage/idle-folders.ts";
-import { continues, type Job, lastJobIn, queuedJobs } from "./slurm-queue.ts";
+import { continues, type Job, lastJobIn, type QueuedJob, queuedJobs } from "./slurm-queue.ts";
 import { DATA_DIR, STATUS_FILE } from "./work-files.ts";
 
 interface Found {
@@ -67,25 +67,46 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 	return Promise.all([...nodesIn(dataDir), ...workIn(dir)].filter(only).map(locate));
 }
 
-/** The jobs that belong to the same arrays as these occupants, and still wait for their first start. */
-export async function findUnstartedJobs(occupants: readonly Occupant[]): Promise<Occupant[]> {
+/**
+ * The jobs of arrays that were submitted for this place, and have no folder of their own yet. `unplaced`
+ * has those whose folder follows neither from another job of their array, nor from their command.
+ */
+export async function findUnstartedJobs(
+	{ "data-dir": dataDir }: Place,
+	occupants: readonly Occupant[],
+): Promise<{ unstarted: Occupant[]; unplaced: Job[] }> {
 	const inArrays = occupants.filter(({ job, number }) => job?.index === String(number));
-	if (inArrays.length === 0) return [];
 	const byArray = new Map(inArrays.map((occupant) => [occupant.job!.id, occupant]));
 	const started = new Set(
 		occupants.filter((each) => each.job !== undefined || isRunning(each)).map(({ name }) => name),
 	);
-	return ((await queuedJobs()) ?? []).flatMap((job): Occupant[] => {
+	const dir = attempt(() => realpathSync(dirname(dataDir)), undefined);
+	const unstarted: Occupant[] = [];
+	const unplaced: Job[] = [];
+	for (const job of (await queuedJobs()) ?? []) {
 		const sibling = byArray.get(job.id);
-		if (sibling === undefined || job.index === null) return [];
-		const { kind } = sibling;
-		const name = `${kind}-${job.index}`;
-		if (started.has(name)) return [];
-		const folder = kind === "node" ? join(sibling.folder, "..", name) : join(sibling.folder, "../..", name, DATA_DIR);
-		return [
-			{ kind, name, number: Number(job.index), folder, state: "queued", host: undefined, job, mayBeQueued: false },
-		];
-	});
+		if (job.index === null || (sibling === undefined && job.workDir !== dir)) continue;
+		const found = sibling === undefined ? folderByCommand(job, dataDir) : folderBeside(sibling, job);
+		if (found === undefined) {
+			if (!inArrays.some((each) => continues(job, each.job!))) unplaced.push(job);
+		} else if (!started.has(found.name)) {
+			unstarted.push({ ...found, state: "queued", host: undefined, job, mayBeQueued: false });
+		}
+	}
+	return { unstarted, unplaced };
+}
+
+function folderBeside({ kind, folder }: Found, { index }: Job): Found {
+	if (kind === "node") return namedAfter(join(folder, "..", `node-${index}`), "node");
+	return workOfJob(join(folder, "../..", `work-${index}`));
+}
+
+/** The folder that hunt.sbatch will choose. Undefined unless it is a default one. */
+function folderByCommand({ command, index }: QueuedJob, dataDir: string): Found | undefined {
+	if (basename(dataDir) !== DATA_DIR || / --(data-dir|dir|job)\b/.test(command)) return undefined;
+	if (/\.sbatch join /.test(command)) return namedAfter(join(dataDir, `node-${index}`), "node");
+	if (/\.sbatch work( |$)/.test(command)) return workOfJob(join(dirname(dataDir), `work-${index}`));
+	return undefined;
 }
 
 export function isRunning({ state }: Occupant): boolean {
@@ -111,13 +132,14 @@ function nodesIn(dataDir: string): Found[] {
 }
 
 function workIn(dir: string): Found[] {
-	const jobs = pathsIn(dir, /^work-\d+$/).map((path) => ({
-		...namedAfter(path, "work"),
-		folder: join(path, DATA_DIR),
-	}));
+	const jobs = pathsIn(dir, /^work-\d+$/).map(workOfJob);
 	const folder = join(dir, DATA_DIR);
 	const hasOwnWork = existsSync(join(dir, "worktodo.txt")) || existsSync(join(folder, STATUS_FILE));
 	return hasOwnWork ? [{ kind: "work", name: "work", number: null, folder }, ...jobs] : jobs;
+}
+
+function workOfJob(path: string): Found {
+	return { ...namedAfter(path, "work"), folder: join(path, DATA_DIR) };
 }
 
 function namedAfter(folder: string, kind: Found["kind"]): Found {

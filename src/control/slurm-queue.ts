@@ -19,6 +19,11 @@ export interface Job {
 	readonly workDir: string;
 }
 
+export interface QueuedJob extends Job {
+	/** Its script, followed by the arguments if this Slurm shows them. */
+	readonly command: string;
+}
+
 /** Call this with the folder locked. Without the note `status` says less, so a failure is ignored. */
 export function noteJob(folder: string): void {
 	const { SLURM_JOB_ID, SLURM_ARRAY_JOB_ID, SLURM_ARRAY_TASK_ID: index = null } = process.env;
@@ -27,9 +32,10 @@ export function noteJob(folder: string): void {
 	else storeJob(folder, { id, index, workDir: process.cwd() });
 }
 
-export function storeJob(folder: string, job: Job): void {
+export function storeJob(folder: string, { id, index, workDir }: Job): void {
 	attempt(
-		() => writeAtomicallySync(join(folder, JOB_FILE), `${JSON.stringify(job)}\n`, { isDurable: false }),
+		() =>
+			writeAtomicallySync(join(folder, JOB_FILE), `${JSON.stringify({ id, index, workDir })}\n`, { isDurable: false }),
 		undefined,
 	);
 }
@@ -41,16 +47,19 @@ export function lastJobIn(folder: string): Job | undefined {
 }
 
 /** This user's jobs that wait, run or are ending, as before a requeueing. Undefined if Slurm cannot be asked from here. */
-export async function queuedJobs(): Promise<Job[] | undefined> {
-	const args = ["--me", "--noheader", "--array", "--states=PD,R,S,CF,CG,RQ,RH", "--format=%F|%K|%Z"];
-	const options = { timeout: SQUEUE_TIMEOUT_MS, maxBuffer: 2 ** 26 };
+export async function queuedJobs(): Promise<QueuedJob[] | undefined> {
+	// Jobs would be missing without --all if their partition is hidden, and with filters like SQUEUE_ACCOUNT.
+	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("SQUEUE_")));
+	const args = ["--me", "--all", "--noheader", "--array", "--states=PD,R,S,CF,CG,RQ,RH", "--format=%F|%K|%Z\t%o"];
+	const options = { env, timeout: SQUEUE_TIMEOUT_MS, maxBuffer: 2 ** 26 };
 	const answer = await promisify(execFile)("squeue", args, options).catch(() => undefined);
 	return answer?.stdout
 		.split("\n")
 		.filter((line) => line !== "")
 		.map((line) => {
-			const [id = "", index = "", ...workDir] = line.split("|");
-			return { id, index: /^\d+$/.test(index) ? index : null, workDir: workDir.join("|") };
+			const [fields = "", command = ""] = line.split("\t");
+			const [id = "", index = "", ...workDir] = fields.split("|");
+			return { id, index: /^\d+$/.test(index) ? index : null, workDir: workDir.join("|"), command };
 		});
 }
 

@@ -55,8 +55,10 @@ async function hunt(): Promise<void> {
 	await type("cp ../gimps-node/docs/clusters/hunt.sbatch .");
 	setThrottle(100);
 	const script = `hunt.sbatch join club.txt --prove-above 0 --nice 0 --proof-disk ${PROOF_DISK_GIB}`;
-	const options = `--parsable --array=${JOBS.join(",")} --time=${TIME_LIMIT_MINUTES} --mem=1G`;
+	const options = `--parsable --hold --array=${JOBS.join(",")} --time=${TIME_LIMIT_MINUTES} --mem=1G`;
 	const array = await type(`BASH_ENV=$HOME/throttle.sh sbatch ${options} ${script}`);
+	assert.match(await type("gimps-node pause --node 1"), /job 1 is in the queue/);
+	await type(`gimps-node resume --node 1 && scontrol release ${array}`);
 	await step("all jobs run", () => JOBS.every((job) => startsOf(job) > 0));
 	await step("a test is half done", () => JOBS.some((job) => halfDoneTests(job).length > 0));
 
@@ -92,14 +94,17 @@ async function pauseAcrossTimeLimit(array: string): Promise<void> {
 	await type("gimps-node pause");
 	const resumed = JOBS.find((job) => halfDoneTests(job).length > 0)!;
 	await expectRestart(JOBS, "their time limit", async () => {
-		await slurm.update("PartitionName=idle State=DOWN");
+		await slurm.update("PartitionName=idle State=DOWN Hidden=YES");
 		await slurm.update(`JobId=${array} TimeLimit=2`);
-		const pending = "squeue --noheader --array --states=PD | wc -l";
+		const pending = "squeue --all --noheader --array --states=PD | wc -l";
 		await step("all jobs wait in the queue", async () => Number(await slurm.run(pending)) === JOBS.length);
-		assert.doesNotMatch(await type("gimps-node status"), /take-over|No job will|Nothing is working/);
+		assert.doesNotMatch(
+			await type("SQUEUE_PARTITION=owner gimps-node status"),
+			/take-over|No job will|Nothing is working/,
+		);
 		assert.match(await type(`gimps-node resume --node ${resumed}`), /is in the queue/);
 		await slurm.update(`JobId=${array} TimeLimit=${TIME_LIMIT_MINUTES}`);
-		await slurm.update("PartitionName=idle State=UP");
+		await slurm.update("PartitionName=idle State=UP Hidden=NO");
 	});
 	await step("one job continues, and the others are still paused", () =>
 		JOBS.every((job) => (job === resumed ? /"proof planned"/ : /"msg":"[^"]*paused"/).test(runsOf(job).at(-1))),
