@@ -18,6 +18,7 @@ index=$SLURM_ARRAY_TASK_ID
 [[ $index ]] || refuse "this is a job script: submit it with sbatch"
 [[ $1 == join || $1 == work ]] || refuse "give a command after the script: join FILE, or work"
 command -v gimps-node >/dev/null || refuse "gimps-node is not on the PATH of $(hostname): install it on a shared disk"
+command -v scontrol >/dev/null || note "scontrol is not on the PATH of $(hostname), so this job will not outlast its time limit: add its folder to the PATH"
 # For one of the jobs, $SLURM_JOB_ID would stand for the whole array.
 job=${SLURM_ARRAY_JOB_ID}_$index
 
@@ -99,8 +100,11 @@ while kill -0 "$node" 2>/dev/null; do wait "$node"; done
 # A scancel, and the requeueing itself, send TERM to every process of the job. scontrol must outlive it.
 trap '' TERM
 
+# When many jobs stop at once, the controller may not answer them all in time.
+ask_slurm() { scontrol "$@" || { sleep 3; scontrol "$@"; }; }
+
 # Slurm never requeues a job at its time limit, and at a preemption only on some sites.
-state=$(scontrol --oneliner show job "$job")
+state=$(ask_slurm --oneliner show job "$job")
 if [[ $state =~ JobState=(PENDING|REQUEUE) ]]; then
 	exit 0
 elif [[ $state =~ JobState=(COMPLETING|CANCELLED) && ! $state =~ Reason=TimeLimit|PreemptTime=[0-9] ]]; then
@@ -110,5 +114,5 @@ fi
 note "stopped; requeueing"
 # "incomplete" keeps this from undoing a scancel that has come in the meantime.
 only=
-[[ ! $state =~ JobState=RUNNING || $state =~ PreemptTime=[0-9] ]] || only=incomplete
-scontrol requeue $only "$job" || refuse "Slurm did not requeue this job: submit it again with --array=$index"
+[[ ($state && ! $state =~ JobState=RUNNING) || $state =~ PreemptTime=[0-9] ]] || only=incomplete
+ask_slurm requeue $only "$job" || refuse "Slurm did not requeue this job: submit it again with --array=$index"

@@ -1,7 +1,7 @@
 // Runs the job script for Slurm with the real program, without Slurm: the test sets a job's variables,
 // sends its signals, and stands in for scontrol. `npm run verify:slurm` uses the real scheduler.
 import { spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { type AddressInfo, createServer } from "node:net";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
@@ -167,6 +167,40 @@ describe.skipIf(process.platform !== "linux")("the job script", () => {
 			await job.ended;
 			expect(job.stdout).toContain('"exponent":607');
 		}
+	});
+
+	test("pause and leave reach an array of which no job has started, or say that they do not", async () => {
+		invite(9_689);
+		const queue = [
+			`70|3|${folder}\t${SCRIPT} join club.txt`,
+			`71|4|${folder}\t${SCRIPT} work`,
+			`72|5|${folder}\t${SCRIPT}`,
+			`73|6|/other\t${SCRIPT} join club.txt`,
+		];
+		install("squeue", `echo '${queue.join("\n")}'`);
+		expect(await command("pause")).toMatch(
+			/^0 warning: .* array 72 .*\nnode-3: job 3 is in .*\nwork-4: job 4 is in .*\n$/,
+		);
+		expect(await command("resume --node 3")).toContain("at its next start it continues");
+		expect(await command("leave --node 3")).toMatch(/^0 node-3: job 3 is in the queue/);
+		await submit(["join", "club.txt"]).logged("node left");
+		const work = submit(["work"], { SLURM_ARRAY_TASK_ID: "4" });
+		await until("it pauses", () => work.stderr.includes("paus"));
+	});
+
+	test("asks a busy controller again, and undoes no scancel if it cannot learn its state", async () => {
+		install("gimps-node", "kill -USR1 $PPID; exec sleep 100");
+		install("scontrol", '[ "$1" = requeue ] && ! mkdir asked && shift && echo "$*" >>requeued');
+		expect((await submit(["work"]).ended).code).toBe(0);
+		expect(requeued()).toEqual(["incomplete 70_3"]);
+	});
+
+	test("says at its start if its host has no scontrol", async () => {
+		rmSync(join(folder, "bin/scontrol"));
+		for (const name of ["bash", "date", "hostname"]) install(name, `exec /bin/${name} "$@"`);
+		const job = submit(["join", "--help"], { PATH: join(folder, "bin") });
+		await job.ended;
+		expect(job.stderr).toContain("scontrol is not on the PATH");
 	});
 
 	test("another job takes over the test of a cancelled job, but not of a queued one", async () => {
