@@ -15,12 +15,13 @@ export function columnForward(start: usize): void {
 	const pitch = g_pitch;
 	const width: usize = g_groupColumns * COMPLEX_BYTES;
 	const chunkRows: i32 = 1 << (2 * g_columnStages);
+	const chunks = chunksPerCall();
 	for (let band: i32 = 0; band < g_bands; band++) {
 		const firstChunk: i32 = band * g_oddRadix;
 		if (g_oddRadix > 1) forwardOddStages(start + firstChunk * chunkRows * pitch, chunkRows, width, band);
 		if (chunkRows == 1) continue;
-		for (let chunk: i32 = firstChunk; chunk < firstChunk + g_oddRadix; chunk++) {
-			forwardChunk(start, chunk, chunkRows, pitch, width);
+		for (let chunk: i32 = firstChunk; chunk < firstChunk + g_oddRadix; chunk += chunks) {
+			forwardChunks(start, chunk, chunks, chunkRows, pitch, width);
 		}
 	}
 }
@@ -29,35 +30,41 @@ export function columnInverse(start: usize): void {
 	const pitch = g_pitch;
 	const width: usize = g_groupColumns * COMPLEX_BYTES;
 	const chunkRows: i32 = 1 << (2 * g_columnStages);
+	const chunks = chunksPerCall();
 	for (let band: i32 = 0; band < g_bands; band++) {
 		const firstChunk: i32 = band * g_oddRadix;
 		if (chunkRows > 1) {
-			for (let chunk: i32 = firstChunk; chunk < firstChunk + g_oddRadix; chunk++) {
-				inverseChunk(start, chunk, chunkRows, pitch, width);
+			for (let chunk: i32 = firstChunk; chunk < firstChunk + g_oddRadix; chunk += chunks) {
+				inverseChunks(start, chunk, chunks, chunkRows, pitch, width);
 			}
 		}
 		if (g_oddRadix > 1) inverseOddStages(start + firstChunk * chunkRows * pitch, chunkRows, width, band);
 	}
 }
 
-/** The radix-4 stages of one chunk. If possible, the last two are done as one stage of radix 16. */
-function forwardChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, width: usize): void {
+/** A chunk goes through all its stages while it is in the cache. With only one stage, that just costs calls. */
+function chunksPerCall(): i32 {
+	return g_columnStages == 1 ? g_oddRadix : 1;
+}
+
+/** The radix-4 stages of some chunks. If possible, the last two are done as one stage of radix 16. */
+function forwardChunks(start: usize, chunk: i32, chunks: i32, chunkRows: i32, pitch: usize, width: usize): void {
 	const data = start + chunk * chunkRows * pitch;
 	const finalRows: i32 = PROCESSOR.hasRadix16 && chunkRows >= 16 ? 16 : 1;
 	let nodes: i32 = 1;
 	for (let partRows: i32 = chunkRows >> 2; partRows >= finalRows; partRows = partRows >> 2) {
-		columnForwardStage4(data, nodes, partRows, pitch, width, twiddlesOf(chunk, nodes));
+		columnForwardStage4(data, chunks * nodes, partRows, pitch, width, twiddlesOf(chunk, nodes));
 		nodes *= 4;
 	}
 	if (PROCESSOR.hasRadix16 && finalRows == 16) {
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
-		columnForwardStage16(data, nodes, pitch, width, outer, inner);
+		columnForwardStage16(data, chunks * nodes, pitch, width, outer, inner);
 	}
 }
 
 /** The inverse stages, in the opposite order. */
-function inverseChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, width: usize): void {
+function inverseChunks(start: usize, chunk: i32, chunks: i32, chunkRows: i32, pitch: usize, width: usize): void {
 	const data = start + chunk * chunkRows * pitch;
 	let nodes: i32 = chunkRows >> 2;
 	let partRows: i32 = 1;
@@ -65,12 +72,12 @@ function inverseChunk(start: usize, chunk: i32, chunkRows: i32, pitch: usize, wi
 		nodes = nodes >> 2;
 		const outer = twiddlesOf(chunk, nodes);
 		const inner = twiddlesOf(chunk, 4 * nodes);
-		columnInverseStage16(data, nodes, pitch, width, outer, inner);
+		columnInverseStage16(data, chunks * nodes, pitch, width, outer, inner);
 		nodes = nodes >> 2;
 		partRows = 16;
 	}
 	for (; nodes > 0; nodes = nodes >> 2) {
-		columnInverseStage4(data, nodes, partRows, pitch, width, twiddlesOf(chunk, nodes));
+		columnInverseStage4(data, chunks * nodes, partRows, pitch, width, twiddlesOf(chunk, nodes));
 		partRows *= 4;
 	}
 }
