@@ -34,8 +34,14 @@ type PortableOperation =
 	/** Defines a variable, or assigns to it. All other names are defined exactly once. */
 	| "copy";
 
-/** a * b - c. This exists only in machine code. */
-type NativeOperation = "multiplySubtract";
+/** These exist only in machine code. */
+type NativeOperation =
+	/** a * b - c */
+	| "multiplySubtract"
+	/** a * b + c in the even lanes, and a * b - c in the odd ones. */
+	| "multiplyAddSub"
+	/** L = 4: a - b in the even lanes, and a + b in the odd ones. */
+	| "subAdd";
 
 /** These exist only in machine code for AVX-512, and apply to each lane separately. */
 type NativeIntegerOperation =

@@ -56,6 +56,7 @@ export const FIELDS = {
 	rowTwiddles:
 		"address of the factor of the row pass's twiddles that depends on the row: vectors w, w^2, w^3 for each row and stage",
 	laneRoots: "address of the twiddles of the stage that works across the lanes of a vector, for each row",
+	quarterRoots: "address of the same, merged with the twiddles of the next stage, for each long row with AVX2",
 	pairs: "address of the pairs of a row and its mirror row: two i32 each",
 	pairCount: "number of these pairs",
 	specialRows: "number of special rows: 2 if the number of rows is even, otherwise 1",

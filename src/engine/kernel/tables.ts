@@ -84,6 +84,8 @@ export const FLAGS = {
 	overflows: 0,
 	/** With `wordWeights`, bytes 2 and 3 say instead whether the even and the odd words are big. */
 	big: 2,
+	/** Otherwise, if the kernel hasSplitters(), they select those of the even and of the odd words. */
+	splitter: 2,
 } as const;
 export const FLAG_BYTES = 4;
 
@@ -116,6 +118,19 @@ export function flagBits(lanes: number): string {
 }
 
 /**
+ * Whether `flagTable` ends with the splitters, which save the carry an operation (generator/carry.ts).
+ * With 8 lanes, or with several exponents, there would be more of them than a byte can select.
+ */
+export function hasSplitters({ lanes, independentLanes }: Lanes): boolean {
+	return lanes === 4 && !independentLanes;
+}
+
+/** The index in `flagTable`, in doubles. */
+export function firstSplitter(lanes: number): number {
+	return FLAGGED_VALUES.length * flagBits(lanes).length;
+}
+
+/**
  * The complex vectors in an entry of laneRoots[row]: the twiddle factors of the stage across the
  * lanes, and of its inverse. A name with "Half" says from which half of the vector a lane takes the
  * number to multiply. ../transform/lane-roots.ts gives the values.
@@ -128,3 +143,21 @@ export function laneRootVectors(lanes: number): number {
 	if (lanes === 2) return Object.keys(TWO_LANE_ROOTS).length;
 	return Object.keys(lanes === 4 ? FOUR_LANE_ROOTS : EIGHT_LANE_ROOTS).length;
 }
+
+/** Rows with at least this many radix-4 stages, or 256 vectors, count as long. */
+export const LONG_ROW_STAGES = 4;
+
+/**
+ * The complex vectors in an entry of quarterRoots[row][quarter], which only long rows with 4 lanes have.
+ * generator/first-stage-avx2.ts explains them.
+ */
+export const QUARTER_ROOTS = {
+	mix: 0,
+	ownHalf: 1,
+	otherHalf: 2,
+	/** Each lane's t, as the real part. */
+	tangent: 3,
+	/** In all lanes, the t of the even ones as the real part, and -t as the imaginary part. */
+	evenTangent: 4,
+	length: 5,
+} as const;

@@ -46,6 +46,42 @@ function forTwoOrFourLanes({ angles, circle, isMirrorRow }: RowLanes, lane: numb
 	return [...mixing, unmixingFactor(), ...avx2Unmixing];
 }
 
+/** The cosine and tangent of 0, pi / 8, 2 pi / 8 and 3 pi / 8, correctly rounded. */
+const SIXTEENTHS = [
+	{ cos: 1, tan: 0 },
+	{ cos: 0.9238795325112867, tan: 0.41421356237309503 },
+	{ cos: Math.SQRT1_2, tan: 1 },
+	{ cos: 0.3826834323650898, tan: 2.414213562373095 },
+];
+
+/**
+ * Returns one of 4 lanes' QUARTER_ROOTS for each quarter of the row. Each factor of mixing or unmixing is
+ * multiplied by the mean twiddle factor of two neighbouring lanes, or by its conjugate.
+ */
+export function quarterRoots({ angles, circle, isMirrorRow }: RowLanes, lane: number): Root[] {
+	const angleOfW = isMirrorRow ? angles.at(-1)! : angles[0]!;
+	const { ownHalf, otherHalf } = isMirrorRow ? MIRRORED_POWERS_OF_I : POWERS_OF_I;
+	const isOdd = lane % 2 === 1;
+	return SIXTEENTHS.flatMap(({ cos, tan }, quarter): Root[] => {
+		// The angles here are on a circle of 8 * circle.
+		const meanAngleOf = (each: number): number => quarter * (angles[each]! + angles[each ^ 1]!);
+		const factor = (angle: number): Root => {
+			const [re, im] = root(angle, 8 * circle);
+			return [cos * re, cos * im];
+		};
+		const unmixingFactor = (powerOfI: number, from: number): Root =>
+			factor(2 * powerOfI * circle - 8 * lane * angleOfW - meanAngleOf(from));
+		const evenTangent = isMirrorRow ? tan : -tan;
+		return [
+			factor(meanAngleOf(lane) + (isOdd ? 8 * angles[lane]! : 0)),
+			unmixingFactor(ownHalf[lane]!, lane),
+			unmixingFactor(otherHalf[lane]!, lane ^ 2),
+			[isOdd ? -evenTangent : evenTangent, 0],
+			[evenTangent, -evenTangent],
+		];
+	});
+}
+
 /**
  * With 8 lanes, all factors are in the butterflies between a lane k < 4 and the lane l = k + 4. With
  * e = exp(2 pi i / 8), so that e^4 = -1, these are:

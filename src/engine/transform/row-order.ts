@@ -68,3 +68,22 @@ export function reverseBits(index: number, count: number): number {
 	for (let bit = 1; bit < count; bit *= 2) reversed = 2 * reversed + ((index & bit) === 0 ? 0 : 1);
 	return reversed;
 }
+
+/**
+ * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one
+ * row of every band at a time, so it wants its tables as arrays [row in the band][band].
+ * With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
+ */
+export function rowIndex({ rows, points: bands }: Shape, row: number): number {
+	const bandRows = rows / bands;
+	return (row % bandRows) * bands + Math.floor(row / bandRows);
+}
+
+/** The index in an array [group of columns][row in the band][column in the group][band]. */
+export function vectorIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
+	const bandRows = rows / bands;
+	let index = Math.floor(column / groupColumns);
+	index = index * bandRows + (row % bandRows);
+	index = index * groupColumns + (column % groupColumns);
+	return index * bands + Math.floor(row / bandRows);
+}

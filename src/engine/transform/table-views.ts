@@ -5,14 +5,17 @@ import { hasOddTwiddles } from "../kernel/points.ts";
 import {
 	columnWeightDoubles,
 	CONSTANTS,
+	firstSplitter,
 	FLAG_BYTES,
-	flagBits,
-	FLAGGED_VALUES,
+	hasSplitters,
 	laneRootVectors,
+	LONG_ROW_STAGES,
 	maxLengthWithWeightTable,
+	QUARTER_ROOTS,
 	WEIGHT_PAIR,
 } from "../kernel/tables.ts";
 import type { Shape } from "./shape.ts";
+import { splitterCount } from "./splitters.ts";
 
 /** Doubles in a complex number, and in the twiddle factors w, w^2, w^3 of a radix-4 butterfly. */
 const COMPLEX = 2;
@@ -24,22 +27,25 @@ function tableSizes(shape: Shape) {
 	const { lanes, points: firstRadix, oddRadix, chunks, columnStages, rowStages, rows, columns, length } = shape;
 	// The radix-4 stages of a chunk of rows have 1 + 4 + 16 + ... sub-FFTs.
 	const nodesPerChunk = (4 ** columnStages - 1) / 3;
+	const hasWordWeights = length <= maxLengthWithWeightTable(shape);
+	const hasQuarterRoots = shape.lanesPerResidue === 4 && rowStages >= LONG_ROW_STAGES;
 	return {
 		columnRoots: chunks * nodesPerChunk * TWIDDLES,
 		oddRoots: hasOddTwiddles(firstRadix, oddRadix) ? firstRadix * (oddRadix - 1) * COMPLEX : 0,
 		rowRoots: (columns / 4) * TWIDDLES,
 		rowTwiddles: rows * rowStages * TWIDDLES * lanes,
 		laneRoots: rows * laneRootVectors(lanes) * COMPLEX * lanes,
+		quarterRoots: hasQuarterRoots ? rows * 4 * QUARTER_ROOTS.length * COMPLEX * lanes : 0,
 		specialWeights: MAX_SPECIAL_ROWS * columns * COMPLEX * lanes,
 		specialMirrors: MAX_SPECIAL_ROWS * columns * lanes,
 		pairs: rows,
 		carryOrder: rows,
 		rowWeights: rows * WEIGHT_PAIR.length * lanes,
 		columnWeights: columns * columnWeightDoubles(shape),
-		wordWeights: length <= maxLengthWithWeightTable(shape) ? length * WEIGHT_PAIR.length : 0,
+		wordWeights: hasWordWeights ? length * WEIGHT_PAIR.length : 0,
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
-		flagTable: flagBits(lanes).length * FLAGGED_VALUES.length,
+		flagTable: firstSplitter(lanes) + (hasSplitters(shape) && !hasWordWeights ? splitterCount(lanes) * lanes : 0),
 		pointRoots: firstRadix * firstRadix * COMPLEX,
 	};
 }

@@ -19,7 +19,7 @@
 // With `independentLanes`, each lane holds a separate number, and lanesPerResidue is 1.
 // root(k, n) is exp(2 pi i k / n), as [cos, sin].
 import { binOrder, hasOddTwiddles, oddRoot } from "../kernel/points.ts";
-import { laneRoots } from "./lane-roots.ts";
+import { laneRoots, quarterRoots } from "./lane-roots.ts";
 import { type Root, root } from "./roots.ts";
 import { reverseBits, rowAngles, rowPairs, specialRowsOf } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
@@ -81,8 +81,10 @@ function fillRow(views: TableViews, shape: Shape, row: number, rowAngle: number,
 	const nodes = rows * lanesPerResidue;
 	const angles = Array.from({ length: lanes }, (_, lane) => rowAngle + rows * reverseBits(lane, lanesPerResidue));
 	if (isMirrorRow) angles.reverse();
+	const rowLanes = { angles, circle: nodes, isMirrorRow };
 	for (const [lane, angle] of angles.entries()) {
-		setLane(views.laneRoots, row, lane, lanes, laneRoots({ angles, circle: nodes, isMirrorRow }, lane));
+		setLane(views.laneRoots, row, lane, lanes, laneRoots(rowLanes, lane));
+		if (views.quarterRoots.length > 0) setLane(views.quarterRoots, row, lane, lanes, quarterRoots(rowLanes, lane));
 		for (let stage = 0; stage < rowStages; stage++) {
 			setLane(views.rowTwiddles, row * rowStages + stage, lane, lanes, twiddles(4, angle, nodes * 4 ** stage));
 		}

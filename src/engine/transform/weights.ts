@@ -26,12 +26,14 @@ import {
 	flagBits,
 	FLAGGED_VALUES,
 	FLAGS,
+	hasSplitters,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../kernel/tables.ts";
 import { MAGIC } from "./constants.ts";
-import { firstWordOf, rowPositions } from "./row-order.ts";
+import { firstWordOf, rowIndex, rowPositions, vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
+import { fillSplitters, flagSplitters } from "./splitters.ts";
 import type { TableViews } from "./table-views.ts";
 import { WordSizes } from "./word-sizes.ts";
 
@@ -67,6 +69,10 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 	}
 	fillFlagTable(views, shape, sizesOf(0));
 	encodeFlags(views.flags, shape.lanes);
+	if (hasSplitters(shape) && !hasWordWeights) {
+		fillSplitters(views.flagTable, shape, sizesOf(0));
+		flagSplitters(views.flags, shape, sizesOf(0));
+	}
 }
 
 function setRunWeight({ rowWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
@@ -160,23 +166,4 @@ function laneBit({ lanes }: Shape, lane: number): number {
 /** The FFT and its inverse multiply the data by their number of complex points. */
 function fftScale({ length }: Shape): number {
 	return length / 2;
-}
-
-/**
- * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one
- * row of every band at a time, so it wants its tables as arrays [row in the band][band].
- * With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
- */
-function rowIndex({ rows, points: bands }: Shape, row: number): number {
-	const bandRows = rows / bands;
-	return (row % bandRows) * bands + Math.floor(row / bandRows);
-}
-
-/** The index in an array [group of columns][row in the band][column in the group][band]. */
-function vectorIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
-	const bandRows = rows / bands;
-	let index = Math.floor(column / groupColumns);
-	index = index * bandRows + (row % bandRows);
-	index = index * groupColumns + (column % groupColumns);
-	return index * bands + Math.floor(row / bandRows);
 }

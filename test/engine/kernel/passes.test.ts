@@ -45,6 +45,8 @@ const COLUMN_CASES: Stages[] = [
 	[21, 25, 0, 1],
 	[3, 1, 3, 1],
 	[5, 1, 2, 2],
+	// Too long for a table of each word's weight.
+	[3, 3, 1, 3],
 ];
 
 for (const variant of [...VARIANTS, ...LANE_VARIANTS]) {

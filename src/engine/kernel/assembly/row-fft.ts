@@ -8,12 +8,12 @@
 //
 // Capitals are constants of the build. The branches for PROCESSOR.hasTunedRows and HAS_BLOCK_STAGES
 // only do the same faster. With INDEPENDENT_LANES, each lane has its own FFT, and nothing is mixed.
+import { LONG_ROW_STAGES } from "../tables.ts";
 import { laneRootsOf, nodeRootsOf, rowTwiddlesOf } from "./rows.ts";
 import {
 	BLOCK_COLUMNS,
 	COMPLEX_BYTES,
 	INDEPENDENT_LANES,
-	LONG_ROW_STAGES,
 	PROCESSOR,
 	ROW_TWIDDLES_BYTES,
 	TWIDDLES_BYTES,

@@ -11,13 +11,14 @@
 //   1 7 4 10     a pair of rows: each has the mirror points of the other,
 //   2 8 5 11     in reverse order (1 + 11 = 7 + 5 = 12)
 import { OPERATION } from "../kernel.ts";
+import { LONG_ROW_STAGES } from "../tables.ts";
 import { processLongPair } from "./long-rows.ts";
 import { forwardRow, inverseRow } from "./row-fft.ts";
 import { isSquaring, rowProduct } from "./row-products.ts";
 import { mirrorOfPair, pairAfter, rowAddress, rowOfPair, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { hasShortRows, squareShortRows } from "./short-rows.ts";
 import { processSpecialRows } from "./special-rows.ts";
-import { COMPLEX_BYTES, LONG_ROW_STAGES, MIRROR_ROW, PLAIN_ROW, PROCESSOR, ROW_TWIDDLES_BYTES } from "./target.ts";
+import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW, PROCESSOR, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /** The whole pass for an OPERATION, in one thread. */
 export function rowPass(operation: i32): void {

@@ -24,8 +24,6 @@ export declare const ROW_TWIDDLES_BYTES: i32;
 /** The size of one column's entry in the table of the columns' weights. */
 export declare const COLUMN_WEIGHTS_BYTES: i32;
 
-/** Rows with at least this many radix-4 stages count as long (long-rows.ts). */
-export declare const LONG_ROW_STAGES: i32;
 /** In a long row, a node of this many vectors goes through all its stages before the next one. */
 export declare const BLOCK_COLUMNS: i32;
 

@@ -16,6 +16,9 @@
 // 1235 in 8 bits becomes 617.5 in 7 bits, with the same c' and fraction. Such a word has M / 2 as its
 // magic number, which rounds to multiples of 1/2.
 //
+// Splitter: if a table has S = M' - M / 2^b, where M' is the magic number of the next word, then
+// (M - v) / 2^b + S rounds to M' - c'. That saves the subtraction of M.
+//
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
 // e.subProduct(s, a, b) is s - a b.
 import { CONSTANTS } from "../tables.ts";
@@ -42,14 +45,16 @@ export interface Words {
 	/** M or M / 2 in each lane, for these words and for the ones after them. */
 	readonly magic: Vector;
 	readonly nextMagic: () => Vector;
+	/** nextMagic - magic * 2^-b, if a table has it. */
+	readonly splitter?: (() => Vector) | undefined;
 }
 
 export interface Carried {
 	readonly fraction: Vector;
 	/** nextMagic - c' */
 	readonly carry: Vector;
-	/** The magic number of the next words, so that they need not load it again. */
-	readonly nextMagic: Vector;
+	/** The magic number of the next words if it has been loaded, so that they need not load it again. */
+	readonly nextMagic?: Vector;
 }
 
 /** Emits the steps of the carry for one vector of words. */
@@ -85,7 +90,7 @@ export class WordCarry {
 			if (roundOff !== undefined) this.#recordError(roundOff, e.addProduct(minusRounded, x, inverseWeight));
 			magicMinusV = e.addProduct(magicMinusC, minusRounded, factor);
 		}
-		return this.#split(e.sub(magicMinusV, magic));
+		return this.#split(magicMinusV);
 	}
 
 	/** Returns fraction + c / 2^b, for a carry that was not yet known when carry() ran. */
@@ -111,13 +116,15 @@ export class WordCarry {
 	}
 
 	/** Splits v / 2^b into c' and the fraction. */
-	#split(minusV: Vector): Carried {
+	#split(magicMinusV: Vector): Carried {
 		const e = this.#e;
+		const { magic, splitter, nextMagic } = this.#words;
+		const value = splitter === undefined ? e.sub(magicMinusV, magic) : magicMinusV;
 		const inverseBase = this.#words.inverseBase();
-		const nextMagic = this.#words.nextMagic();
-		const carry = e.addProduct(nextMagic, minusV, inverseBase);
-		const minusOutgoing = e.sub(carry, nextMagic);
-		return { fraction: e.subProduct(minusOutgoing, minusV, inverseBase), carry, nextMagic };
+		const addend = (splitter ?? nextMagic)();
+		const carry = e.addProduct(addend, value, inverseBase);
+		const fraction = e.subProduct(e.sub(carry, addend), value, inverseBase);
+		return splitter === undefined ? { fraction, carry, nextMagic: addend } : { fraction, carry };
 	}
 
 	#recordError(roundOff: Vector, distance: Vector): void {

@@ -12,7 +12,7 @@ import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
 import type { Variant } from "../variants.ts";
 import { type Processor, processorOf } from "./processors.ts";
-import { interleaved, spreadEvenly, storesMovedUp } from "./scheduling.ts";
+import { interleaved, longestChainsFirst, spreadEvenly, storesMovedUp } from "./scheduling.ts";
 
 export type { Vector } from "../description.ts";
 
@@ -146,6 +146,14 @@ export class Emitter {
 		if (!this.processor.storesEarly) return emit();
 		const { items } = this.#capture(emit);
 		this.#items.push(...storesMovedUp(items));
+	}
+
+	/** Calls `emit`, and reorders its operations if that pays on this processor (scheduling.ts). */
+	withScheduling(emit: () => void): void {
+		const { scheduledRegisters } = this.processor;
+		if (scheduledRegisters === 0) return emit();
+		const { items } = this.#capture(emit);
+		this.#items.push(...longestChainsFirst(items, scheduledRegisters));
 	}
 
 	/** Returns the items that `emit` emits, instead of appending them. */

@@ -9,7 +9,7 @@ import * as kernel from "../kernel.ts";
 import * as tables from "../tables.ts";
 import { TWIDDLES_BYTES } from "./butterflies.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
-import { BLOCK_COLUMNS, LONG_ROW_STAGES } from "./long-rows.ts";
+import { BLOCK_COLUMNS } from "./long-rows.ts";
 import { type Constants, preprocess } from "./preprocessor.ts";
 
 /** The functions that the host can call. Other exports are only for the other files of the kernel. */
@@ -45,7 +45,6 @@ function targetConstants(e: Emitter): Constants {
 		TWIDDLES_BYTES,
 		ROW_TWIDDLES_BYTES: e.rowTwiddlesBytes,
 		COLUMN_WEIGHTS_BYTES: tables.columnWeightDoubles(e) * BYTES_PER_DOUBLE,
-		LONG_ROW_STAGES,
 		BLOCK_COLUMNS,
 		PLAIN_ROW: 0,
 		MIRROR_ROW: 1,

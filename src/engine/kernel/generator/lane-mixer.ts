@@ -26,6 +26,9 @@ export interface RowMixer {
 /** Loads a row's twiddle factors from the pointer `roots`, and returns a mixer that uses them. */
 export type LaneMixer = (roots: string, isMirrorRow?: boolean) => RowMixer;
 
+/** Mixing and a radix-4 butterfly, or their inverses, for one vector from each quarter of a long row. */
+export type FirstStage = Readonly<Record<"forward" | "inverse", (addresses: readonly string[]) => Complex[]>>;
+
 /**
  * Emits a function for mirror rows, such as mixLanesMirrored(), that just calls the ordinary one. That
  * is enough where the row's twiddle factors already reverse the lanes.

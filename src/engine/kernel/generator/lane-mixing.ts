@@ -11,9 +11,8 @@
 // In general it is split() of ../reference/fft.ts, with the number of lanes as the radix. Processors
 // differ in how they move numbers between lanes, so each has its own file, and this one chooses.
 import type { Emitter } from "./emitter.ts";
-import type { LaneMixer } from "./lane-mixer.ts";
-import { avx2Mixer, emitAvx2Mixing } from "./lane-mixing-avx2.ts";
-import { avx512Mixer, emitAvx512Mixing } from "./lane-mixing-avx512.ts";
+import { emitAvx2Mixing } from "./lane-mixing-avx2.ts";
+import { emitAvx512Mixing } from "./lane-mixing-avx512.ts";
 import { emitWebAssemblyMixing } from "./lane-mixing-web-assembly.ts";
 
 const EMITTERS = { webAssembly: emitWebAssemblyMixing, avx2: emitAvx2Mixing, avx512: emitAvx512Mixing };
@@ -25,9 +24,4 @@ const EMITTERS = { webAssembly: emitWebAssemblyMixing, avx2: emitAvx2Mixing, avx
  */
 export function emitLaneMixing(e: Emitter): void {
 	EMITTERS[e.processor.name](e);
-}
-
-/** For machine code that mixes single vectors as a part of a larger loop. */
-export function laneMixer(e: Emitter): LaneMixer {
-	return e.processor.name === "avx512" ? avx512Mixer(e) : avx2Mixer(e);
 }

@@ -15,6 +15,7 @@
 //   rowTwiddles   the part that depends on the row and the lane, with one entry for each stage
 //
 // The emitter `e` appends code. Strings such as "data" are expressions in that code.
+import { QUARTER_ROOTS } from "../tables.ts";
 import {
 	type Direction,
 	DIRECTIONS,
@@ -25,11 +26,11 @@ import {
 	transformSixteen,
 	TWIDDLES_BYTES,
 } from "./butterflies.ts";
-import { at, type Complex, type Emitter, range } from "./emitter.ts";
-import { laneMixer } from "./lane-mixing.ts";
+import { at, type Emitter, range } from "./emitter.ts";
+import { avx2FirstStage } from "./first-stage-avx2.ts";
+import type { FirstStage } from "./lane-mixer.ts";
+import { avx512Mixer } from "./lane-mixing-avx512.ts";
 
-/** Rows with at least this many radix-4 stages, or 256 vectors, count as long. */
-export const LONG_ROW_STAGES = 4;
 /** A node of this many vectors goes through all of its remaining stages before the next one. */
 export const BLOCK_COLUMNS = 256;
 
@@ -50,7 +51,9 @@ function emitFirstStage(e: Emitter, direction: Direction): void {
 
 	const name = direction === "forward" ? "mixAndSplit" : "joinAndUnmix";
 	const quarterRowBytes = `g_columns * ${e.complexBytes / 4}`;
-	const args = `data, ${quarterRowBytes}, laneRootsOf(row), rowTwiddlesOf(row), nextRow`;
+	const quarterRoots = `g_quarterRoots + row * ${4 * QUARTER_ROOTS.length * e.complexBytes}`;
+	const twiddles = e.processor.name === "avx2" ? quarterRoots : "rowTwiddlesOf(row)";
+	const args = `data, ${quarterRowBytes}, laneRootsOf(row), ${twiddles}, nextRow`;
 	e.function(`${name}(data: usize, row: i32, isMirror: i32, nextRow: usize)`, () => {
 		if (hasMirroredMixer) e.line(`if (isMirror != 0) ${loop}Mirrored(${args}); else ${loop}(${args});`);
 		else e.line(`${loop}(${args});`);
@@ -63,31 +66,36 @@ function emitFirstStage(e: Emitter, direction: Direction): void {
  * at `laneRoots`.
  */
 function emitFirstStageLoop(e: Emitter, name: string, direction: Direction, isMirrorRow: boolean): void {
-	e.function(`${name}(data: usize, quarter: usize, laneRoots: usize, rowTwiddles: usize, nextRow: usize)`, () => {
-		const { mix, unmix } = laneMixer(e)("laneRoots", isMirrorRow);
-		const twiddles = loadTwiddles(e, "rowTwiddles");
+	e.function(`${name}(data: usize, quarter: usize, laneRoots: usize, twiddles: usize, nextRow: usize)`, () => {
+		const stage = e.processor.name === "avx2" ? avx2FirstStage(e) : avx512FirstStage(e, isMirrorRow);
 		// data, data + quarter, data + 2 * quarter, data + 3 * quarter
 		const addresses = e.stridedAddresses("quarter", 4)("data");
-		const store = (results: Complex[]): void => results.forEach((z, k) => e.storeComplex(at(addresses, k), z));
-		const forward = (): void => {
-			const mixed = e.interleave(addresses.map((address) => () => mix(address, 0)));
-			store(transformNode(e, "forward", mixed, twiddles));
-		};
-		const inverse = (): void => {
-			const inputs = addresses.map((address) => e.loadComplex(address));
-			const joined = transformNode(e, "inverse", inputs, twiddles);
-			store(e.processor.interleavesUnmixing ? e.interleave(joined.map((z) => () => unmix(z))) : joined.map(unmix));
-		};
+		const transform = (): void => stage[direction](addresses).forEach((z, k) => e.storeComplex(at(addresses, k), z));
 		const prefetch = (): void => {
 			e.prefetch("nextRow", 0, e.complexBytes);
 			e.prefetchAhead(addresses);
 		};
 		e.pointers({ end: "data + quarter" });
 		e.block(`for (; data < end; data += ${e.complexBytes})`, () => {
-			e.withPrefetches(prefetch, direction === "forward" ? forward : inverse);
+			e.withPrefetches(prefetch, () => e.withScheduling(transform));
 			e.advance({ nextRow: e.complexBytes });
 		});
 	});
+}
+
+function avx512FirstStage(e: Emitter, isMirrorRow: boolean): FirstStage {
+	const { mix, unmix } = avx512Mixer(e)("laneRoots", isMirrorRow);
+	const twiddles = loadTwiddles(e, "twiddles");
+	return {
+		forward(addresses) {
+			const mixed = e.interleave(addresses.map((address) => () => mix(address, 0)));
+			return transformNode(e, "forward", mixed, twiddles);
+		},
+		inverse(addresses) {
+			const inputs = addresses.map((address) => e.loadComplex(address));
+			return e.interleave(transformNode(e, "inverse", inputs, twiddles).map((z) => () => unmix(z)));
+		},
+	};
 }
 
 /**
@@ -121,10 +129,12 @@ function emitPairStage(e: Emitter, direction: Direction): void {
 		e.repeat("n", "nodes", () => {
 			e.advance({ mirror: -nodeBytes });
 			const twiddles = nodeTwiddles(e, "nodeRoots", loadTwiddles(e, "rowTwiddles"));
+			const update = (row: string, vectors: number[], transform: typeof transformMirrorNode): void =>
+				e.withEarlyStores(() => e.updateComplex(row, vectors, (inputs) => transform(e, direction, inputs, twiddles)));
 			for (const first of range(4)) {
 				const vectors = [first, first + 4, first + 8, first + 12];
-				e.updateComplex("data", vectors, (inputs) => transformNode(e, direction, inputs, twiddles));
-				e.updateComplex("mirror", vectors, (inputs) => transformMirrorNode(e, direction, inputs, twiddles));
+				update("data", vectors, transformNode);
+				update("mirror", vectors, transformMirrorNode);
 			}
 			e.advance({ data: nodeBytes, nodeRoots: TWIDDLES_BYTES });
 		});

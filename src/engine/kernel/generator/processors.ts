@@ -20,6 +20,8 @@ export interface Processor {
 
 	/** How many independent computations Emitter.interleave() merges at a time. */
 	readonly maxInterleaved: number;
+	/** How many registers Emitter.withScheduling() tries to fill with results. 0 keeps the order. */
+	readonly scheduledRegisters: number;
 	/** Whether a butterfly absorbs the multiplication before it (complex.ts). */
 	readonly fusesButterflies: boolean;
 	/** Whether a DFT stores each result as soon as it is known, which frees a register. */
@@ -42,8 +44,6 @@ export interface Processor {
 	readonly hasRowsOfFour: boolean;
 	/** Whether long rows mix the lanes of a mirror row with other code, not just other twiddles. */
 	readonly hasMirroredMixer: boolean;
-	/** Whether long rows unmix the lanes of four vectors at a time. */
-	readonly interleavesUnmixing: boolean;
 	/** How many vectors a sum of products computes at a time (sums.ts). */
 	readonly vectorsPerSum: number;
 }
@@ -55,6 +55,7 @@ const WEB_ASSEMBLY: Processor = {
 	hasMultiplySubtract: false,
 	hasShuffles: false,
 	maxInterleaved: 1,
+	scheduledRegisters: 0,
 	fusesButterflies: false,
 	storesEarly: false,
 	minSplitRadix: 11,
@@ -65,7 +66,6 @@ const WEB_ASSEMBLY: Processor = {
 	hasTunedRows: false,
 	hasRowsOfFour: false,
 	hasMirroredMixer: false,
-	interleavesUnmixing: false,
 	vectorsPerSum: 1,
 };
 
@@ -77,6 +77,7 @@ const AVX2: Processor = {
 	hasMultiplySubtract: true,
 	hasShuffles: true,
 	maxInterleaved: 4,
+	scheduledRegisters: 9,
 	fusesButterflies: true,
 	storesEarly: true,
 	minSplitRadix: 5,
@@ -89,12 +90,12 @@ const AVX512: Processor = {
 	...AVX2,
 	name: "avx512",
 	maxInterleaved: Number.POSITIVE_INFINITY,
+	scheduledRegisters: 0,
 	minSplitRadix: 11,
 	hasRadix16: true,
 	firstRadices: [...POINT_COUNTS, ...WIDE_POINT_COUNTS],
 	hasRowsOfFour: true,
 	hasMirroredMixer: true,
-	interleavesUnmixing: true,
 	vectorsPerSum: 2,
 };
 

@@ -10,7 +10,7 @@
 import { loadTwiddles, transformMirrorNode, transformNode } from "./butterflies.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import type { LaneMixer, RowMixer } from "./lane-mixer.ts";
-import { laneMixer } from "./lane-mixing.ts";
+import { avx512Mixer } from "./lane-mixing-avx512.ts";
 import { multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
 import { type FirstLaneReplacer, firstLaneReplacer, mirrorLanes } from "./shuffles.ts";
 
@@ -24,7 +24,7 @@ export function emitRowsOfFour(e: Emitter): void {
 
 function emitPairs(e: Emitter): void {
 	e.function("squarePairsOfFour()", () => {
-		const mixer = laneMixer(e);
+		const mixer = avx512Mixer(e);
 		const rowMixer = (): RowMixer => mixer("laneRoots");
 		const mirrorMixer = (): RowMixer => mixer("mirrorLaneRoots", true);
 		const oneQuarter = e.constant(0.25);
@@ -56,7 +56,7 @@ function emitPairs(e: Emitter): void {
 /** Emits the function for a matrix with this many special rows. */
 function emitSpecialRows(e: Emitter, count: number): void {
 	e.function(`squareSpecialRowsOfFour${count}()`, () => {
-		const mixer = laneMixer(e);
+		const mixer = avx512Mixer(e);
 		const replaceFirstLane = firstLaneReplacer(e);
 		e.interleave(range(count).map((special) => () => squareSpecialRow(e, special, mixer, replaceFirstLane)));
 	});

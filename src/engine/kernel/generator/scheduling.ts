@@ -1,7 +1,7 @@
 // Reorders straight-line code, a list of statements of a kernel (../description.ts), to make it faster.
 // The compiler for machine code keeps the order that it is given, so this is all the instruction
-// scheduling there is. Each function gives every statement a time, and sorts by it.
-import type { Item, Vector } from "../description.ts";
+// scheduling there is.
+import type { Item, Vector, VectorStatement } from "../description.ts";
 
 type Code = readonly Item[];
 
@@ -29,4 +29,54 @@ export function storesMovedUp(code: Code): Item[] {
 
 function sortByTime(timed: readonly { item: Item; time: number }[]): Item[] {
 	return timed.toSorted((a, b) => a.time - b.time).map(({ item }) => item);
+}
+
+/** A statement that computes or stores a vector. */
+type Step = Extract<VectorStatement, { operands: unknown }>;
+
+/**
+ * List scheduling. Of the steps whose operands are known, it takes the one with the longest chain of
+ * steps after it. While `maxLive` results or more are waiting to be used, it prefers the steps that
+ * free registers. Each vector must be assigned once, and all loads must precede the stores.
+ */
+export function longestChainsFirst(code: Code, maxLive: number): Item[] {
+	const waiting = code.filter(isStep);
+	const readersOf = (step: Step): Step[] => waiting.filter((reader) => reads(reader, step));
+	const chainLengths = new Map<Step, number>();
+	for (const step of waiting.toReversed()) {
+		chainLengths.set(step, 1 + Math.max(0, ...readersOf(step).map((reader) => chainLengths.get(reader)!)));
+	}
+
+	// The compiler delays each load until its first use.
+	const scheduled: Item[] = code.filter((item) => !isStep(item));
+	let live: Step[] = [];
+	const liveAfter = (step: Step): Step[] =>
+		[...live, step].filter((result) => waiting.some((reader) => reader !== step && reads(reader, result)));
+	while (waiting.length > 0) {
+		const unknown = new Set(waiting.map(resultOf));
+		const { step: next } = waiting
+			.filter((step) => !step.operands.some((operand) => unknown.has(operand)))
+			.map((step) => ({
+				step,
+				pressure: live.length < maxLive ? 0 : liveAfter(step).length,
+				chain: chainLengths.get(step)!,
+			}))
+			.toSorted((a, b) => a.pressure - b.pressure || b.chain - a.chain)[0]!;
+		live = liveAfter(next);
+		scheduled.push(next);
+		waiting.splice(waiting.indexOf(next), 1);
+	}
+	return scheduled;
+}
+
+function isStep(item: Item): item is Step {
+	return typeof item !== "string" && "operands" in item;
+}
+
+function resultOf(step: Step): Vector | undefined {
+	return step.kind === "store" ? undefined : step.target;
+}
+
+function reads(reader: Step, source: Step): boolean {
+	return source.kind !== "store" && reader.operands.includes(source.target);
 }

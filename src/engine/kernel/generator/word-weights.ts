@@ -18,11 +18,13 @@
 // a time, so all but `columnWeights` point to one entry for each band.
 import {
 	COLUMN_WEIGHTS,
+	firstSplitter,
 	FLAG_BYTES,
 	flagBits,
 	FLAGGED_VALUES,
 	type FlaggedValue,
 	FLAGS,
+	hasSplitters,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../tables.ts";
@@ -72,6 +74,7 @@ export function factoredWeights(e: Emitter): WordsLoader {
 			inverseBase: () => at(column, COLUMN_WEIGHTS.inverseBase),
 			magic: magic ?? selectByFlag(e, "magic", overflowFlagOffset),
 			nextMagic: () => selectByFlag(e, "magic", overflowFlagOffset + 1),
+			splitter: hasSplitters(e) ? () => loadSplitter(e, band * FLAG_BYTES + FLAGS.splitter + parity) : undefined,
 		};
 	};
 }
@@ -91,4 +94,10 @@ export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): V
 	const pattern = e.address(`flagTable + (${flag} << ${Math.log2(BYTES_PER_DOUBLE)})`);
 	const doublesPerSection = flagBits(e.lanes).length;
 	return e.load(pattern, FLAGGED_VALUES.indexOf(value) * doublesPerSection);
+}
+
+/** The splitters follow those sections, and their flag counts whole vectors. */
+function loadSplitter(e: Emitter, offset: number): Vector {
+	const flag = `usize(load<u8>(flags, ${offset}))`;
+	return e.load(e.address(`flagTable + (${flag} << ${Math.log2(e.vectorBytes)})`), firstSplitter(e.lanes));
 }

@@ -89,6 +89,8 @@ class VectorCode {
 				return this.#multiplyAdd(target, "vfnmadd", [a, b], c);
 			case "multiplySubtract":
 				return this.#multiplyAdd(target, "vfmsub", [a, b], c);
+			case "multiplyAddSub":
+				return this.#multiplyAdd(target, "vfmsubadd", [a, b], c);
 			case "addLowProduct":
 			case "addHighProduct":
 				return this.#binaryOnto(c, target, operation, allocator.isInRegister(a) ? [a, b] : [b, a]);
@@ -128,7 +130,7 @@ class VectorCode {
 	}
 
 	/** target := a * b + c, with the signs that the mnemonic stands for. */
-	#multiplyAdd(target: string, mnemonic: "vfmadd" | "vfmsub" | "vfnmadd", [a, b]: Pair, c: string): void {
+	#multiplyAdd(target: string, mnemonic: string, [a, b]: Pair, c: string): void {
 		const allocator = this.#allocator;
 		const inputs = [a, b, c];
 		const occursOnce = (input: string): boolean => inputs.indexOf(input) === inputs.lastIndexOf(input);

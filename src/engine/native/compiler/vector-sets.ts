@@ -91,6 +91,7 @@ export const AVX512: VectorSet = {
 const INSTRUCTIONS: Readonly<Record<string, readonly [mnemonic: string, selector?: number]>> = {
 	add: ["vaddpd"],
 	sub: ["vsubpd"],
+	subAdd: ["vaddsubpd"],
 	mul: ["vmulpd"],
 	div: ["vdivpd"],
 	max: ["vmaxpd"],

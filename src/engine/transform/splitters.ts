@@ -1,0 +1,45 @@
+// Fills the table of "splitters", with which the carry separates a word from its outgoing carry
+// (../kernel/generator/carry.ts), and the flags that select them.
+//
+// A splitter depends on the size of its column's words, and in each lane on whether the weights of the
+// word and of the next one overflow (weights.ts). A column's weight rises after a big word, and falls
+// after a small one. So if only one of the two overflows, the size tells which, and it is enough to
+// count the overflows. A flag is a number in base 3: 1 for big words, and then each lane's count.
+import { firstSplitter, FLAG_BYTES, FLAGS } from "../kernel/tables.ts";
+import { MAGIC } from "./constants.ts";
+import { vectorIndex } from "./row-order.ts";
+import type { Shape } from "./shape.ts";
+import type { WordSizes } from "./word-sizes.ts";
+
+export function splitterCount(lanes: number): number {
+	return 2 * 3 ** lanes;
+}
+
+export function fillSplitters(flagTable: Float64Array, { lanes }: Shape, { smallBits }: WordSizes): void {
+	const splitters = flagTable.subarray(firstSplitter(lanes));
+	for (let flag = 0; flag < splitterCount(lanes); flag++) {
+		const [big = 0, ...counts] = Array.from(flag.toString(3).padStart(1 + lanes, "0"), Number);
+		for (const [lane, overflows] of counts.entries()) {
+			const ofLowerWeight = overflows === 2 ? MAGIC / 2 : MAGIC;
+			const ofHigherWeight = overflows >= 1 ? MAGIC / 2 : MAGIC;
+			const [magic, nextMagic] = big === 1 ? [ofLowerWeight, ofHigherWeight] : [ofHigherWeight, ofLowerWeight];
+			splitters[flag * lanes + lane] = nextMagic - magic / 2 ** (smallBits + big);
+		}
+	}
+}
+
+/** Derives the flags of the splitters from the encoded ones for overflows, and overwrites the third of those. */
+export function flagSplitters(flags: Uint8Array, shape: Shape, sizes: WordSizes): void {
+	const { lanes, rows, columns } = shape;
+	// An encoded flag is its pattern of bits times the number of lanes.
+	const bitsInBase3 = Array.from({ length: 2 ** lanes }, (_, pattern) => Number.parseInt(pattern.toString(2), 3));
+	const overflowsAt = (index: number): number => bitsInBase3[flags[index + FLAGS.overflows]! / lanes]!;
+	for (let column = 0; column < columns; column++) {
+		const [evenSize = 0, oddSize = 0] = [0, 1].map((parity) => (sizes.isBig(2 * column + parity) ? 3 ** lanes : 0));
+		for (let row = 0; row < rows; row++) {
+			const entry = vectorIndex(shape, row, column) * FLAG_BYTES;
+			flags[entry + FLAGS.splitter + 1] = oddSize + overflowsAt(entry + 1) + overflowsAt(entry + 2);
+			flags[entry + FLAGS.splitter] = evenSize + overflowsAt(entry) + overflowsAt(entry + 1);
+		}
+	}
+}
