@@ -31,3 +31,25 @@ it.for([
 	clock.runUntil(16 * MINUTE);
 	expect(finders()).toEqual(daemons.map(() => allName(5_001)));
 });
+
+it("a finder keeps its claim if it restarts before it could sign its statement", () => {
+	const searchOptions = { search: "shared", from: 9_600, to: 9_680 } as const;
+	const network = new Network({ seed: 2, nodes: 2, liars: 0, isChain: true, largestTestable: 9_700, searchOptions });
+	const { clock, connections, daemons } = network;
+	const first = daemons[0]!;
+	for (const daemon of daemons) daemon.up();
+	clock.runUntil(5 * MINUTE);
+	connections.silent.add("5001>5002").add("5002>5001");
+	for (const daemon of daemons) {
+		daemon.stop();
+		daemon.options = { ...daemon.options, to: 9_689 };
+		daemon.up();
+	}
+	clock.runUntil(5.5 * MINUTE);
+	expect(first.core.unpublishedResults).toMatchObject([{ exponent: 9_689 }]);
+	first.stop();
+	first.up();
+	connections.silent.clear();
+	clock.runUntil(10 * MINUTE);
+	expect(daemons.map(({ node }) => node.base.primes.largest.finder)).toEqual([5_001, 5_001]);
+});

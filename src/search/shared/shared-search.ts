@@ -106,6 +106,7 @@ export class SharedSearch {
 	/** The callback of each unanswered question, by id. */
 	readonly #callbacks = new Map<number, (now: number, answer: never) => void>();
 	#outputs: SharedOutput[] = [];
+	readonly #unixMs = (time: number): number => time + this.#clockLagMs();
 
 	constructor(configured: SharedSearchOptions, dependencies: SharedSearchDependencies) {
 		// A node without workers could never learn the results for the small exponents, so it skips
@@ -116,7 +117,7 @@ export class SharedSearch {
 		this.options = options;
 		this.#secondsPerTest = dependencies.secondsPerTest;
 		this.#clockLagMs = dependencies.clockLagMs ?? (() => 0);
-		const unixMs = (time: number): number => time + this.#clockLagMs();
+		const unixMs = this.#unixMs;
 		this.journals = new Journals(options.key, {
 			...dependencies,
 			unixMs,
@@ -437,7 +438,7 @@ export class SharedSearch {
 		const { evidence, finders, journals, mistakes, options, scheduler, small } = this;
 		const parts = { evidence, finders, journals, mistakes, proofs: this.#proofTaker, scheduler, small };
 		this.#agenda.restore(restored.agenda);
-		this.#startUp = new StartUp(restored, { ...parts, options, emit: this.#emit });
+		this.#startUp = new StartUp(restored, { ...parts, options, emit: this.#emit, unixMs: this.#unixMs });
 		this.#startUp.begin(now);
 	}
 

@@ -6,7 +6,8 @@ import type { SoloSearch } from "../alone.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";
 import { NOBODY, type PackedRecords } from "../knowledge/table.ts";
 import { MIN_SHARED_EXPONENT } from "../limits.ts";
-import type { Notice } from "../notices.ts";
+import { isNotice, type Notice } from "../notices.ts";
+import { findersIn } from "../record.ts";
 import type { PartialDownload, RestoredSearch } from "./events.ts";
 import type { Evidence } from "./checks/evidence.ts";
 import type { Finders } from "./credit/finders.ts";
@@ -15,9 +16,10 @@ import type { PartDependencies } from "./part-dependencies.ts";
 import type { Proofs } from "./proofs/proofs.ts";
 import { RestoredNotices } from "./restored-notices.ts";
 import { RestoredResults } from "./checks/restored-results.ts";
+import { OWN } from "./checks/trust.ts";
 import type { Scheduler } from "./work/scheduler.ts";
 
-interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options"> {
+interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "options" | "unixMs"> {
 	readonly evidence: Evidence;
 	readonly finders: Finders;
 	readonly mistakes: Mistakes;
@@ -63,12 +65,24 @@ export class StartUp {
 		const { journals, options, proofs, scheduler, small } = this.#dependencies;
 		const { lease } = this.restored;
 		journals.start(now);
+		this.#restoreUnsigned(now);
 		const notices = this.#noticesInOrder();
 		for (const notice of notices) scheduler.reservations.onNotice(now, notice, { isRestored: true });
 		proofs.restore(now, notices, this.downloads);
 		// Renewing the lease before the small exponents are done would make the next start skip them.
 		if (lease !== null && options.workers > 0) scheduler.restore(now, small.isDone ? lease : { ...lease, cells: [] });
 		scheduler.begun.update(now);
+	}
+
+	/** Peers will read the statements and notices that an earlier run could not sign, so they count here too. */
+	#restoreUnsigned(now: number): void {
+		const { finders, options, unixMs } = this.#dependencies;
+		const time = Math.floor(unixMs(now) / 1_000);
+		for (const record of this.restored.unwritten) {
+			const statement = findersIn(record);
+			if (statement !== null) finders.addStatement(OWN, statement);
+			if (isNotice(record)) this.#notices.add(options.key, { key: OWN, time, record });
+		}
 	}
 
 	/**
