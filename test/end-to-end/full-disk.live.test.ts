@@ -3,6 +3,7 @@
 // others. A node whose database is deleted ends.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { DatabaseReader } from "../../src/storage/reader.ts";
 import { CLI, type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
@@ -83,6 +84,22 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		expectStored(node);
 		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");
 		expect(lines).toEqual([expect.objectContaining({ msg: "cannot keep", reason: expect.stringContaining("full") })]);
+	});
+
+	test("that is full: a node does not exit at the end of its range until it has stored the results", async () => {
+		const line = `--port ${port + 1} --from 9000 --to 9400 --nice 0 --throttle 50 --exit-when-done`;
+		const node = bed.run([...line.split(" "), "--data-dir", disk.folder], {
+			program: [...disk.program, process.execPath, CLI],
+		});
+		await node.listening();
+		disk.fill();
+		await node.logged("range settled");
+		await sleep(3_000);
+		disk.empty();
+		expect(await node.ended).toEqual({ code: 0, signal: null });
+		await node.logged("keeping again");
+		disk.copyTo(join(folder, "copy"));
+		expect(batchesIn(join(folder, "copy", `node-${port + 1}`))).not.toHaveLength(0);
 	});
 
 	test("that is read-only: the node continues with its open files", async () => {

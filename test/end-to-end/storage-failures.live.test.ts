@@ -1,12 +1,8 @@
-// A database that turns out to be damaged only while it is loaded, or that cannot be written at the
-// end of a range.
-import { renameSync } from "node:fs";
+// A database that turns out to be damaged only while it is loaded.
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, it } from "vitest";
 import { freePorts } from "./ports.ts";
-import { storedBatches } from "./stored-batches.ts";
 import { TestBed } from "./test-bed.ts";
 
 const bed = new TestBed();
@@ -33,17 +29,4 @@ it("a node with a flipped bit in an earlier batch replaces its database, and can
 	expect(JSON.stringify(await node.logged("ledger"))).toContain("damaged");
 	await node.logged("prime found");
 	expect([await node.end("SIGTERM"), node.stderr]).toEqual([{ code: 0, signal: null }, ""]);
-});
-
-it("a node does not exit at the end of its range until it has stored the results", async () => {
-	const { own, options } = await place();
-	const node = await bed.run([...options, ...range(9_000, 9_400), "--throttle", "50"]).listening();
-	const { key } = await node.logged("listening");
-	// Every write fails from here on, as on a full disk.
-	renameSync(join(own, "ledger.sqlite"), join(own, "away"));
-	await node.logged("range settled");
-	await sleep(3_000);
-	renameSync(join(own, "away"), join(own, "ledger.sqlite"));
-	expect(await node.ended).toEqual({ code: 0, signal: null });
-	expect(storedBatches(own, String(key))).not.toHaveLength(0);
 });
