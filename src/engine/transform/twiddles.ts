@@ -13,7 +13,7 @@
 //   first stage     radix `points`                       pointRoots
 //   odd stage       radix `oddRadix`, if above 1         oddRoots
 //   column stages   radix 4, until each node is a row    columnRoots
-//   lane stage      radix `lanesPerResidue`              laneRoots
+//   lane stage      radix `lanesPerResidue`              laneRoots, and with AVX2 quarterRoots
 //   row stages      radix 4, down to single points       rowTwiddles times rowRoots
 //
 // With `independentLanes`, each lane holds a separate number, and lanesPerResidue is 1.
