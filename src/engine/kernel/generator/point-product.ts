@@ -98,8 +98,7 @@ export function mirrorDifference(e: Emitter, { point, mirror }: PointPair): Comp
 }
 
 function square(e: Emitter, z: Complex): Complex {
-	const cross = e.mul(z.re, z.im);
-	return { re: e.subProduct(e.mul(z.re, z.re), z.im, z.im), im: e.add(cross, cross) };
+	return { re: e.subProduct(e.mul(z.re, z.re), z.im, z.im), im: e.mul(e.add(z.re, z.re), z.im) };
 }
 
 /** Returns z1 z2 - d, or z1 z2 - conj(d) if `conjugate` is set. Without z2, it squares z1. */

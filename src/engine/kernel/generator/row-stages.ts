@@ -22,6 +22,7 @@ import {
 	transformAt,
 	transformMirrorNode,
 	transformNode,
+	type Twiddles,
 	TWIDDLES_BYTES,
 } from "./butterflies.ts";
 import { sub } from "./complex.ts";
@@ -54,10 +55,10 @@ export function emitRowStages(e: Emitter): void {
  */
 function emitStage(e: Emitter, name: string, direction: Direction, { prefetches }: { prefetches: boolean }): void {
 	e.function(`${name}(data: usize, nodes: i32, quarter: usize, nodeRoots: usize, rowTwiddles: usize)`, () => {
-		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+		const rowTwiddles = rowTwiddlesLoader(e);
 		const inputsAt = e.stridedAddresses("quarter", 4);
 		e.repeat("n", "nodes", () => {
-			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);
+			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles());
 			e.pointers({ end: "data + quarter" });
 			e.block(`for (; data < end; data += ${e.complexBytes})`, () => {
 				if (prefetches) e.prefetchAhead(inputsAt("data"));
@@ -67,6 +68,12 @@ function emitStage(e: Emitter, name: string, direction: Direction, { prefetches 
 			e.advance({ data: "quarter3", nodeRoots: TWIDDLES_BYTES });
 		});
 	});
+}
+
+/** AVX2 loads the row's twiddles for each node, because it could keep them only as copies on the stack. */
+function rowTwiddlesLoader(e: Emitter): () => Twiddles {
+	const kept = e.processor.name === "avx2" ? undefined : loadTwiddles(e, "rowTwiddles");
+	return () => kept ?? loadTwiddles(e, "rowTwiddles");
 }
 
 interface LastStage {
@@ -88,12 +95,12 @@ function emitLastStage(e: Emitter, name: string, { multiplyBy, isWithinRow = fal
 	const prefetch = prefetches ? () => e.prefetch("data + prefetchOffset", 0, e.nodeBytes) : undefined;
 	const rows = "data: usize, mirror: usize, factor: usize, factorMirror: usize";
 	e.function(`${name}(${rows}, nodes: i32, nodeRoots: usize, rowTwiddles: usize, prefetchOffset: usize)`, () => {
-		const rowTwiddles = loadTwiddles(e, "rowTwiddles");
+		const rowTwiddles = rowTwiddlesLoader(e);
 		const oneQuarter = e.constant(0.25);
 		const matchLanes = isWithinRow ? mirrorLanes(e, REVERSED_LANES) : (z: Complex) => z;
 		if (multiplyBy === "difference") e.pointers({ toSubtrahend: "g_subtrahend - g_multiplier" });
 		const emitNodePair = (): void => {
-			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles);
+			const twiddles = nodeTwiddles(e, "nodeRoots", rowTwiddles());
 			const points = transformNode(e, "forward", loadNode(e, "data"), twiddles);
 			const mirrors = transformMirrorNode(e, "forward", loadNode(e, "mirror").map(matchLanes), twiddles);
 			const factor = isProduct ? { points: loadFactor("factor"), mirrors: loadFactor("factorMirror") } : undefined;

@@ -66,12 +66,13 @@ export class Allocator {
 		return this.mayStayInMemory(name) ? this.#locationOf(name) : this.toRegister(name);
 	}
 
-	/** An instruction reads a value from memory if no register is free, or if it is not read again. */
+	/** An instruction reads a value from memory if registers are scarce, or if it is not read again. */
 	mayStayInMemory(name: string): boolean {
 		if (this.isInRegister(name)) return false;
 		const { broadcast } = this.#locationOf(name);
 		const needsOwnLoad = broadcast === "half" || (broadcast === true && !this.#asm.vectors.hasBroadcastOperands);
-		return !needsOwnLoad && (this.#freeRegisters.length === 0 || !this.#isReadLater(name));
+		const lacksRegisters = this.#freeRegisters.length <= this.#asm.vectors.reservedRegisters;
+		return !needsOwnLoad && (lacksRegisters || !this.#isReadLater(name));
 	}
 
 	/** Masks are never spilled, because they can be loaded again. */

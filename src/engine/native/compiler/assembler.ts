@@ -244,9 +244,9 @@ export class Assembler {
 		this.#encoder.preventVEX2 = false;
 	}
 
-	/** Loads the cache line into this core's caches, ready to be written. */
+	/** Loads the cache line into this core's caches. */
 	prefetch(memory: Memory): void {
-		this.emit(Code.Prefetchw_m8, [memory]);
+		this.emit(this.vectors.prefetch, [memory]);
 	}
 
 	#register(vector: number): number {

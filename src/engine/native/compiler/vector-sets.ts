@@ -29,6 +29,8 @@ export interface VectorSet {
 	 * is multiplied by this for a value that need not be stored (spilled) first.
 	 */
 	readonly noSpillBonus: number;
+	/** This many free registers are kept for results, and not given to operands that can stay in memory. */
+	readonly reservedRegisters: number;
 	/** The encoding of the instructions. */
 	readonly prefix: "VEX" | "EVEX";
 	readonly firstRegister: number;
@@ -39,6 +41,7 @@ export interface VectorSet {
 	readonly store: Code;
 	readonly broadcast: Code;
 	readonly broadcastHalf: Code;
+	readonly prefetch: Code;
 	/** The feature bits that the processor must report in CPUID leaf 7, EBX. */
 	readonly cpuidBits: number;
 	/** The bits of the register state that the operating system must save, in XCR0. */
@@ -53,6 +56,7 @@ export const AVX2: VectorSet = {
 	// On Zen 3, a store takes the time of two multiply-adds, and cannot run beside them.
 	storeCost: 20,
 	noSpillBonus: 3,
+	reservedRegisters: 1,
 	prefix: "VEX",
 	firstRegister: Register.YMM0,
 	operands: "ymm_ymm_",
@@ -61,6 +65,7 @@ export const AVX2: VectorSet = {
 	store: Code.VEX_Vmovupd_ymmm256_ymm,
 	broadcast: Code.VEX_Vbroadcastsd_ymm_m64,
 	broadcastHalf: Code.VEX_Vbroadcastf128_ymm_m128,
+	prefetch: Code.Prefetcht0_m8,
 	cpuidBits: CPUID_FEATURE.avx2,
 	xcr0Bits: XCR0.xmm | XCR0.ymm,
 };
@@ -71,6 +76,7 @@ export const AVX512: VectorSet = {
 	hasBroadcastOperands: true,
 	storeCost: 0,
 	noSpillBonus: 1.5,
+	reservedRegisters: 0,
 	prefix: "EVEX",
 	firstRegister: Register.ZMM0,
 	operands: "zmm_k1z_zmm_",
@@ -79,6 +85,7 @@ export const AVX512: VectorSet = {
 	store: Code.EVEX_Vmovupd_zmmm512_k1z_zmm,
 	broadcast: Code.EVEX_Vbroadcastsd_zmm_k1z_xmmm64,
 	broadcastHalf: Code.EVEX_Vbroadcastf64x4_zmm_k1z_m256,
+	prefetch: Code.Prefetchw_m8,
 	cpuidBits: CPUID_FEATURE.avx512F | CPUID_FEATURE.avx512Dq | CPUID_FEATURE.avx512Vl,
 	xcr0Bits: XCR0.xmm | XCR0.ymm | XCR0.masks | XCR0.zmm0To15 | XCR0.zmm16To31,
 };
