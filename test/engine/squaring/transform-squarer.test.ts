@@ -53,6 +53,16 @@ describe("the largest exponent of a length", () => {
 		}
 	});
 
+	test("M130489, near the limit of 6K words, stays below 0.4 with AVX2", { tags: "long" }, ({ skip }) => {
+		const exponent = 130_489;
+		const kernel = "native-256";
+		skip(!availableKernels().includes(kernel), `${kernel} does not run here`);
+		const squarer = createSquarer(exponent, { length: lengthFor(exponent, kernel), kernel });
+		squarer.load(4n);
+		squarer.squareMinusTwo(exponent - 2, 0);
+		expect(squarer.takeRoundOff()).toBeLessThan(0.4);
+	});
+
 	// The shortest lengths with two stages of odd radix.
 	test.for([4032, 4480, 4800])("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
 		const length = 1024 * kibiwords;
