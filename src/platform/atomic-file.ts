@@ -1,6 +1,9 @@
 // Writes files atomically: readers, and the program after a crash, find the old content or the new
 // one, never a part. The new content goes to a temporary file, which is normally synced to the
 // disk, and then renamed over the old one.
+//
+// A leftover temporary file is removed, never reused. A suspended process that has lost the folder
+// (write-fence.ts) may still have it open, and process ids repeat across hosts and containers.
 import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -39,6 +42,7 @@ export async function writeAtomically(
 	const folder = dirname(path);
 	ensureFolder(folder);
 	const temporary = `${path}.${process.pid}.tmp`;
+	await rm(temporary, { force: true });
 	const file = await open(temporary, "w");
 	try {
 		for await (const piece of pieces) await file.writeFile(piece);
@@ -79,6 +83,7 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 	const { isDurable = true, mode = 0o666, like } = options;
 	const temporary = `${path}.new`;
 	try {
+		rmSync(temporary, { force: true });
 		writeFileSync(temporary, content, { mode: like?.mode ?? mode, flush: isDurable });
 		// The system may have removed permissions from the mode (umask).
 		if (like !== undefined) chmodSync(temporary, like.mode);

@@ -2,6 +2,7 @@
 // folder's lease (storage/folder-lease.ts) is a file with a random token of its holder. Before each
 // write, the functions of retrying-files.ts read that file, and fail unless they find the token. No
 // clock is asked, because none can be trusted to show that the process or its machine was suspended.
+// A write that was under way at the suspension cannot be stopped, nor can one to a file that is open.
 //
 // Another token means that another host has taken the folder, for good. A lease that cannot be read
 // means only that the folder is out of reach: its disk may come back.

@@ -1,0 +1,53 @@
+// A process that was suspended during a write still has its temporary file open when it wakes up. By
+// then another host may hold the folder, and in a container its process often has the same id.
+import { closeSync, mkdtempSync, openSync, readdirSync, readFileSync, rmSync, writeFileSync, writeSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { describe, expect, it, onTestFinished } from "vitest";
+import { writeAtomically, writeAtomicallySync } from "../../src/platform/atomic-file.ts";
+import { addFence, removeFence } from "../../src/platform/write-fence.ts";
+
+function leasedFolder() {
+	const folder = mkdtempSync(join(tmpdir(), "gimps-node-test-"));
+	const leaseFile = join(folder, "lock.lease");
+	writeFileSync(leaseFile, "first");
+	addFence({ folder, leaseFile, token: "first" });
+	onTestFinished(() => {
+		removeFence(leaseFile);
+		rmSync(folder, { recursive: true });
+	});
+	return { folder, path: join(folder, "save"), loseLease: () => writeFileSync(leaseFile, "second") };
+}
+
+describe.each([
+	["writeAtomically", `.${process.pid}.tmp`, (path: string, text: string) => writeAtomically(path, [text])],
+	["writeAtomicallySync", ".new", async (path: string, text: string) => writeAtomicallySync(path, text)],
+])("%s", (_name, suffix, write) => {
+	it("is safe from an earlier holder that has a temporary file of the same name open", async () => {
+		const { path } = leasedFolder();
+		const earlier = openSync(path + suffix, "w");
+		await write(path, "the current state");
+		writeSync(earlier, "outdated");
+		closeSync(earlier);
+		expect(readFileSync(path, "utf8")).toBe("the current state");
+	});
+
+	it("creates not even a temporary file in a folder that is lost", async () => {
+		const { folder, path, loseLease } = leasedFolder();
+		loseLease();
+		await expect(write(path, "outdated")).rejects.toThrow("no longer belongs to this process");
+		expect(readdirSync(folder)).toEqual(["lock.lease"]);
+	});
+});
+
+it("a write that is under way when the folder is lost leaves the new holder's file alone", async () => {
+	const { path, loseLease } = leasedFolder();
+	function* pieces() {
+		yield "out";
+		loseLease();
+		writeFileSync(path, "the current state");
+		yield "dated";
+	}
+	await expect(writeAtomically(path, pieces(), `${path}.previous`)).rejects.toThrow("no longer belongs");
+	expect(readFileSync(path, "utf8")).toBe("the current state");
+});
