@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "n
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import type { DaemonProcess, ProcessOptions } from "../end-to-end/daemon-process.ts";
+import { suspend } from "../end-to-end/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../end-to-end/shared-disk.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
@@ -74,7 +75,7 @@ it.skipIf(skipReason !== undefined)("results has those of all folders once, and 
 	}
 	const index = join(dir, "node-5001", "ledger.sqlite-shm");
 	const indexChangedAt = (): bigint => statSync(index, { bigint: true }).mtimeNs;
-	running.child.kill("SIGSTOP");
+	const wake = await suspend(running.pid);
 	// The node has mapped this file, and its host would write the changed pages up to half a minute later.
 	execFileSync("nsenter", ["--target", String(running.pid), "--mount", "sync", index]);
 	const before = indexChangedAt();
@@ -83,7 +84,7 @@ it.skipIf(skipReason !== undefined)("results has those of all folders once, and 
 	const exported = join(bed.folder(), "export");
 	await command(`results --export ${exported}`);
 	const after = indexChangedAt();
-	running.child.kill("SIGCONT");
+	wake();
 
 	expect(after).toBe(before);
 	expect(new Set(exponentsIn(all))).toEqual(new Set(["9689", "9941"]));

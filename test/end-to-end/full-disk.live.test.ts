@@ -9,6 +9,7 @@ import { DatabaseReader } from "../../src/storage/reader.ts";
 import { CLI, type DaemonProcess, STEADY_SEARCH } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { freePorts } from "./ports.ts";
+import { suspend } from "./process-tree.ts";
 import { SmallDisk, diskSkipReason } from "./small-disk.ts";
 import { until } from "./until.ts";
 
@@ -53,12 +54,12 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 	 * Checks that everything the other node has received is on the disk. The node is suspended while
 	 * its database is copied, so that the copy is consistent.
 	 */
-	const expectStored = (node: DaemonProcess): void => {
+	const expectStored = async (node: DaemonProcess): Promise<void> => {
 		const copy = join(folder, `copy-${copies++}`);
 		const received = batchesIn(join(folder, `node-${port}`));
-		node.child.kill("SIGSTOP");
+		const wake = await suspend(node.pid);
 		disk.copyTo(copy);
-		node.child.kill("SIGCONT");
+		wake();
 		expect(batchesIn(join(copy, `node-${port + 1}`))).toEqual(expect.arrayContaining(received));
 	};
 
@@ -73,7 +74,7 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		);
 		const before = await tests(node);
 		await until("the search continues", async () => (await tests(node)) > before + 20, TIMEOUT_MS);
-		expectStored(node);
+		await expectStored(node);
 		const received = await published();
 		const warnings = async (): Promise<string> => (await node.state()).hunt!.warnings.join("\n");
 		expect(await warnings()).toMatch(/Results cannot be stored.*full/);
@@ -81,7 +82,7 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		await node.logged("keeping again", { lost: 0 });
 		expect(await warnings()).not.toContain("Results cannot be stored");
 		await until("the withheld results are published", async () => (await published()) > received, TIMEOUT_MS);
-		expectStored(node);
+		await expectStored(node);
 		const lines = node.log.filter(({ level, msg }) => level === "error" || msg === "ledger");
 		expect(lines).toEqual([expect.objectContaining({ msg: "cannot keep", reason: expect.stringContaining("full") })]);
 	});
@@ -109,7 +110,7 @@ describe.skipIf(skipReason !== undefined)("a disk", () => {
 		const received = await published();
 		await until("another batch is published", async () => (await published()) > received, TIMEOUT_MS);
 		disk.setWritable();
-		expectStored(node);
+		await expectStored(node);
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 	});
 

@@ -1,6 +1,8 @@
 // Running processes and their parents, from /proc on Linux. Check HAS_PROC first: other systems
 // have no /proc.
 import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { attempt } from "../../src/common/attempt.ts";
+import { until } from "./until.ts";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
 if (!HAS_PROC) process.stderr.write("skipped: checks that read /proc, because this system has none\n");
@@ -22,6 +24,28 @@ export function descendants(pid: number): number[] {
 export function isAlive(pid: number): boolean {
 	const found = stat(pid);
 	return found !== undefined && found.state !== "Z" && found.state !== "X";
+}
+
+/**
+ * Suspends a process with its descendants, as a suspension of its host would. Resolves, with the
+ * function that wakes them, when all their threads have stopped: SIGSTOP lets a system call finish.
+ */
+export async function suspend(pid: number): Promise<() => void> {
+	const stopped = new Set<number>();
+	const send = (each: number, signal: NodeJS.Signals): boolean => attempt(() => process.kill(each, signal), false);
+	// Parents go first, and the list is read again, since each may start a child until it has stopped.
+	for (let next: number | undefined = pid; next !== undefined; next = descendants(pid).find((id) => !stopped.has(id))) {
+		const each = next;
+		send(each, "SIGSTOP");
+		await until(`process ${each} has stopped`, () => !hasRunningThread(each));
+		stopped.add(each);
+	}
+	return () => [...stopped].toReversed().forEach((each) => send(each, "SIGCONT"));
+}
+
+function hasRunningThread(pid: number): boolean {
+	const threads = attempt(() => readdirSync(`/proc/${pid}/task`), []).map(Number);
+	return threads.some((thread) => isAlive(thread) && stat(thread)?.state !== "T");
 }
 
 /** Returns the memory of a process in bytes. */

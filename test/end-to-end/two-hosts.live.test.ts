@@ -4,7 +4,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { join } from "node:path";
 import { describe, type TestContext, test, vi } from "vitest";
 import { CLI, type DaemonProcess, type ProcessOptions } from "./daemon-process.ts";
-import { descendants } from "./process-tree.ts";
+import { suspend } from "./process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "./shared-disk.ts";
 import { TestBed } from "./test-bed.ts";
 import { until } from "./until.ts";
@@ -38,18 +38,26 @@ function setUp({ onTestFinished }: TestContext) {
 	return { dir, folder: join(dir, "node-5001"), disk, run, node };
 }
 
-/** Suspends a process with its children, as a suspension of its host would. Returns what wakes them. */
-function suspend({ pid }: DaemonProcess): () => void {
-	const family = [pid, ...descendants(pid)];
-	for (const each of family) process.kill(each, "SIGSTOP");
-	return () => family.toReversed().forEach((each) => process.kill(each, "SIGCONT"));
+const isTemporary = (name: string): boolean => /\.(tmp|new)$/.test(name);
+const namesIn = (folder: string): string[] => readdirSync(folder, { recursive: true, encoding: "utf8" });
+
+/** Chooses a moment without a half-written file. platform/atomic-file.test.ts covers the others. */
+function suspendBetweenWrites({ pid }: DaemonProcess, folder: string): Promise<() => void> {
+	return until("no write is under way", async () => {
+		const wake = await suspend(pid);
+		return namesIn(folder).some(isTemporary) ? void wake() : wake;
+	});
 }
 
-/** Each file with its inode and the time of its last change. FUSE hides the deleted ones that are open. */
+/**
+ * Each file with its inode and the time of its last change. FUSE hides the deleted ones that are open.
+ * A process that is suspended just after it has read the lease can still create a temporary one.
+ */
 function filesIn(folder: string): string[] {
-	return readdirSync(folder, { recursive: true, encoding: "utf8" })
+	return namesIn(folder)
+		.filter((name) => !isTemporary(name) && !name.includes(".fuse_hidden"))
 		.map((name) => ({ name, stats: statSync(join(folder, name), { bigint: true }) }))
-		.filter(({ name, stats }) => stats.isFile() && !name.includes(".fuse_hidden"))
+		.filter(({ stats }) => stats.isFile())
 		.map(({ name, stats }) => `${name} ${stats.ino} ${stats.mtimeNs}`);
 }
 
@@ -100,7 +108,7 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		const { key } = await first.logged("listening");
 		const second = node({ ...withSharedLocks("n2"), env: { SLURM_RESTART_COUNT: "1" } });
 		await until("it waits", () => second.stdout.includes("this requeued job waits"));
-		const wake = suspend(first);
+		const wake = await suspend(first.pid);
 		await second.logged("folder locked");
 		await second.logged("listening", { key });
 		wake();
@@ -112,10 +120,10 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		const { folder, disk, node } = setUp(context);
 		const first = node(await disk.host("n1"), HUNT);
 		await until("the test has a file", () => readdirSync(join(folder, "tests")).length > 0);
-		const wake = suspend(first);
+		const wake = await suspendBetweenWrites(first, folder);
 		const second = await node(await disk.host("n2")).listening();
 		await second.logged("node started");
-		const wakeSecond = suspend(second);
+		const wakeSecond = await suspend(second.pid);
 		const before = filesIn(folder);
 		wake();
 		const { code } = await first.ended;
@@ -132,7 +140,7 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		writeFileSync(join(dir, "worktodo.txt"), "PRP=1,2,216091,-1,99,0\n");
 		const first = run(n1, `work --dir ${dir} --exit-when-done`);
 		await until("it has begun", () => existsSync(join(dir, "gimps-data", "tests")));
-		const wake = suspend(first);
+		const wake = await suspendBetweenWrites(first, dir);
 		const second = run(n2, `work --dir ${dir} --exit-when-done`);
 		context.expect(await second.ended).toMatchObject({ code: 0 });
 		context.expect(second.stderr).toContain("on n1 has locked");

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterAll, describe, test } from "vitest";
 import { CLI } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
+import { suspend } from "../end-to-end/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../end-to-end/shared-disk.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 import { until } from "../end-to-end/until.ts";
@@ -25,9 +26,9 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		const node = await bed.node(["--data-dir", dataDir]);
 		await node.logged("node started");
 		// A node that saw only its database gone would end at once.
-		node.child.kill("SIGSTOP");
+		const wake = await suspend(node.pid);
 		rmSync(dataDir, { recursive: true, maxRetries: 5 });
-		node.child.kill("SIGCONT");
+		wake();
 		expect(await node.ended).toMatchObject({ code: 1 });
 		expect((await node.logged("folder out of reach"))["seconds_to_go"]).toBeGreaterThan(0);
 		expect(node.stderr).toContain("was deleted");
@@ -48,9 +49,9 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		await node.logged("node started");
 		onHost(`mount --bind ${empty} ${dataDir}`);
 		await node.logged("folder out of reach");
-		node.child.kill("SIGSTOP");
+		const wake = await suspend(node.pid);
 		onHost(`umount --lazy ${dataDir}; umount --lazy ${dataDir}; bindfs ${dataDir} ${dataDir}`);
-		node.child.kill("SIGCONT");
+		wake();
 		const keys = (): unknown[] => node.log.filter(({ msg }) => msg === "listening").map((line) => line["key"]);
 		await expect.poll(keys).toEqual([key, key]);
 		expect(await node.end("SIGTERM")).toMatchObject({ code: 0 });
@@ -67,11 +68,11 @@ describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
 		const peer = connect({ host: "127.0.0.1", port: node.port, allowHalfOpen: true }).resume();
 		peer.write('{"msg_type":"PING","msg_id":1,"msg_forwarder":70001,"msg_originator":70001,"ttl":0,"data":null}\n');
 		await once(peer, "data");
-		node.child.kill("SIGSTOP");
+		const wake = await suspend(node.pid);
 		cpSync(first, second, { recursive: true });
 		rmSync(link);
 		symlinkSync(second, link);
-		node.child.kill("SIGCONT");
+		wake();
 		await once(peer, "end");
 		rmSync(link);
 		peer.destroy();
