@@ -16,6 +16,7 @@ import { ENVIRONMENT, type Outcome, runGimpsNode } from "./gimps-node.ts";
 const F14 = fileURLToPath(new URL("../engine/vectors/F14.proof", import.meta.url));
 let dataDir = "";
 const obstacle = diskSkipReason();
+if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a small disk, because ${obstacle}\n`);
 
 function gimpsNode(...args: readonly string[]): Promise<Outcome> {
 	return runGimpsNode(args, { dataDir });

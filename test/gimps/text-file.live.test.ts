@@ -21,6 +21,9 @@ import { diskSkipReason } from "../end-to-end/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
 import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
 
+const skipReason = diskSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: a file that is a mount point, because ${skipReason}\n`);
+
 describe("a text file that others change too", () => {
 	let folder = "";
 	const path = (name: string): string => join(folder, name);
@@ -103,7 +106,7 @@ describe("a text file that others change too", () => {
 		expect(await readdir(folder)).toEqual(["a"]);
 	});
 
-	it.skipIf(diskSkipReason() !== undefined)("that is a mount point is overwritten", async () => {
+	it.skipIf(skipReason !== undefined)("that is a mount point is overwritten", async () => {
 		await writeFile(path("a"), "Test=61\nTest=89\n");
 		const module = new URL("../../src/gimps/text-file.ts", import.meta.url).href;
 		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "redo-log");`;

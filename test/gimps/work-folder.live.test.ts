@@ -14,6 +14,9 @@ import { SEED } from "../seed.ts";
 import { isLong } from "../long.ts";
 import { seeded } from "../engine/reference.ts";
 
+const skipReason = diskSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: a mounted worktodo.add, because ${skipReason}\n`);
+
 const RECORDER = fileURLToPath(new URL("recorder.ts", import.meta.url));
 const AID = "0123456789ABCDEF0123456789abcdef";
 const MAX_KILLS = isLong ? 20 : 8;
@@ -163,7 +166,7 @@ describe("a folder with work", () => {
 		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89]);
 	});
 
-	it.skipIf(diskSkipReason() !== undefined)(
+	it.skipIf(skipReason !== undefined)(
 		"empties a worktodo.add that is a mount point, also if its process was killed after copying it",
 		async () => {
 			await put("worktodo.add", "Test=61\nTest=89\n");
