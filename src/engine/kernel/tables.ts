@@ -84,7 +84,7 @@ export const FLAGS = {
 	overflows: 0,
 	/** With `wordWeights`, bytes 2 and 3 say instead whether the even and the odd words are big. */
 	big: 2,
-	/** Otherwise, if the kernel hasSplitters(), they select those of the even and of the odd words. */
+	/** Otherwise, if the kernel hasSplitters(), bytes 2 and 3 select the even and the odd words' splitters. */
 	splitter: 2,
 } as const;
 export const FLAG_BYTES = 4;

@@ -47,10 +47,10 @@ const NO_FMA_PENALTY = 0.06;
 const TABLED_WEIGHTS_BONUS = 0.09;
 
 /**
- * With AVX2, this length has only three rows, so the rounding errors of their first twiddle factors
- * (../kernel/generator/first-stage-avx2.ts) do not average out.
+ * Bits per word to subtract for one length with AVX2. Its first row stage (first-stage-avx2.ts) adds
+ * 5 % to the round-off there, and a test at the usual limit reached 0.43.
  */
-const FEW_ROWS = { length: 6144, penalty: 0.04 } as const;
+const AVX2_PENALTY = { length: 6144, bits: 0.04 } as const;
 
 /**
  * The largest p that this length can square reliably. The default kernel squares several numbers at
@@ -63,7 +63,7 @@ export function largestExponent(length: number, kernel: KernelName | LaneKernelN
 	const adjustment =
 		(isTabled ? TABLED_WEIGHTS_BONUS : 0) -
 		(fusedMultiplyAdd ? 0 : NO_FMA_PENALTY) -
-		(kernel === "native-256" && length === FEW_ROWS.length ? FEW_ROWS.penalty : 0) -
+		(kernel === "native-256" && length === AVX2_PENALTY.length ? AVX2_PENALTY.bits : 0) -
 		(ODD_PART_PENALTY[oddPart(length)] ?? 0);
 	return Math.floor((interpolatedBitsPerWord(length) + adjustment) * length);
 }

@@ -42,7 +42,10 @@ export function columnInverse(start: usize): void {
 	}
 }
 
-/** A chunk goes through all its stages while it is in the cache. With only one stage, that just costs calls. */
+/**
+ * With several stages, one chunk at a time goes through them all, so that it stays in the cache. A
+ * single stage takes the whole band, which saves calls.
+ */
 function chunksPerCall(): i32 {
 	return g_columnStages == 1 ? g_oddRadix : 1;
 }

@@ -45,7 +45,7 @@ export interface Words {
 	/** M or M / 2 in each lane, for these words and for the ones after them. */
 	readonly magic: Vector;
 	readonly nextMagic: () => Vector;
-	/** nextMagic - magic * 2^-b, if a table has it. */
+	/** nextMagic - magic * 2^-b, if a table has it. Only even words can then load their nextMagic. */
 	readonly splitter?: (() => Vector) | undefined;
 }
 

@@ -96,7 +96,7 @@ export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): V
 	return e.load(pattern, FLAGGED_VALUES.indexOf(value) * doublesPerSection);
 }
 
-/** The splitters follow those sections, and their flag counts whole vectors. */
+/** The flag at `flags + offset` is the index of a splitter (carry.ts) at the end of `flagTable`. */
 function loadSplitter(e: Emitter, offset: number): Vector {
 	const flag = `usize(load<u8>(flags, ${offset}))`;
 	return e.load(e.address(`flagTable + (${flag} << ${Math.log2(e.vectorBytes)})`), firstSplitter(e.lanes));
