@@ -82,7 +82,7 @@ export interface LeaseOptions {
 	readonly onAway?: ((seconds: number) => void) | undefined;
 	/** Called when it is back. If its disk was mounted again, files that were open are useless now. */
 	readonly onBack?: ((isRemounted: boolean) => void) | undefined;
-	/** Called once. From then on, every write to the folder fails. */
+	/** Called once. From then on, the fence refuses writes to the folder. */
 	readonly onLost?: ((error: StorageError) => void) | undefined;
 }
 
@@ -218,7 +218,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 	const lose = (cause: string): void => {
 		tenure = "taken";
 		clearInterval(timer);
-		onLost?.(new StorageError("lost", `the data folder ${folder} ${cause}; nothing more was written to it`));
+		onLost?.(new StorageError("lost", `the data folder ${folder} ${cause}`));
 	};
 	const patienceMs = (): number => (opened.showsDeletion() ? DELETION_MS : OUTAGE_MS);
 	const look = (): Tenure => {

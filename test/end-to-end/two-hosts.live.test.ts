@@ -147,7 +147,7 @@ describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk"
 		const before = filesIn(dir);
 		wake();
 		context.expect(await first.ended).toMatchObject({ code: 1 });
-		context.expect(first.stderr).toContain("nothing more was written");
+		context.expect(first.stderr).toContain("its lock.lease was deleted");
 		context.expect(filesIn(dir)).toEqual(before);
 		context.expect(readFileSync(join(dir, "results.json.txt"), "utf8").match(/"status":"P"/g)).toHaveLength(1);
 	});
