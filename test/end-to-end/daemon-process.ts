@@ -108,6 +108,16 @@ export class DaemonProcess {
 		});
 	}
 
+	/** Waits for this text on stderr. Rejects with its stderr if it ends without it. */
+	async printed(text: string): Promise<this> {
+		await until(`stderr contains "${text}"`, () => {
+			if (this.stderr.includes(text) || this.child.stderr!.readableEnded) return true;
+			throw new Error(`stderr: ${this.stderr}`);
+		});
+		if (!this.stderr.includes(text)) throw new Error(`it ended without printing "${text}": ${this.stderr}`);
+		return this;
+	}
+
 	/** Resolves when the node listens. Rejects with its stderr if it has ended. */
 	async listening(): Promise<this> {
 		await Promise.race([

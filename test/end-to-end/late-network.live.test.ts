@@ -8,7 +8,6 @@ import { CLI, ROOT } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { labSkipReason, NetworkLab } from "./network-lab.ts";
 import { freePorts } from "./ports.ts";
-import { until } from "./until.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
@@ -36,10 +35,10 @@ test.skipIf(skipReason !== undefined)(
 		lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 		lab.run("ip -n early address flush dev eth0");
 		const dht = bed.run(["dht"], { tied: false, program: [...lab.on("early"), process.execPath, CLI] });
-		await until("it waits", () => dht.stderr.includes("--dht-bootstrap 127.0.0.1:49737"));
+		await dht.printed("--dht-bootstrap 127.0.0.1:49737");
 		for (const address of ["10.77.0.8", "10.77.0.9"]) {
 			lab.run(`ip -n early address flush dev eth0 && ip -n early address add ${address}/24 dev eth0`);
-			await until("it uses the address", () => dht.stderr.includes(`--dht-bootstrap ${address}:49737`), 60_000);
+			await dht.printed(`--dht-bootstrap ${address}:49737`);
 		}
 	},
 );
@@ -47,7 +46,7 @@ test.skipIf(skipReason !== undefined)(
 test.skipIf(!canHideNetworks)("a node that may not list the networks of its machine still finds others", async () => {
 	const port = await freePorts(4);
 	const dht = bed.run(["dht", "--port", String(port)], { program: withoutNetlink });
-	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"));
+	await dht.printed("DHT bootstrap node on");
 	const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
 	const [node, other] = await Promise.all([bed.node(joining, { program: withoutNetlink }), bed.node(joining)]);
 	await node.logged("link opened");

@@ -33,10 +33,8 @@ function run(host: string, args: readonly string[]): DaemonProcess {
 	return bed.run(args, { tied: false, program: [...lab!.on(host), process.execPath, CLI] });
 }
 
-async function openDht(): Promise<DaemonProcess> {
-	const dht = run("middle", ["dht", "--host", PUBLIC_ADDRESS]);
-	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"), TIMEOUT_MS);
-	return dht;
+function openDht(): Promise<DaemonProcess> {
+	return run("middle", ["dht", "--host", PUBLIC_ADDRESS]).printed("DHT bootstrap node on");
 }
 
 /** Whether the node has logged a link to an address with this prefix. */

@@ -1,14 +1,14 @@
 // A DHT that consists only of the package hyperdht, like the public one, and so has no relays.
-// Arguments: its host and port.
+// Argument: its host, which must be in a virtual network.
 import HyperDHT from "hyperdht";
 
-const [host = "", port = "49737"] = process.argv.slice(2);
-const bootstrap = [{ host, port: Number(port) }];
-for (let index = 0; index < 20; index++) {
-	const node = HyperDHT.bootstrapper(Number(port) + index, host, {
-		host: "0.0.0.0",
-		bootstrap: index === 0 ? [] : bootstrap,
-	});
-	await node.fullyBootstrapped();
+const BOOTSTRAP_PORT = 49_737;
+/** Below the ephemeral ports, of which each node takes one before the next node starts. */
+const OTHER_PORTS = Array.from({ length: 19 }, (_, index) => 20_000 + index);
+
+const [host = ""] = process.argv.slice(2);
+for (const port of [BOOTSTRAP_PORT, ...OTHER_PORTS]) {
+	const bootstrap = port === BOOTSTRAP_PORT ? [] : [{ host, port: BOOTSTRAP_PORT }];
+	await HyperDHT.bootstrapper(port, host, { host: "0.0.0.0", bootstrap }).fullyBootstrapped();
 }
 process.stderr.write("DHT bootstrap node on\n");

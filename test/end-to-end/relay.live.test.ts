@@ -31,10 +31,8 @@ function run(host: string, ...program: readonly string[]): DaemonProcess {
 	return bed.run([], { tied: false, program: [...lab!.on(host), process.execPath, ...program] });
 }
 
-async function openDht(...program: readonly string[]): Promise<DaemonProcess> {
-	const dht = run("middle", ...program);
-	await until("the DHT bootstrap node is running", () => dht.stderr.includes("DHT bootstrap node on"), TIMEOUT_MS);
-	return dht;
+function openDht(...program: readonly string[]): Promise<DaemonProcess> {
+	return run("middle", ...program).printed("DHT bootstrap node on");
 }
 
 function startNode(host: string, ...args: readonly string[]): DaemonProcess {
