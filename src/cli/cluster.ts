@@ -156,6 +156,8 @@ export async function runCluster(
 	});
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
 	dashboard.visitorsPort = visitors?.port ?? null;
+	// A script may send its signal as soon as it has read the first line.
+	onStopSignal(requestStop);
 	lesson?.onReady(dashboard.visitorsPort);
 	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, assignment);
 	warn = (text) => output.report(text, "warn");
@@ -173,7 +175,6 @@ export async function runCluster(
 	};
 	void stopRequested.then(() => close(`logs in ${join(config["data-dir"], "node-*.log")}`)).then(() => process.exit(0));
 	process.on("exit", () => cluster.killAll());
-	onStopSignal(requestStop);
 	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after
 	// head has exited.
 	ignoreOutputErrors();

@@ -76,12 +76,13 @@ export const dhtCommand = defineCommand(DHT_OPTIONS, {
 async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnState): Promise<void> {
 	let address = host ?? reachableAddress();
 	const isDetected = host === null;
-	let close = await openBootstrapNode(address, port, isDetected);
+	let close = (): Promise<void> => Promise.resolve();
 	let isStopping = false;
 	onStopSignal(() => {
 		isStopping = true;
 		void close().then(() => process.exit(0));
 	});
+	close = await openBootstrapNode(address, port, isDetected);
 	onState("running");
 	if (!isDetected) return;
 	for (;;) {

@@ -174,3 +174,10 @@ describe("a cluster", () => {
 		},
 	);
 });
+
+test("a cluster exits with 0 on a SIGTERM right after it has announced its dashboard", async () => {
+	const port = await freePorts(4);
+	const started = bed.run(["cluster", "--base-port", String(port), "--http", "0", "--data-dir", bed.folder()]);
+	started.child.stderr!.on("data", (text: string) => text.includes("dashboard: ") && started.child.kill("SIGTERM"));
+	expect(await started.ended, started.stderr).toEqual({ code: 0, signal: null });
+});
