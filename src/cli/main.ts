@@ -8,7 +8,7 @@ import { closestMatch } from "../common/closest-match.ts";
 import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
 import { flag } from "../config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
-import { installProcessHandlers } from "../platform/shutdown.ts";
+import { exitAfterCleanUp, installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";
 import { isNpmStart } from "./command.ts";
 import { COMMAND_NAMES, loadCommands } from "./commands.ts";
@@ -97,7 +97,7 @@ try {
 		.replace(/^Not enough non-option arguments.*/, "the command needs another argument")
 		.replace(/^Not enough arguments following: (.*)/, "--$1 needs a value");
 	process.stderr.write(`gimps-node: ${excerpt(message, MAX_MESSAGE_LENGTH)}${isUsageError ? `; see ${help}` : ""}\n`);
-	process.exitCode = isUsageError ? 2 : 1;
+	exitAfterCleanUp(isUsageError ? 2 : 1);
 }
 // Exiting explicitly saves the time that Node would need to free its heap.
 process.once("beforeExit", () => process.exit());

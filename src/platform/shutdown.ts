@@ -3,7 +3,7 @@
 // alive under nohup.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
-import { protectOutput, stopWaitingForReaders } from "./output.ts";
+import { isBacklogged, protectOutput, stopWaitingForReaders } from "./output.ts";
 import { processStat } from "./process-stat.ts";
 
 /**
@@ -21,6 +21,8 @@ const INTERRUPTED_EXIT_CODE = 130;
 const DUPLICATE_SIGNAL_MS = 1_000;
 /** If an interrupted command takes longer than this to exit, the user is told why. */
 const SLOW_EXIT_MS = 3_000;
+/** How long a command that has failed may take to close what it has opened. */
+const CLEAN_UP_MS = 10_000;
 
 /**
  * Sets the default reactions to the end of the parent process, the terminal, or the reader of the
@@ -42,6 +44,18 @@ export function installProcessHandlers(): void {
 	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code.
 	// The command `work` has its own handler.
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
+}
+
+/**
+ * Makes sure that a failed command ends, so that a script or a service manager notices. Not
+ * everything can be closed: a node of hyperdht that got no port keeps the process alive for good.
+ * Output that waits for its reader is not cut off.
+ */
+export function exitAfterCleanUp(code: number): void {
+	process.exitCode = code;
+	setInterval(() => {
+		if (![process.stdout, process.stderr].some(isBacklogged)) process.exit();
+	}, CLEAN_UP_MS).unref();
 }
 
 /**
