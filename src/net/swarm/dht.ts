@@ -2,7 +2,7 @@
 // call this "the swarm". loadDht() loads the optional package hyperdht, for --join and for
 // `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without
 // internet access.
-import { createSocket } from "node:dgram";
+import { createSocket, type Socket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
 import { networkInterfaces } from "node:os";
@@ -71,9 +71,12 @@ interface DhtOptions {
  */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
 	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
-	for (let index = 0; index < NODE_COUNT; index++) await assertPortIsFree(port + index, bindAddress);
+	// Each node also binds an ephemeral port, which must not be the fixed port of a later node.
+	const reservations: Socket[] = [];
+	for (let index = 0; index < NODE_COUNT; index++) reservations.push(await reservePort(port + index, bindAddress));
 	const nodes: HyperDHT[] = [];
-	for (let index = 0; index < NODE_COUNT; index++) {
+	for (const [index, reservation] of reservations.entries()) {
+		await once(reservation.close(), "close");
 		const bootstrap = index === 0 ? [] : [{ host, port }];
 		const node = Dht.bootstrapper(port + index, host, { host: bindAddress, bootstrap });
 		nodes.push(node);
@@ -89,11 +92,11 @@ export async function openDht({ package: Dht, host, port }: DhtOptions): Promise
 	};
 }
 
-/** hyperdht itself would not report a port that is in use. */
-async function assertPortIsFree(port: number, address: string): Promise<void> {
+/** Returns a socket that holds the port, but does not keep the process alive. */
+async function reservePort(port: number, address: string): Promise<Socket> {
 	const socket = createSocket("udp4").bind({ port, address, exclusive: true });
 	await once(socket, "listening");
-	await once(socket.close(), "close");
+	return socket.unref();
 }
 
 /** Describes the ports that openDht() uses, such as "49737 to 49740". */
