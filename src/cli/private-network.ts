@@ -103,6 +103,8 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
 		if (error.code !== "EADDRINUSE") throw error;
+		// hyperdht's errors name no port. They come after the chosen ports were found to be free.
+		if (!("port" in error)) throw new CommandError("cannot get enough UDP ports: end a program that holds many");
 		throw new CommandError(`one of the UDP ports ${describePorts(port)} is in use: give others with --port`);
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;

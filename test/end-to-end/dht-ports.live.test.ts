@@ -49,4 +49,5 @@ test.skipIf(skipReason !== undefined)("gimps-node dht ends if the ports run out 
 	const dht = startDht();
 	await until("it has ended", () => dht.hasEnded);
 	expect(await dht.ended).toEqual({ code: 1, signal: null });
+	expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: end a program that holds many\n");
 });
