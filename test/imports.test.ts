@@ -13,7 +13,14 @@ const src = fileURLToPath(new URL("../src/", import.meta.url));
 const files = typeScriptFiles(src);
 
 const read = (file: string): string => readFileSync(join(src, file), "utf8");
-const folderOf = (file: string): string => file.split("/")[0]!;
+const topFolderOf = (file: string): string => file.split("/")[0]!;
+
+/** The folder whose rules apply to a file. The handlers of an owner's commands use the whole daemon. */
+function folderOf(file: string): string {
+	const subfolder = file.split("/", 2).join("/");
+	const hasOwnRules = subfolder in ALLOWED_IMPORTS && !file.startsWith("daemon/control/handlers/");
+	return hasOwnRules ? subfolder : topFolderOf(file);
+}
 
 /** The target is another file below src, "node:" or "package". */
 function importsOf(file: string): Import[] {
@@ -36,40 +43,40 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	protocol: ["common"],
 	search: ["common", "protocol"],
 	peer: ["common", "protocol", "net", "node:"],
-	node: ["common", "protocol", "peer", "search"],
-	simulation: ["common", "protocol", "search", "node"],
+	"search/core": ["common", "protocol", "peer", "search"],
+	simulation: ["common", "protocol", "search", "search/core"],
 	net: ["common", "platform", "node:", "package"],
 	engine: ["common", "platform", "node:", "package"],
 	storage: ["common", "platform", "protocol", "search", "node:"],
 	gimps: ["common", "platform", "engine", "search", "storage", "node:", "package"],
-	http: ["common", "platform", "reports", "state", "node:", "package"],
-	config: ["common", "platform", "engine", "net", "search", "node:"],
-	control: ["common", "platform", "config", "state", "storage", "node:"],
-	reports: ["common", "platform", "engine", "net", "node", "peer", "protocol", "node:", "package"],
-	respond: ["common", "platform", "protocol", "reports", "node:", "package"],
-	hunting: [
+	"daemon/http": ["common", "platform", "daemon/logging", "daemon/state", "node:", "package"],
+	"daemon/config": ["common", "platform", "engine", "net", "search", "node:"],
+	"daemon/control": ["common", "platform", "daemon/config", "daemon/state", "storage", "node:"],
+	"daemon/logging": ["common", "platform", "engine", "net", "search/core", "peer", "protocol", "node:", "package"],
+	"daemon/respond": ["common", "platform", "protocol", "daemon/logging", "node:", "package"],
+	"daemon/compute": [
 		"common",
 		"platform",
-		"config",
+		"daemon/config",
 		"engine",
 		"gimps",
-		"node",
+		"search/core",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"storage",
 		"node:",
 	],
-	state: [
+	"daemon/state": [
 		"common",
-		"config",
+		"daemon/config",
 		"engine",
 		"gimps",
-		"hunting",
-		"node",
+		"daemon/compute",
+		"search/core",
 		"peer",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"storage",
 		"node:",
@@ -77,34 +84,34 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	daemon: [
 		"common",
 		"platform",
-		"config",
-		"control",
+		"daemon/config",
+		"daemon/control",
 		"engine",
 		"gimps",
-		"http",
-		"state",
-		"hunting",
+		"daemon/http",
+		"daemon/state",
+		"daemon/compute",
 		"net",
-		"node",
+		"search/core",
 		"peer",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"storage",
-		"respond",
+		"daemon/respond",
 		"node:",
 		"package",
 	],
 	library: [
 		"common",
 		"platform",
-		"config",
+		"daemon/config",
 		"daemon",
 		"engine",
-		"state",
-		"node",
+		"daemon/state",
+		"search/core",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"simulation",
 		"node:",
@@ -114,34 +121,34 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"peer",
 		"common",
 		"platform",
-		"config",
+		"daemon/config",
 		"engine",
-		"http",
-		"state",
-		"hunting",
+		"daemon/http",
+		"daemon/state",
+		"daemon/compute",
 		"net",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"simulation",
 		"storage",
-		"respond",
+		"daemon/respond",
 		"node:",
 		"package",
 	],
 	web: [
-		"reports",
+		"daemon/logging",
 		"peer",
 		"common",
 		"engine",
-		"http",
-		"state",
-		"node",
+		"daemon/http",
+		"daemon/state",
+		"search/core",
 		"protocol",
 		"search",
 		"simulation",
 		"teaching",
-		"respond",
+		"daemon/respond",
 		"node:",
 		"package",
 	],
@@ -149,17 +156,17 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"peer",
 		"common",
 		"platform",
-		"config",
-		"control",
+		"daemon/config",
+		"daemon/control",
 		"daemon",
 		"engine",
 		"gimps",
-		"http",
-		"state",
-		"hunting",
+		"daemon/http",
+		"daemon/state",
+		"daemon/compute",
 		"net",
 		"protocol",
-		"reports",
+		"daemon/logging",
 		"search",
 		"storage",
 		"teaching",
@@ -167,7 +174,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 };
-const PURE = ["common", "search", "protocol", "node", "simulation"];
+const PURE = ["common", "search", "protocol", "search/core", "simulation"];
 
 /** Any folder may import a limits.ts, because options take their defaults from these constants. */
 const importsLimits = ({ target }: Import): boolean => target.endsWith("/limits.ts");
@@ -183,8 +190,11 @@ describe("each folder uses only those below it", () => {
 		});
 	});
 
-	it("no two folders import each other, not even for a type or a limit, or through others", () => {
-		const arrows = imports.map(({ file, target }) => [folderOf(file), folderOf(target)] as const);
+	it.each([
+		["top-level folders", topFolderOf],
+		["folders with rules", folderOf],
+	])("no two %s import each other, not even for a type or a limit, or through others", (_, groupOf) => {
+		const arrows = imports.map(({ file, target }) => [groupOf(file), groupOf(target)] as const);
 		const usedBy = (folder: string): string[] =>
 			arrows.flatMap(([from, to]) => (from === folder && to !== from ? to : []));
 		const reachesItself = (folder: string): boolean => {
@@ -204,18 +214,13 @@ describe("each folder uses only those below it", () => {
 	});
 });
 
-/** The boxes of the diagram. The daemon and its interfaces, which use all of them, have none. */
-const PARTS: Readonly<Record<string, readonly string[]>> = {
-	"The peer": ["peer", "protocol", "net"],
-	"The shared search": ["node", "search", "storage"],
-	"The arithmetic": ["engine"],
-	"GIMPS tools": ["hunting", "gimps"],
-	"Teaching tools": ["teaching", "respond", "simulation"],
-};
-
 describe("the diagram in docs/design/architecture.md", () => {
-	const drawn = Object.keys(ALLOWED_IMPORTS).filter((folder) => !["common", "platform"].includes(folder));
-	const usedBy = (folder: string): string[] => ALLOWED_IMPORTS[folder]!.filter((other) => drawn.includes(other));
+	const ruled = Object.keys(ALLOWED_IMPORTS);
+	const drawn = ruled.filter((folder) => !folder.includes("/") && !["common", "platform"].includes(folder));
+	const usedBy = (folder: string): string[] => {
+		const allowed = ruled.filter((each) => topFolderOf(each) === folder).flatMap((each) => ALLOWED_IMPORTS[each]!);
+		return drawn.filter((other) => other !== folder && allowed.map(topFolderOf).includes(other));
+	};
 	const below = (folder: string): string[] => usedBy(folder).flatMap((other) => [other, ...below(other)]);
 
 	/** Leaves out the arrows that a longer path implies (transitive reduction). */
@@ -225,7 +230,7 @@ describe("the diagram in docs/design/architecture.md", () => {
 	}
 
 	it.each(drawn)("has no arrow from %s without an import", (folder) => {
-		const used = imports.filter(({ file }) => folderOf(file) === folder).map(({ target }) => folderOf(target));
+		const used = imports.filter(({ file }) => topFolderOf(file) === folder).map(({ target }) => topFolderOf(target));
 		expect(used).toEqual(expect.arrayContaining(arrowsFrom(folder)));
 	});
 
@@ -235,9 +240,7 @@ describe("the diagram in docs/design/architecture.md", () => {
 		const importers = drawn.toReversed().filter((folder) => usedBy(folder).length > 0);
 		const diagram = [
 			"flowchart TD",
-			...Object.entries(PARTS).map(
-				([title, folders], index) => `  subgraph part${index} ["${title}"]\n    ${folders.join("; ")}\n  end`,
-			),
+			'  subgraph part ["The peer"]\n    peer; protocol; net\n  end',
 			...importers.map((folder) => `  ${folder} --> ${arrowsFrom(folder).join(" & ")}`),
 			"  classDef pure fill:#dde,color:#000",
 			`  class ${PURE.filter((folder) => drawn.includes(folder)).join()} pure`,
@@ -262,16 +265,15 @@ it("no files import each other in a circle, not even for types", () => {
 });
 
 describe("the protocol and the search are pure", () => {
-	it.each(files.filter((file) => PURE.includes(folderOf(file)) || /^(peer\/driver|respond\/python)/.test(file)))(
-		"%s has no clock, randomness, timer or process",
-		(file) => {
-			const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
-			expect(code).not.toMatch(
-				/\b(Date|Math\.random|performance|crypto|process|console|globalThis|fetch|queueMicrotask)\b/,
-			);
-			expect(code).not.toMatch(/\b(set|clear)(Timeout|Interval|Immediate)\b/);
-		},
-	);
+	it.each(
+		files.filter((file) => PURE.includes(folderOf(file)) || /^(peer\/driver|daemon\/respond\/python)/.test(file)),
+	)("%s has no clock, randomness, timer or process", (file) => {
+		const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
+		expect(code).not.toMatch(
+			/\b(Date|Math\.random|performance|crypto|process|console|globalThis|fetch|queueMicrotask)\b/,
+		);
+		expect(code).not.toMatch(/\b(set|clear)(Timeout|Interval|Immediate)\b/);
+	});
 });
 
 describe("the peer", () => {
@@ -289,7 +291,7 @@ describe("the peer", () => {
 
 	it("is what the daemon runs, and only simulations and browsers have another driver", () => {
 		expect(files.filter((file) => /new Driver\(/.test(read(file))).toSorted()).toEqual([
-			"node/create-driver.ts",
+			"search/core/create-driver.ts",
 			"peer/peer.ts",
 		]);
 		expect(importsOf("daemon/create-node.ts").map(({ target }) => target)).toContain("peer/peer.ts");

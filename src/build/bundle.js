@@ -10,7 +10,7 @@ import { licensesOf } from "../web/licenses.ts";
 /** The entry points of processes and threads, and files that are loaded by their URL. */
 const ENTRY_POINTS = [
 	"cli/main.ts",
-	"hunting/cards/supervisor-main.ts",
+	"daemon/compute/cards/supervisor-main.ts",
 	"engine/host/thread-main.ts",
 	"engine/integers/half-gcd.ts",
 	"engine/process/compute-main.ts",
@@ -75,7 +75,7 @@ writeFileSync(
 /** The modules that the command `run` loads whatever its options. */
 function loadedByNode(graph) {
 	if (nodeModules.size > 0) return nodeModules;
-	for (const file of ["cli/main.ts", "cli/run.ts", "daemon/running-node.ts", "reports/log.ts"]) {
+	for (const file of ["cli/main.ts", "cli/run.ts", "daemon/running-node.ts", "daemon/logging/log.ts"]) {
 		nodeModules.add(resolve("src", file));
 	}
 	for (const id of nodeModules) {

@@ -57,8 +57,8 @@ export const STEPS: readonly Step[] = [
 		command: ["src/build/pack-python.js"],
 		// The package is optional, and the build must notice when it is installed later.
 		inputs: [
-			"src/respond/python/gimps_node",
-			"src/respond/python/NOTICE",
+			"src/daemon/respond/python/gimps_node",
+			"src/daemon/respond/python/NOTICE",
 			"src/build/pack-python.js",
 			"node_modules/pyodide/package.json",
 		],

@@ -3,9 +3,9 @@
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
-import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
-import { type Config, environmentName, optionGroup, readConfig } from "../config/reading.ts";
-import * as parse from "../config/values.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
+import { type Config, environmentName, optionGroup, readConfig } from "../daemon/config/reading.ts";
+import * as parse from "../daemon/config/values.ts";
 import type { Cluster } from "../teaching/cluster/cluster.ts";
 import { Classroom } from "../teaching/classroom/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../teaching/classroom/programs.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { UsageError } from "../config/reading.ts";
+import { UsageError } from "../daemon/config/reading.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { type Assignment, writeStarter } from "../teaching/cluster/assignment.ts";
 import type { ClusterOutput } from "../teaching/cluster/cluster.ts";

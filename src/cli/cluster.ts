@@ -9,11 +9,11 @@ import {
 	type ClusterConfig,
 	clusterPort,
 	SHARED_OPTIONS,
-} from "../config/options.ts";
-import { gatherOptions, UsageError } from "../config/reading.ts";
-import type { WatchedNodes } from "../http/nodes.ts";
-import { type Dashboard, startClusterHttp } from "../http/serve.ts";
-import type { Host, VisitorsOptions } from "../http/visitors.ts";
+} from "../daemon/config/options.ts";
+import { gatherOptions, UsageError } from "../daemon/config/reading.ts";
+import type { WatchedNodes } from "../daemon/http/nodes.ts";
+import { type Dashboard, startClusterHttp } from "../daemon/http/serve.ts";
+import type { Host, VisitorsOptions } from "../daemon/http/visitors.ts";
 import { Assignment } from "../teaching/cluster/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../teaching/cluster/cluster.ts";
 import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../teaching/cluster/node-process.ts";
@@ -288,7 +288,7 @@ async function openVisitors(
 ) {
 	const { from, to } = config;
 	if (ports.length === 0) return undefined;
-	const { forwardUpgrade, startVisitors } = await import("../http/visitors.ts");
+	const { forwardUpgrade, startVisitors } = await import("../daemon/http/visitors.ts");
 	const { acceptWebSockets } = await import("../net/websocket.ts");
 	// In a class, students can also connect from their browsers.
 	const attend =

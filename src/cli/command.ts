@@ -1,9 +1,16 @@
 // What the files of all commands share: defineCommand(), which turns a table of options into a
 // command for yargs, and common arguments and error texts. yargs only splits the command line into
-// strings; config/reading.ts parses them.
+// strings; daemon/config/reading.ts parses them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
-import { type Config, environmentName, type Options, parseOption, readConfig, UsageError } from "../config/reading.ts";
-import { path } from "../config/values.ts";
+import {
+	type Config,
+	environmentName,
+	type Options,
+	parseOption,
+	readConfig,
+	UsageError,
+} from "../daemon/config/reading.ts";
+import { path } from "../daemon/config/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
 
 export interface Command {

@@ -1,9 +1,9 @@
 // The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop
 // their processes.
-import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../config/options.ts";
-import { optionGroup } from "../config/reading.ts";
-import { httpRoots } from "../config/values.ts";
-import { startClusterHttp } from "../http/serve.ts";
+import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
+import { optionGroup } from "../daemon/config/reading.ts";
+import { httpRoots } from "../daemon/config/values.ts";
+import { startClusterHttp } from "../daemon/http/serve.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { defineCommand } from "./command.ts";
 

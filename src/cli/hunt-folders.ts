@@ -4,12 +4,12 @@
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
-import { hasMarker } from "../control/markers.ts";
-import { describeWhereabouts, findOccupants, isRunning, type Occupant } from "../control/occupants.ts";
+import { hasMarker } from "../daemon/control/markers.ts";
+import { describeWhereabouts, findOccupants, isRunning, type Occupant } from "../daemon/control/occupants.ts";
 import { programExponents, programFolder } from "../engine/proof-space.ts";
 import { savedShares } from "../engine/saved-work.ts";
-import { formatShare } from "../state/reading.ts";
-import { TestFolder } from "../hunting/cards/test-folder.ts";
+import { formatShare } from "../daemon/state/reading.ts";
+import { TestFolder } from "../daemon/compute/cards/test-folder.ts";
 import { recordsOf } from "../search/batch.ts";
 import { databasePath } from "../storage/database.ts";
 import { readPublicKey } from "../storage/identity.ts";

@@ -3,7 +3,7 @@
 import { statSync } from "node:fs";
 import stringWidth from "string-width";
 import { sanitize } from "../common/printable-name.ts";
-import { UsageError } from "../config/reading.ts";
+import { UsageError } from "../daemon/config/reading.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isFinished, REQUIRED_RULES } from "../teaching/exercise/rules.ts";
 import { readClassFolder, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";

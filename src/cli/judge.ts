@@ -3,10 +3,10 @@
 // exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started. Given files
 // instead of a command, it grades their functions (judge-files.ts).
 import { sanitize } from "../common/printable-name.ts";
-import { NODE_OPTIONS } from "../config/options.ts";
+import { NODE_OPTIONS } from "../daemon/config/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { optionGroup, UsageError } from "../config/reading.ts";
-import { integer } from "../config/values.ts";
+import { optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { integer } from "../daemon/config/values.ts";
 import {
 	CHECK_IDS,
 	type CheckId,

@@ -1,7 +1,7 @@
 // The command known: imports lists of factors and tests that GIMPS publishes into a data folder, so
 // that its nodes need not repeat that work. It can be used while the nodes are running.
-import { checkRange, SHARED_OPTIONS } from "../config/options.ts";
-import { type Config, optionGroup } from "../config/reading.ts";
+import { checkRange, SHARED_OPTIONS } from "../daemon/config/options.ts";
+import { type Config, optionGroup } from "../daemon/config/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
 import { type Fact, ListParser } from "../gimps/known/list-parser.ts";

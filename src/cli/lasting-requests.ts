@@ -1,9 +1,9 @@
 // Delivers pause, resume and leave to the nodes and jobs of a folder. Those that run are asked. A job
 // that waits in Slurm's queue, or cannot be reached, gets a marker, which it finds at its next start.
-import { type Answer, refuse, say } from "../control/channel.ts";
-import { hasMarker, type Marker, setMarker } from "../control/markers.ts";
-import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../control/occupants.ts";
-import { type Job, lastJobIn, storeJob } from "../control/slurm-queue.ts";
+import { type Answer, refuse, say } from "../daemon/control/channel.ts";
+import { hasMarker, type Marker, setMarker } from "../daemon/control/markers.ts";
+import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../daemon/control/occupants.ts";
+import { type Job, lastJobIn, storeJob } from "../daemon/control/slurm-queue.ts";
 import { ask, labelled, type Selection } from "./local-nodes.ts";
 
 type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };

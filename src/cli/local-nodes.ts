@@ -1,11 +1,17 @@
-// Chooses among the occupants of a folder (control/occupants.ts) by --node, and sends commands to
-// them (control/channel.ts).
+// Chooses among the occupants of a folder (daemon/control/occupants.ts) by --node, and sends commands to
+// them (daemon/control/channel.ts).
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { integer, path } from "../config/values.ts";
-import { type Answer, askNode, hasChannel, refuse, type Request } from "../control/channel.ts";
-import { describeWhereabouts, findOccupants, isRunning, type Occupant, type Place } from "../control/occupants.ts";
+import { integer, path } from "../daemon/config/values.ts";
+import { type Answer, askNode, hasChannel, refuse, type Request } from "../daemon/control/channel.ts";
+import {
+	describeWhereabouts,
+	findOccupants,
+	isRunning,
+	type Occupant,
+	type Place,
+} from "../daemon/control/occupants.ts";
 import { explainFileError, isDiskFull, isSystemError } from "../platform/file-error.ts";
 import { processStat } from "../platform/process-stat.ts";
 import { CommandError } from "../platform/shutdown.ts";

@@ -5,8 +5,8 @@
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../config/reading.ts";
-import { flag } from "../config/values.ts";
+import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../daemon/config/reading.ts";
+import { flag } from "../daemon/config/values.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { exitAfterCleanUp, installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";

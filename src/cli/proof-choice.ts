@@ -3,8 +3,8 @@
 // intermediate values on disk. The power is the default or the user's choice, lowered if disk space
 // is short.
 import { dirname } from "node:path";
-import { optionGroup, UsageError } from "../config/reading.ts";
-import { gib, integer } from "../config/values.ts";
+import { optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { gib, integer } from "../daemon/config/values.ts";
 import type { ProofOptions } from "../engine/engine.ts";
 import * as powers from "../engine/proof-power.ts";
 import { type Patience, planProof } from "../engine/proof-space.ts";

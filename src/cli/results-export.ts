@@ -3,8 +3,8 @@
 // AutoPrimeNet upload that folder.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
-import { type Config, flagOption, optionGroup, UsageError } from "../config/reading.ts";
-import { path } from "../config/values.ts";
+import { type Config, flagOption, optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { path } from "../daemon/config/values.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
 import { ExportFolder, filesOf, parseResult } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
@@ -20,7 +20,7 @@ import { ProofSource } from "./export/proof-source.ts";
 import type { Selection, StoredResult } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
-import { DATA_DIR } from "../control/work-files.ts";
+import { DATA_DIR } from "../daemon/control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";
 
 const { user, computer, autoprimenet } = WORK_OPTIONS;

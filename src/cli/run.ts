@@ -3,9 +3,9 @@
 // starts each with this command, and exchanges messages with it over an IPC channel.
 import { join } from "node:path";
 import { setFlagsFromString } from "node:v8";
-import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../config/options.ts";
-import { EventBus } from "../reports/events.ts";
-import type { CheckAnswer, CheckRequest } from "../hunting/shared-checks.ts";
+import { checkNode, IN_CLUSTER_VARIABLE, NODE_OPTIONS, type NodeConfig } from "../daemon/config/options.ts";
+import { EventBus } from "../daemon/logging/events.ts";
+import type { CheckAnswer, CheckRequest } from "../daemon/compute/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../peer/link-conditioner.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
@@ -48,7 +48,7 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 	// too, and would be delayed by them.
 	const [{ runNode }, { openLog }] = await Promise.all([
 		import("../daemon/running-node.ts"),
-		import("../reports/log.ts"),
+		import("../daemon/logging/log.ts"),
 	]);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const show = style === "json" ? undefined : createLogFormatter(createPaint(style === "coloured"));

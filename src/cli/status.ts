@@ -5,9 +5,9 @@
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
-import { type Config, optionGroup, UsageError } from "../config/reading.ts";
-import { httpRoot, integer } from "../config/values.ts";
-import { hasChannel } from "../control/channel.ts";
+import { type Config, optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { httpRoot, integer } from "../daemon/config/values.ts";
+import { hasChannel } from "../daemon/control/channel.ts";
 import { fieldsOf } from "../common/schema.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";

@@ -1,8 +1,8 @@
 // The command torture: a stress test that checks whether this machine computes reliably. Prints a
 // report on stdout and progress on stderr, and stores nothing.
-import { SHARED_OPTIONS } from "../config/options.ts";
-import { optionGroup } from "../config/reading.ts";
-import { decimal, workerCount } from "../config/values.ts";
+import { SHARED_OPTIONS } from "../daemon/config/options.ts";
+import { optionGroup } from "../daemon/config/reading.ts";
+import { decimal, workerCount } from "../daemon/config/values.ts";
 import { type TortureRow, UNRELIABLE } from "../engine/engine.ts";
 import { torture } from "../engine/measure.ts";
 import { logicalCores } from "../platform/resources.ts";

@@ -3,7 +3,7 @@
 import { lookup } from "node:dns/promises";
 import { isIPv4, isIPv6 } from "node:net";
 import { isLoopback, isName, parseAddress } from "../common/address.ts";
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "./config/options.ts";
 
 /**
  * Returns a sentence for each mistake, with its remedy. bound: the address of the node's TCP port.

@@ -1,7 +1,7 @@
 // Waits for states of a node, such as "the search is done". They change only with an input of the
 // core, so they are checked after each, and a timer runs only while one of them holds.
 import { setTimeout as sleep } from "node:timers/promises";
-import type { CoreDriver } from "../node/create-driver.ts";
+import type { CoreDriver } from "../search/core/create-driver.ts";
 
 /** While a condition holds, this is how often we look whether it has lasted, and is stored. */
 const POLL_INTERVAL_MS = 100;

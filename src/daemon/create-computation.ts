@@ -2,18 +2,18 @@
 // `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are
 // imported results of the GIMPS project.
 import { join } from "node:path";
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "./config/options.ts";
 import type { Engine } from "../engine/engine.ts";
 import { storeRunDetails } from "../gimps/run-details.ts";
-import { EngineAdapter } from "../hunting/engine-adapter.ts";
-import { KnownLists } from "../hunting/known-lists.ts";
-import { ProofFiles } from "../hunting/proofs/proof-files.ts";
-import type { SearchEngine } from "../hunting/search-engine.ts";
-import { SharedChecks } from "../hunting/shared-checks.ts";
-import type { Core } from "../node/core.ts";
-import type { EngineOutput, Input, ProofOutput } from "../node/events.ts";
+import { EngineAdapter } from "./compute/engine-adapter.ts";
+import { KnownLists } from "./compute/known-lists.ts";
+import { ProofFiles } from "./compute/proofs/proof-files.ts";
+import type { SearchEngine } from "./compute/search-engine.ts";
+import { SharedChecks } from "./compute/shared-checks.ts";
+import type { Core } from "../search/core/core.ts";
+import type { EngineOutput, Input, ProofOutput } from "../search/core/events.ts";
 import type { Handlers } from "../peer/driver.ts";
-import type { Emit } from "../reports/events.ts";
+import type { Emit } from "./logging/events.ts";
 import type { Identity } from "../storage/identity.ts";
 
 /**

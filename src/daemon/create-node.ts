@@ -3,17 +3,17 @@
 // computation, storage and the check of signatures. daemon.ts starts and stops the result.
 import { randomBytes } from "node:crypto";
 import { join } from "node:path";
-import type { NodeConfig } from "../config/options.ts";
-import { secondsPerCheck } from "../hunting/engine-adapter.ts";
-import type { Core } from "../node/core.ts";
-import { createCore } from "../node/create-core.ts";
-import type { Input, Output } from "../node/events.ts";
+import type { NodeConfig } from "./config/options.ts";
+import { secondsPerCheck } from "./compute/engine-adapter.ts";
+import type { Core } from "../search/core/core.ts";
+import { createCore } from "../search/core/create-core.ts";
+import type { Input, Output } from "../search/core/events.ts";
 import type { Log } from "../peer/gossip-log.ts";
 import { createPeer, type Peer } from "../peer/peer.ts";
 import { clockLagMs, SystemClock, unixSeconds } from "../peer/system-clock.ts";
 import type { Respond } from "../protocol/respond.ts";
-import { EventRecorder } from "../reports/event-recorder.ts";
-import type { Emit } from "../reports/events.ts";
+import { EventRecorder } from "./logging/event-recorder.ts";
+import type { Emit } from "./logging/events.ts";
 import { recordsOf } from "../search/batch.ts";
 import { dividesMersenne, failsQuickCheck } from "../search/exponents.ts";
 import type { Identity } from "../storage/identity.ts";
@@ -25,8 +25,8 @@ import { createStorage } from "./create-storage.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
 import type { CreateSwarm } from "./optional-parts.ts";
 import { SoleCopies } from "./sole-copies.ts";
-import { ClubResults } from "../state/collect/club-results.ts";
-import { OwnResults } from "../state/collect/own-results.ts";
+import { ClubResults } from "./state/collect/club-results.ts";
+import { OwnResults } from "./state/collect/own-results.ts";
 import { createVerifier } from "./verifier.ts";
 
 /** What daemon.ts opens beforehand, because opening it takes time or may fail. */

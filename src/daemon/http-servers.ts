@@ -2,17 +2,17 @@
 // whose browsers become peers of this node over WebSockets (--visitors). The modules for them are
 // imported only if the option is given, because loading them delays the start.
 import { join } from "node:path";
-import type { NodeConfig } from "../config/options.ts";
-import { clientAddress } from "../http/client-address.ts";
-import type { NodeControl } from "../http/contract.ts";
-import type { NodeView } from "../state/node-view.ts";
-import type { HttpServer, ServerOptions } from "../http/http.ts";
-import type { Dashboard } from "../http/serve.ts";
-import type { Host } from "../http/visitors.ts";
+import type { NodeConfig } from "./config/options.ts";
+import { clientAddress } from "./http/client-address.ts";
+import type { NodeControl } from "./http/contract.ts";
+import type { NodeView } from "./state/node-view.ts";
+import type { HttpServer, ServerOptions } from "./http/http.ts";
+import type { Dashboard } from "./http/serve.ts";
+import type { Host } from "./http/visitors.ts";
 import type { Transport } from "../net/transport.ts";
 import type { Upgrade } from "../net/websocket.ts";
 import { type DaemonNode, nodeFolder } from "./create-node.ts";
-import { increment } from "../reports/message-log.ts";
+import { increment } from "./logging/message-log.ts";
 
 export class HttpServers {
 	readonly #config: NodeConfig;
@@ -33,7 +33,7 @@ export class HttpServers {
 		const config = this.#config;
 		const { transport, recorder } = this.#node;
 		if (config.http !== null) {
-			const { startNodeHttp } = await import("../http/serve.ts");
+			const { startNodeHttp } = await import("./http/serve.ts");
 			this.#dashboard = await startNodeHttp({
 				view,
 				control,
@@ -49,10 +49,7 @@ export class HttpServers {
 			});
 		}
 		if (config.visitors !== null) {
-			const [{ startVisitors }, upgrade] = await Promise.all([
-				import("../http/visitors.ts"),
-				loadWebSockets(transport),
-			]);
+			const [{ startVisitors }, upgrade] = await Promise.all([import("./http/visitors.ts"), loadWebSockets(transport)]);
 			const { from, to, "prime-ttl": ttl, "double-check": double_check } = config;
 			const server = await startVisitors({
 				port: config.visitors,

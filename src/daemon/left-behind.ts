@@ -3,7 +3,7 @@
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { findOccupants } from "../control/occupants.ts";
+import { findOccupants } from "./control/occupants.ts";
 
 /** The folders next to this one that have saves of tests, which no node and no job will continue. */
 export async function foldersLeftBehind(ownFolder: string): Promise<string[]> {

@@ -1,8 +1,8 @@
 // Translates the options of a user into those of the core and of the transport.
 import { formatAddress, isLoopback } from "../common/address.ts";
-import type { NodeConfig } from "../config/options.ts";
+import type { NodeConfig } from "./config/options.ts";
 import type { TransportOptions } from "../net/transport.ts";
-import type { CoreOptions } from "../node/create-core.ts";
+import type { CoreOptions } from "../search/core/create-core.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import type { Identity } from "../storage/identity.ts";

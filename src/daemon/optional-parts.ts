@@ -1,13 +1,13 @@
 // Loads the parts of a daemon that only some options need, so that other nodes start without them.
 import type { DhtPackage } from "hyperdht";
 import { parseAddress } from "../common/address.ts";
-import { type NodeConfig, PUBLIC_NETWORK } from "../config/options.ts";
+import { type NodeConfig, PUBLIC_NETWORK } from "./config/options.ts";
 import type { SwarmOptions } from "../net/swarm/swarm.ts";
 import type { TransportOptions } from "../net/transport.ts";
-import type { Input } from "../node/events.ts";
+import type { Input } from "../search/core/events.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import type { Respond } from "../protocol/respond.ts";
-import type { Emit } from "../reports/events.ts";
+import type { Emit } from "./logging/events.ts";
 import type { Identity } from "../storage/identity.ts";
 
 interface SwarmDependencies {
@@ -66,7 +66,7 @@ export async function protectRespond(
 	isStopping: () => boolean,
 ): Promise<Respond | undefined> {
 	if (respond === undefined) return undefined;
-	const { guarded, withReloading } = await import("../respond/respond-file.ts");
+	const { guarded, withReloading } = await import("./respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
 	// A caller of the library may give a function that has no file.
 	return guarded(respond, "the option respond", (problem) => emit("respond-failed", problem));

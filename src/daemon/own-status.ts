@@ -2,8 +2,8 @@
 // a private network does so, or one whose owner has given it a name.
 import { isDeepStrictEqual } from "node:util";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
-import type { NodeConfig } from "../config/options.ts";
-import type { RecentEvents } from "../reports/recent-events.ts";
+import type { NodeConfig } from "./config/options.ts";
+import type { RecentEvents } from "./logging/recent-events.ts";
 import type { MemberStatus } from "../search/member-status.ts";
 import type { DaemonNode } from "./create-node.ts";
 

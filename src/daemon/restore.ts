@@ -1,6 +1,6 @@
 // Interprets what the node's database contained at the start: the state with which the core
 // resumes, and whether the node may still use its key.
-import type { RestoredCore } from "../node/events.ts";
+import type { RestoredCore } from "../search/core/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import type { Retired } from "../storage/identity.ts";

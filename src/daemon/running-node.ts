@@ -1,13 +1,13 @@
 // Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
 // again if its key can no longer sign or its disk was mounted again, and stops it on request, at
 // the end of its range, or when it has lost its folder.
-import type { NodeConfig } from "../config/options.ts";
-import type { NodeState } from "../state/node-state.ts";
+import type { NodeConfig } from "./config/options.ts";
+import type { NodeState } from "./state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
 import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
 import { nodeFolder } from "./create-node.ts";
-import { alertOnPrimes } from "../hunting/prime-alert.ts";
-import { RecentEvents } from "../reports/recent-events.ts";
+import { alertOnPrimes } from "./compute/prime-alert.ts";
+import { RecentEvents } from "./logging/recent-events.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
 
 /**
@@ -43,7 +43,7 @@ export function runNode(
 	const respond =
 		file === null
 			? dependencies.respond
-			: import("../respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
+			: import("./respond/respond-file.ts").then(({ readRespond }) => readRespond(file));
 	const stopping = new AbortController();
 	void stopRequested.then(() => stopping.abort());
 	alertOnPrimes(dependencies.events, config["on-prime"]);

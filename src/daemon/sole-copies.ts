@@ -6,8 +6,8 @@ import { join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../common/json-values.ts";
 import { isComputedByOthers } from "../gimps/result.ts";
-import type { ProofFiles } from "../hunting/proofs/proof-files.ts";
-import type { Core } from "../node/core.ts";
+import type { ProofFiles } from "./compute/proofs/proof-files.ts";
+import type { Core } from "../search/core/core.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 import { isOutOfReach } from "../platform/write-fence.ts";
@@ -15,8 +15,8 @@ import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
-import type { ClubResults } from "../state/collect/club-results.ts";
-import type { Machine } from "../state/collect/roster.ts";
+import type { ClubResults } from "./state/collect/club-results.ts";
+import type { Machine } from "./state/collect/roster.ts";
 
 const MAX_NAMED = 10;
 

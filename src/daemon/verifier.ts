@@ -2,7 +2,7 @@
 // of results, and of leases (reservations of exponents). Each request gets exactly one reply, as an
 // input of the core with the same id.
 import type { Handlers } from "../peer/driver.ts";
-import type { Input, SignatureOutput } from "../node/events.ts";
+import type { Input, SignatureOutput } from "../search/core/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";
 import { leaseText } from "../search/payloads.ts";
 import type { VerifiedBatch } from "../search/shared/events.ts";

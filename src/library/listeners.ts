@@ -3,9 +3,9 @@
 import { EventEmitter } from "node:events";
 import { didYouMean } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
-import { UsageError } from "../config/reading.ts";
-import type { EventBus, EventName, NodeEvents } from "../reports/events.ts";
-import { LOG_LINES } from "../reports/log-lines.ts";
+import { UsageError } from "../daemon/config/reading.ts";
+import type { EventBus, EventName, NodeEvents } from "../daemon/logging/events.ts";
+import { LOG_LINES } from "../daemon/logging/log-lines.ts";
 
 /** A start has a few dozen events, unless peers flood the node meanwhile. */
 const MAX_HELD_EVENTS = 100_000;

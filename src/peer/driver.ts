@@ -14,7 +14,7 @@ export interface AnyOutput {
 	readonly type: string;
 }
 
-/** A core: the protocol (protocol/node.ts), or the protocol with the search (node/core.ts). */
+/** A core: the protocol (protocol/node.ts), or the protocol with the search (search/core/core.ts). */
 export interface StateMachine<Input, Output> {
 	handle(now: number, input: Input): readonly Output[];
 	/** When the core wants the next input "timer". */

@@ -8,7 +8,7 @@ import type { NodeOutput } from "../protocol/events.ts";
 import type { ProtocolStatus } from "../protocol/status.ts";
 import type { AnyOutput, Clock } from "./driver.ts";
 
-/** Writes one line. reports/log-lines.ts has the level and the text of each event. */
+/** Writes one line. daemon/logging/log-lines.ts has the level and the text of each event. */
 export type Log = (event: string, fields: object) => void;
 
 export interface GossipEvents {

@@ -2,9 +2,9 @@
 // the judge when it tests a respond function. The nodes gossip but do not search. They verify an
 // announced prime by looking it up in the list of known Mersenne primes. Guarantee: the same seed
 // and the same inputs give the same network on every machine.
-import { Core } from "../node/core.ts";
-import { type CoreDriver, createDriver } from "../node/create-driver.ts";
-import type { Input } from "../node/events.ts";
+import { Core } from "../search/core/core.ts";
+import { type CoreDriver, createDriver } from "../search/core/create-driver.ts";
+import type { Input } from "../search/core/events.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { TIMING } from "../protocol/base/routines.ts";
 import type { LinkOpened, NodeOptions } from "../protocol/events.ts";

@@ -3,8 +3,8 @@
 // view, so that links and the browser's back button work.
 import { render } from "preact";
 import { useEffect } from "preact/hooks";
-import { isClubMember } from "../state/describe/overview.ts";
-import { bestInformed, type ShownState } from "../state/reading.ts";
+import { isClubMember } from "../daemon/state/describe/overview.ts";
+import { bestInformed, type ShownState } from "../daemon/state/reading.ts";
 import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { formatDate, joinNames, plural, sum } from "./common/format.ts";

@@ -2,11 +2,11 @@
 import { renameSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, onTestFinished, vi } from "vitest";
-import { EngineAdapter } from "../../src/hunting/engine-adapter.ts";
-import { ProofFiles } from "../../src/hunting/proofs/proof-files.ts";
-import { EventRecorder } from "../../src/reports/event-recorder.ts";
+import { EngineAdapter } from "../../src/daemon/compute/engine-adapter.ts";
+import { ProofFiles } from "../../src/daemon/compute/proofs/proof-files.ts";
+import { EventRecorder } from "../../src/daemon/logging/event-recorder.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { Input } from "../../src/search/core/events.ts";
 import { event } from "../../src/search/shared/events.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";

@@ -1,6 +1,6 @@
 // Leaving, dropping a test and explaining an exponent, for two nodes in virtual time.
 import { expect, it } from "vitest";
-import { explainExponent } from "../../src/daemon/control/explain.ts";
+import { explainExponent } from "../../src/daemon/control/handlers/explain.ts";
 import { SharedNetwork, type SharedNetworkOptions } from "../simulation/shared-network.ts";
 import type { SimulatedDaemon } from "../simulation/simulated-daemon.ts";
 

@@ -1,6 +1,6 @@
 // Pauses in the middle of a test of the real engine.
 import { afterEach, expect, it, onTestFinished } from "vitest";
-import { PauseGate } from "../../src/daemon/control/pause-gate.ts";
+import { PauseGate } from "../../src/daemon/control/handlers/pause-gate.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";
 

@@ -5,7 +5,7 @@ import { afterEach, expect, it } from "vitest";
 import { formatInvitation } from "../../src/cli/club/invitation.ts";
 import { formatNetworkKey } from "../../src/net/network-key.ts";
 import { processStat } from "../../src/platform/process-stat.ts";
-import { StandIn } from "../hunting/cards/stand-in.ts";
+import { StandIn } from "../daemon/compute/cards/stand-in.ts";
 import { freePorts } from "./ports.ts";
 import { HAS_PROC, isAlive } from "./process-tree.ts";
 import { TestBed } from "./test-bed.ts";

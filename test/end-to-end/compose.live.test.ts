@@ -4,7 +4,7 @@ import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
-import type { NodeState } from "../../src/state/node-state.ts";
+import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "./compose-file.ts";
 import { ROOT, type DaemonProcess } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";

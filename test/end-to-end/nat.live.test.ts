@@ -2,7 +2,7 @@
 // by the name of their network, and search together.
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import type { NodeState } from "../../src/state/node-state.ts";
+import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { type DaemonProcess, CLI } from "./daemon-process.ts";
 import { TestBed } from "./test-bed.ts";
 import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from "./nat-lab.ts";

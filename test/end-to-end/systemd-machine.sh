@@ -43,8 +43,8 @@ for name in bin dist node_modules; do
 done
 # A test may have changed the version, as an upgrade does.
 [ -e opt/program/package.json ] || cp "$program/package.json" opt/program
-mkdir -p opt/program/test/hunting/cards
-cp "$program/test/hunting/cards/stand-in-main.ts" opt/program/test/hunting/cards
+mkdir -p opt/program/test/daemon/compute/cards
+cp "$program/test/daemon/compute/cards/stand-in-main.ts" opt/program/test/daemon/compute/cards
 mount --bind -o ro "$node" opt/bin/node
 mount -t proc proc proc
 mount --bind -o ro proc/sys proc/sys

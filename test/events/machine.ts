@@ -7,7 +7,7 @@ import { closeSync, mkdirSync, openSync, readFileSync, renameSync, symlinkSync, 
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { attempt } from "../../src/common/attempt.ts";
-import type { NodeState } from "../../src/state/node-state.ts";
+import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { DaemonProcess, type LogLine } from "../end-to-end/daemon-process.ts";
 import { descendants } from "../end-to-end/process-tree.ts";
 import { FAKETIME } from "../end-to-end/shared-disk.ts";

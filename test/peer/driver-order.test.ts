@@ -1,10 +1,10 @@
 // Tests the order in which the driver performs the outputs of a core that the test scripts.
 import { expect, it } from "vitest";
 import type { Done } from "../../src/peer/driver.ts";
-import { createDriver } from "../../src/node/create-driver.ts";
-import type { Input, Output } from "../../src/node/events.ts";
+import { createDriver } from "../../src/search/core/create-driver.ts";
+import type { Input, Output } from "../../src/search/core/events.ts";
 import { Clock } from "../../src/simulation/clock.ts";
-import { times } from "../node/scripted-peers.ts";
+import { times } from "../search/core/scripted-peers.ts";
 
 const store = (name: string, isDurable = false): object => ({
 	type: "store",

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
-import { readConfig } from "../../src/config/reading.ts";
+import { readConfig } from "../../src/daemon/config/reading.ts";
 import { ROOT } from "../end-to-end/daemon-process.ts";
 import { freePorts } from "../end-to-end/ports.ts";
 import { TestBed } from "../end-to-end/test-bed.ts";

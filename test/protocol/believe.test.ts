@@ -1,6 +1,6 @@
 // A respond function may believe a prime with another finder than the message names.
 import { expect, test } from "vitest";
-import { NO_WORK, ScriptedNode } from "../node/scripted-node.ts";
+import { NO_WORK, ScriptedNode } from "../search/core/scripted-node.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 
 test("a prime believed with another sender is not passed on with a wrong signature", () => {

@@ -8,7 +8,7 @@
 // parseInput() has the other inputs. A message is written as: TYPE #ID by ORIGINATOR via FORWARDER
 // ttl TTL data DATA [at ADDRESS].
 import { addressOfKey, isLoopback, parseAddress } from "../../src/common/address.ts";
-import { LOG_LINES } from "../../src/reports/log-lines.ts";
+import { LOG_LINES } from "../../src/daemon/logging/log-lines.ts";
 import type { Respond } from "../../src/protocol/respond.ts";
 import type { NodeInput, NodeOutput } from "../../src/protocol/events.ts";
 import { type AnyMessage, isSigned } from "../../src/protocol/messages/kinds.ts";

@@ -7,7 +7,7 @@ import type { Message, Respond, Routine, State } from "../../src/protocol/respon
 import { replaceable } from "../../src/protocol/user-functions.ts";
 import respond from "../teaching/judge/solutions/respond.ts";
 import { runConversation } from "./conversation.ts";
-import { NO_WORK, ScriptedNode } from "../node/scripted-node.ts";
+import { NO_WORK, ScriptedNode } from "../search/core/scripted-node.ts";
 
 const folder = new URL("conversations/", import.meta.url);
 

@@ -1,7 +1,7 @@
 // Tests which primes a node accepts, announces and passes on, and whom it credits with them.
 import { describe, expect, it } from "vitest";
-import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../node/scripted-node.ts";
-import { ll, OPEN, openFrom, type Peer, times } from "../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../search/core/scripted-node.ts";
+import { ll, OPEN, openFrom, type Peer, times } from "../search/core/scripted-peers.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 
 const PLAIN = { search: "alone", searches: false } as const;

@@ -1,8 +1,8 @@
 // Tests the rates that docs/protocol/base.md and docs/protocol/extensions.md give for each link.
 import { expect, it } from "vitest";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
-import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
-import { times } from "../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../search/core/scripted-node.ts";
+import { times } from "../search/core/scripted-peers.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 
 const KEY = keyOf("key");

@@ -2,8 +2,8 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { isKnownMersenne, LARGEST_EXPONENT } from "../../src/search/exponents.ts";
 import { SoloSearch, type SoloInput } from "../../src/search/alone.ts";
-import { ScriptedNode } from "../node/scripted-node.ts";
-import { times } from "../node/scripted-peers.ts";
+import { ScriptedNode } from "./core/scripted-node.ts";
+import { times } from "./core/scripted-peers.ts";
 
 type SoloOutput = ReturnType<SoloSearch["handle"]>[number];
 

@@ -6,7 +6,7 @@ import { type Offer, ProofOffers } from "../../src/search/shared/proofs/proof-of
 import { ProofTurns } from "../../src/search/shared/proofs/proof-turns.ts";
 import { SharedSearch } from "../../src/search/shared/shared-search.ts";
 import { OWN, Trust } from "../../src/search/shared/checks/trust.ts";
-import { openFrom, times } from "../node/scripted-peers.ts";
+import { openFrom, times } from "./core/scripted-peers.ts";
 
 const [HIGH] = openFrom(2e6, 1) as [number];
 

@@ -3,8 +3,8 @@
 // own, one of them publishes a false result. A key that is caught is replaced by a new one.
 import { DOUBLE_CHECK_SHARE } from "../../src/search/limits.ts";
 import { SeededRandom } from "../../src/simulation/random.ts";
-import { ScriptedNode, SECOND } from "../node/scripted-node.ts";
-import { type Author, ll, openFrom, times, WRONG } from "../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../search/core/scripted-node.ts";
+import { type Author, ll, openFrom, times, WRONG } from "../search/core/scripted-peers.ts";
 
 const TEST_SECONDS = 10;
 

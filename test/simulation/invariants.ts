@@ -1,8 +1,8 @@
 // Invariants: what must be true after every step of a node, whatever its peers do. Throws an error
 // with the details otherwise.
 import { strict as assert } from "node:assert";
-import type { CoreOptions } from "../../src/node/create-core.ts";
-import type { Input, Output } from "../../src/node/events.ts";
+import type { CoreOptions } from "../../src/search/core/create-core.ts";
+import type { Input, Output } from "../../src/search/core/events.ts";
 import { EvictionCheck } from "./eviction-check.ts";
 import type { Recipient } from "../../src/protocol/events.ts";
 import { SUSPENDED_MS, MAX_PEERS } from "../../src/protocol/base/limits.ts";

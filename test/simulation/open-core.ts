@@ -1,5 +1,5 @@
 // A core whose parts can be inspected, for the invariants that the simulator checks.
-import { Core, type CoreParts } from "../../src/node/core.ts";
+import { Core, type CoreParts } from "../../src/search/core/core.ts";
 
 export class OpenCore extends Core {
 	readonly node;

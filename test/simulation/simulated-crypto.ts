@@ -1,7 +1,7 @@
 // Simulated keys and signatures. They are not secret, but a signature is valid only for the key
 // that made it, as long as everybody signs with their own.
 import type { Clock } from "../../src/simulation/clock.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { Input } from "../../src/search/core/events.ts";
 import { leaseText, type SignedLease } from "../../src/search/payloads.ts";
 import { byteLength, batchText } from "../../src/search/batch.ts";
 import type { Batch } from "../../src/search/batch.ts";

@@ -2,7 +2,7 @@
 // end of its node, can be full, and in a power cut loses exactly the writes that were not durable.
 import { DatabaseSync } from "node:sqlite";
 import type { Done } from "../../src/peer/driver.ts";
-import type { Input, Records } from "../../src/node/events.ts";
+import type { Input, Records } from "../../src/search/core/events.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import type { PackedRecords } from "../../src/search/knowledge/table.ts";
 import type { Want } from "../../src/search/payloads.ts";

@@ -6,7 +6,7 @@ import type { Clock } from "../../src/simulation/clock.ts";
 import { MAX_FACTOR_K, factorOf } from "./small-factors.ts";
 import type { SimulatedProofs } from "./simulated-proofs.ts";
 import { falseResidue, prpResidueOf, residueOf } from "./residues.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { Input } from "../../src/search/core/events.ts";
 import type { Verdict } from "../../src/protocol/base/events.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
 import type { TestKind, TestOutcome } from "../../src/search/shared/events.ts";

@@ -3,7 +3,7 @@
 import type { Clock } from "../../src/simulation/clock.ts";
 import { hashOf } from "./simulated-crypto.ts";
 import { prpResidueOf } from "./residues.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { Input } from "../../src/search/core/events.ts";
 import { PROOF_PIECE_BYTES } from "../../src/search/limits.ts";
 import { base64Length, type Proof } from "../../src/search/payloads.ts";
 import type { ProofVerdict } from "../../src/search/shared/events.ts";

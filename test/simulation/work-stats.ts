@@ -4,7 +4,7 @@ import type { Clock } from "../../src/simulation/clock.ts";
 import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { lineLength, sharedLength } from "./line-length.ts";
 import { refutes } from "./small-factors.ts";
-import type { Output } from "../../src/node/events.ts";
+import type { Output } from "../../src/search/core/events.ts";
 import { blockOf } from "../../src/search/blocks.ts";
 import { MIN_LEASE_SECONDS } from "../../src/search/limits.ts";
 import { recordsOf } from "../../src/search/batch.ts";

@@ -5,7 +5,7 @@ import { batchText } from "../../src/search/batch.ts";
 import { migrate } from "../../src/storage/schema.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { Store, toRow } from "../../src/storage/store.ts";
-import { ll, OPEN } from "../node/scripted-peers.ts";
+import { ll, OPEN } from "../search/core/scripted-peers.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 
 test("loading survives the eviction of the newest journal", () => {

@@ -4,7 +4,7 @@ import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geomet
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
 import { summarise } from "../../src/web/model/routine-messages.ts";
-import { longTests, readLine, readState, stageVerb } from "../../src/state/reading.ts";
+import { longTests, readLine, readState, stageVerb } from "../../src/daemon/state/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
 const INVALID_VALUES: readonly unknown[] = [

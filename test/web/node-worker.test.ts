@@ -3,8 +3,8 @@
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts";
 import { checksumOfResult } from "../../src/engine/checksums.ts";
-import type { DriverDependencies } from "../../src/node/create-driver.ts";
-import type { Input } from "../../src/node/events.ts";
+import type { DriverDependencies } from "../../src/search/core/create-driver.ts";
+import type { Input } from "../../src/search/core/events.ts";
 
 const exponent = 4_423;
 const outcome = { kind: "LL", res64: "0".repeat(16), shift: 0 };

@@ -2,7 +2,7 @@
 import { IDBFactory, IDBKeyRange } from "fake-indexeddb";
 import { vi } from "vitest";
 import type { SequenceState } from "../../src/engine/saves/save-file.ts";
-import type { Records, RestoredCore } from "../../src/node/events.ts";
+import type { Records, RestoredCore } from "../../src/search/core/events.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import type { BatchesRead } from "../../src/search/shared/events.ts";
 

@@ -3,7 +3,7 @@
 // somebody else, so only the fields below are read, and none of them is a command or a path.
 import { gunzipSync, gzipSync } from "node:zlib";
 import { attempt } from "../../common/attempt.ts";
-import * as parse from "../../config/values.ts";
+import * as parse from "../../daemon/config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";

@@ -3,9 +3,9 @@
 import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { checkNode, NODE_OPTIONS } from "../../config/options.ts";
-import { type Config, flagOption, gatherOptions, optionGroup, readConfig } from "../../config/reading.ts";
-import { integer } from "../../config/values.ts";
+import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
+import { type Config, flagOption, gatherOptions, optionGroup, readConfig } from "../../daemon/config/reading.ts";
+import { integer } from "../../daemon/config/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
 import { withFreePort } from "../../platform/any-port.ts";

@@ -6,7 +6,7 @@ import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import { formatAddress, isLoopback, isName, parseAddress } from "../../common/address.ts";
-import type { NodeConfig } from "../../config/options.ts";
+import type { NodeConfig } from "../../daemon/config/options.ts";
 import { ownAddresses } from "../../platform/own-addresses.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
 import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";

@@ -11,7 +11,7 @@ import {
 	parseResult,
 } from "../../gimps/export-folder.ts";
 import { toByteString } from "../../gimps/byte-string.ts";
-import { KINDS } from "../../hunting/cards/kinds.ts";
+import { KINDS } from "../../daemon/compute/cards/kinds.ts";
 import { dividesMersenne } from "../../search/exponents.ts";
 import { claimsPrime } from "../../search/record.ts";
 import { plural } from "../terminal/format.ts";

@@ -3,7 +3,7 @@
 // (start.ts).
 import { resolve } from "node:path";
 import type { Argv } from "yargs";
-import { environmentName, gatherOptions, type Options } from "../../config/reading.ts";
+import { environmentName, gatherOptions, type Options } from "../../daemon/config/reading.ts";
 import { switchOption } from "../command.ts";
 import type { Run, Service } from "./types.ts";
 

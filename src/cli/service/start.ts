@@ -61,7 +61,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 
 /** A self-test that a program has passed in the terminal says nothing about the service's environment. */
 async function checkCards(commands: readonly string[]): Promise<void> {
-	const { findFailingProgram } = await import("../../hunting/cards/trial.ts");
+	const { findFailingProgram } = await import("../../daemon/compute/cards/trial.ts");
 	const problem = await findFailingProgram(commands);
 	if (problem === undefined) return;
 	throw new CommandError(`${problem}; if it works in a terminal, set the variables that it needs in a wrapper script`);

@@ -1,5 +1,5 @@
 // What a command declares in order to run as a service.
-import type { Options } from "../../config/reading.ts";
+import type { Options } from "../../daemon/config/reading.ts";
 import type { ServiceKind } from "./manager.ts";
 
 export interface Service {

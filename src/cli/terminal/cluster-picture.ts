@@ -6,9 +6,9 @@
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import type { ClusterNode } from "../../http/contract.ts";
-import type { NodeState } from "../../state/node-state.ts";
-import type { Find } from "../../reports/merge-finds.ts";
+import type { ClusterNode } from "../../daemon/http/contract.ts";
+import type { NodeState } from "../../daemon/state/node-state.ts";
+import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { duration, plural } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
 import { formatEvent, timeOfDay } from "./log-sentences.ts";

@@ -1,6 +1,6 @@
 // The list of recent events in the live view of a cluster. It merges the logs of all nodes: an
 // event that several nodes report at about the same time appears once, with all their names. Pure.
-import { LOG_LINES, type Tone } from "../../reports/log-lines.ts";
+import { LOG_LINES, type Tone } from "../../daemon/logging/log-lines.ts";
 import { type LogEvent, type LogRecord, toEvent } from "./log-sentences.ts";
 
 const MAX_EVENTS = 300;

@@ -1,11 +1,11 @@
 // Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of
-// reports/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...}
+// daemon/logging/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...}
 // becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { nodeLabel } from "../../common/member-names.ts";
-import { LOG_LINES, shortKey, type Tone } from "../../reports/log-lines.ts";
-import { NODE_ID_FIELDS } from "../../reports/log-names.ts";
+import { LOG_LINES, shortKey, type Tone } from "../../daemon/logging/log-lines.ts";
+import { NODE_ID_FIELDS } from "../../daemon/logging/log-names.ts";
 import { duration } from "./format.ts";
 import type { Paint } from "./style.ts";
 

@@ -1,10 +1,10 @@
-// Lays out a club's overview (state/describe/overview.ts) for the terminal.
+// Lays out a club's overview (daemon/state/describe/overview.ts) for the terminal.
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import type { OverviewTable } from "../../state/describe/overview-parts.ts";
-import { overviewOf } from "../../state/describe/overview.ts";
-import { connectionTable } from "../../state/describe/summary.ts";
-import type { ShownState } from "../../state/reading.ts";
+import type { OverviewTable } from "../../daemon/state/describe/overview-parts.ts";
+import { overviewOf } from "../../daemon/state/describe/overview.ts";
+import { connectionTable } from "../../daemon/state/describe/summary.ts";
+import type { ShownState } from "../../daemon/state/reading.ts";
 import { pad } from "./screen.ts";
 
 type Overview = ReturnType<typeof overviewOf>;

@@ -2,9 +2,9 @@
 // it is an older release or another program, are shown as "?".
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
-import { formatCount, formatTime } from "../../state/describe/overview-parts.ts";
-import { isClubMember } from "../../state/describe/overview.ts";
-import { describeActivity, describeLargest, describePeers, finderLabel } from "../../state/describe/summary.ts";
+import { formatCount, formatTime } from "../../daemon/state/describe/overview-parts.ts";
+import { isClubMember } from "../../daemon/state/describe/overview.ts";
+import { describeActivity, describeLargest, describePeers, finderLabel } from "../../daemon/state/describe/summary.ts";
 import {
 	bestInformed,
 	describeStage,
@@ -13,7 +13,7 @@ import {
 	otherReservations,
 	readState,
 	type ShownState,
-} from "../../state/reading.ts";
+} from "../../daemon/state/reading.ts";
 import { duration, plural } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";

@@ -1,7 +1,7 @@
 // Decides how output is shown: as JSON for programs, or as text for users, with or without colours.
 // Also defines the colours.
 import { styleText } from "node:util";
-import type { LOG_FORMATS } from "../../config/options.ts";
+import type { LOG_FORMATS } from "../../daemon/config/options.ts";
 import { processStat } from "../../platform/process-stat.ts";
 
 interface Output {

@@ -1,14 +1,14 @@
 // Applies --cores to `gimps-node work`: finds out what kind of work lies ahead, and lets the engine
 // choose workers and threads for it.
 import { join } from "node:path";
-import { checkCores } from "../../config/cores.ts";
-import type { Config } from "../../config/reading.ts";
+import { checkCores } from "../../daemon/config/cores.ts";
+import type { Config } from "../../daemon/config/reading.ts";
 import { divideCores } from "../../engine/cores.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { plural } from "../terminal/format.ts";
-import { DATA_DIR } from "../../control/work-files.ts";
+import { DATA_DIR } from "../../daemon/control/work-files.ts";
 import { type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;

@@ -4,10 +4,10 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { UsageError } from "../../config/reading.ts";
-import { hasChannel } from "../../control/channel.ts";
-import { hasMarker } from "../../control/markers.ts";
-import { describeWhereabouts, findOccupants, type Occupant } from "../../control/occupants.ts";
+import { UsageError } from "../../daemon/config/reading.ts";
+import { hasChannel } from "../../daemon/control/channel.ts";
+import { hasMarker } from "../../daemon/control/markers.ts";
+import { describeWhereabouts, findOccupants, type Occupant } from "../../daemon/control/occupants.ts";
 import { oldLockWarnings } from "../../gimps/file-lock.ts";
 import { fromByteString } from "../../gimps/byte-string.ts";
 import { readText } from "../../gimps/text-file.ts";
@@ -18,7 +18,7 @@ import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
 import { duration, plural } from "../terminal/format.ts";
-import { DATA_DIR, STATUS_FILE } from "../../control/work-files.ts";
+import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
 import { isStillRunning, type WorkStatus } from "./status-file.ts";
 
 /** Throws UsageError unless the value of --dir is an existing folder. */

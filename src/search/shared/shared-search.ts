@@ -1,4 +1,4 @@
-// The search that many nodes share, as one state machine without I/O. node/core.ts feeds it inputs
+// The search that many nodes share, as one state machine without I/O. search/core/core.ts feeds it inputs
 // and passes on its outputs; events.ts describes both. This class mainly routes each input to the
 // part concerned, and passes results between the parts:
 // - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests

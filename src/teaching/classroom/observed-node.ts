@@ -2,11 +2,11 @@
 // state (peers, largest prime, message log) from the messages that the relay sees it send and
 // receive, and presents it as a NodeView, the same interface through which the page reads our own
 // nodes.
-import { increment, MessageLog } from "../../reports/message-log.ts";
-import { mersenneDigits } from "../../state/collect/create-view.ts";
-import type { MessageEntry } from "../../reports/observations.ts";
-import { type LinkState, NO_SEARCH, type NodeState } from "../../state/node-state.ts";
-import type { NodeView } from "../../state/node-view.ts";
+import { increment, MessageLog } from "../../daemon/logging/message-log.ts";
+import { mersenneDigits } from "../../daemon/state/collect/create-view.ts";
+import type { MessageEntry } from "../../daemon/logging/observations.ts";
+import { type LinkState, NO_SEARCH, type NodeState } from "../../daemon/state/node-state.ts";
+import type { NodeView } from "../../daemon/state/node-view.ts";
 import { STALE_AFTER_MS } from "../../protocol/base/limits.ts";
 import type { Message, Received } from "../../protocol/base/messages.ts";
 import { SeenMessages } from "../../protocol/base/seen-messages.ts";

@@ -4,7 +4,7 @@
 // connections.
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { type ConditionerMessage, LinkConditioner } from "../../peer/link-conditioner.ts";
-import type { LinkState } from "../../state/node-state.ts";
+import type { LinkState } from "../../daemon/state/node-state.ts";
 import { FOUND_TOGETHER_MS, PRIME_TTL } from "../../protocol/base/limits.ts";
 import { READERS, readLine } from "../../protocol/base/messages.ts";
 import { SeenMessages } from "../../protocol/base/seen-messages.ts";

@@ -1,5 +1,5 @@
 // The results of a class, as a table for a spreadsheet.
-import { TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import { formatCsv } from "./csv.ts";
 import type { ClassData } from "./student-record.ts";
 

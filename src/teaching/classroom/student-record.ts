@@ -1,6 +1,6 @@
 // What a class remembers about each student. This is the format of class.json: fields may be added,
 // but never renamed or removed.
-import type { Find } from "../../reports/merge-finds.ts";
+import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { parseLike } from "../../common/schema.ts";
 
 /** What class.json stores about a student. The example is the schema: see parseLike(). */

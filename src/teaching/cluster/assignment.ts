@@ -1,10 +1,10 @@
 // Follows the student's file in `gimps-node cluster --respond FILE`. It checks each saved version
 // with the page's checker, and collects the errors that the real nodes have with it. The nodes load
-// the file themselves (src/respond/). Once all have done so, they are reset together: a node never
+// the file themselves (src/daemon/respond/). Once all have done so, they are reset together: a node never
 // dials a peer that it has evicted, so nothing else would let them meet again.
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AssignmentState } from "../../http/contract.ts";
+import type { AssignmentState } from "../../daemon/http/contract.ts";
 import { explainFileError } from "../../platform/file-error.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { starterOf } from "../exercise/functions.ts";
@@ -14,7 +14,7 @@ import { failureReport, headingOf, type Report, verdictOf } from "../grading/rep
 import type { Submission, Unreadable } from "../grading/submissions.ts";
 import { GradingError } from "../grading/supervise.ts";
 import { Grader } from "../grading/grader.ts";
-import type { RespondReport } from "../../respond/assignment-node.ts";
+import type { RespondReport } from "../../daemon/respond/assignment-node.ts";
 import type { Cluster } from "./cluster.ts";
 import { addressOf } from "./conditions.ts";
 

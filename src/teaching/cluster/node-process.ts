@@ -3,11 +3,11 @@
 // users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
-import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../config/options.ts";
-import { environmentName } from "../../config/reading.ts";
-import type { CheckAnswer, CheckRequest } from "../../hunting/shared-checks.ts";
+import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../daemon/config/options.ts";
+import { environmentName } from "../../daemon/config/reading.ts";
+import type { CheckAnswer, CheckRequest } from "../../daemon/compute/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
-import { ASSIGNMENT_VARIABLE, type RespondReport } from "../../respond/assignment-node.ts";
+import { ASSIGNMENT_VARIABLE, type RespondReport } from "../../daemon/respond/assignment-node.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {

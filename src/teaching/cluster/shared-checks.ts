@@ -1,6 +1,6 @@
 // Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run
 // the same tests on the same machine. Instead they send short tests to the cluster (see
-// hunting/shared-checks.ts), which runs them here and caches the results.
+// daemon/compute/shared-checks.ts), which runs them here and caches the results.
 import type { Engine, TestResult } from "../../engine/engine.ts";
 
 const MAX_CACHED_RESULTS = 1_000;

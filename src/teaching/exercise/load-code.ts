@@ -1,8 +1,8 @@
 // Turns a student's code, in any of the languages, into callable functions. The code's clock and
 // randomness are those of the node that calls it, so that every run is reproducible, and what it
 // prints is collected.
-import { type Folder, type Pyodide, Python } from "../../respond/python/python-respond.ts";
-import type { Helpers } from "../../respond/link.ts";
+import { type Folder, type Pyodide, Python } from "../../daemon/respond/python/python-respond.ts";
+import type { Helpers } from "../../daemon/respond/link.ts";
 import { loadWithBlanks } from "./blanks.ts";
 import { loadJavaScript } from "./load-javascript.ts";
 import {

@@ -6,7 +6,7 @@ import { createPython, loadCode, type Runtime } from "../exercise/load-code.ts";
 import type { CallInput } from "../exercise/program.ts";
 import type { LoadedFunction } from "../exercise/loaded-function.ts";
 import type { Routine } from "../exercise/rules.ts";
-import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../respond/python/python-respond.ts";
+import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../daemon/respond/python/python-respond.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { PythonMemory } from "./python-memory.ts";
 import type { Findings } from "./report.ts";

@@ -2,8 +2,8 @@
 // machine's files here, as in the page. That keeps the verdicts equal, but it is not a sandbox.
 import { Script } from "node:vm";
 import { parentPort } from "node:worker_threads";
-import { startInterpreter } from "../../respond/interpreter.ts";
-import { toCommonJs } from "../../respond/link.ts";
+import { startInterpreter } from "../../daemon/respond/interpreter.ts";
+import { toCommonJs } from "../../daemon/respond/link.ts";
 import { type Job, SubmissionChecker } from "./grade-submission.ts";
 
 const exit = process.exit.bind(process);

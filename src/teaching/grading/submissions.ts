@@ -3,7 +3,7 @@
 // read the same.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { type Code, type Language, withoutComments } from "../exercise/languages.ts";
-import { type Helpers, pathsImportedBy } from "../../respond/link.ts";
+import { type Helpers, pathsImportedBy } from "../../daemon/respond/link.ts";
 import { folderOf } from "./file-names.ts";
 import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";

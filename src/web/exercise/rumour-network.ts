@@ -4,7 +4,7 @@
 // still except while the nodes first connect, while a rumour spreads, and while nodes that were cut
 // off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
-import { Finds, TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
+import { Finds, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import { initialPeers } from "../../teaching/classroom/topology.ts";
 import type { Respond } from "../../protocol/respond.ts";
 import { Simulation } from "../../simulation/network.ts";

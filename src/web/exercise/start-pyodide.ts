@@ -1,8 +1,8 @@
 // Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
 // Nothing is fetched. That needs some things that Pyodide does not document, so its version is
 // pinned.
-import { type Pyodide, PYODIDE_OPTIONS } from "../../respond/python/python-respond.ts";
-import { importText } from "../../respond/import-text.ts";
+import { type Pyodide, PYODIDE_OPTIONS } from "../../daemon/respond/python/python-respond.ts";
+import { importText } from "../../daemon/respond/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
 
 interface SnapshotMaker extends Pyodide {

@@ -276,7 +276,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	}
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
-	// A cluster runs a short test once, for all nodes that ask (hunting/shared-checks.ts).
+	// A cluster runs a short test once, for all nodes that ask (daemon/compute/shared-checks.ts).
 	if (network.cluster !== null) {
 		detail = `No node accepts it unchecked, and ${count} agree. The nodes of this cluster share their short tests.`;
 	}

@@ -7,8 +7,8 @@
 // useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
-import { findKey, TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
-import type { Find } from "../../reports/merge-finds.ts";
+import { findKey, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
+import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { hasNumbers } from "../../common/schema.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";

@@ -2,7 +2,7 @@
 // replays it in slow motion. The position of the replay runs from 0 (the message is sent) to 1 (the
 // last copy has arrived).
 import { useRef, useState } from "preact/hooks";
-import { findKey } from "../../reports/finds.ts";
+import { findKey } from "../../daemon/logging/finds.ts";
 import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { Broadcast } from "./broadcast.ts";

@@ -1,9 +1,9 @@
-// The view "Overview", on which the page of a club's member opens. state/describe/overview.ts decides what it
+// The view "Overview", on which the page of a club's member opens. daemon/state/describe/overview.ts decides what it
 // says.
-import { primeBanners } from "../../state/describe/prime-banners.ts";
-import type { OverviewTable, Tone } from "../../state/describe/overview-parts.ts";
-import { overviewOf } from "../../state/describe/overview.ts";
-import type { ShownState } from "../../state/reading.ts";
+import { primeBanners } from "../../daemon/state/describe/prime-banners.ts";
+import type { OverviewTable, Tone } from "../../daemon/state/describe/overview-parts.ts";
+import { overviewOf } from "../../daemon/state/describe/overview.ts";
+import type { ShownState } from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 

@@ -4,7 +4,7 @@
 // spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
-import { TEST_BROADCAST_EXPONENT } from "../../reports/finds.ts";
+import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import { Invitation, QrCode, VisitorsLink } from "../audience/invitation.tsx";
 import { HISTORY, latestRecordReached, TIMED_EXPONENT } from "../audience/records.tsx";
 import { formatDuration, formatElapsed, formatInt, joinNames } from "../common/format.ts";

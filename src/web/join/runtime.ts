@@ -2,10 +2,10 @@
 // clock, the connection to the engine that runs the primality tests, and the functions that pass
 // inputs to the node. Each worker runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
-import { startNode } from "../../node/create-core.ts";
+import { startNode } from "../../search/core/create-core.ts";
 import type { Clock } from "../../peer/driver.ts";
-import type { CoreDriver } from "../../node/create-driver.ts";
-import type { Input } from "../../node/events.ts";
+import type { CoreDriver } from "../../search/core/create-driver.ts";
+import type { Input } from "../../search/core/events.ts";
 
 /** The longest delay that setTimeout() supports. */
 const MAX_TIMEOUT_MS = 2 ** 31 - 1;

@@ -4,7 +4,7 @@
 // the browser's database (database.ts) for the next visit. Without a database, as in some private
 // windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";
-import type { Records as StateChange, RestoredCore } from "../../node/events.ts";
+import type { Records as StateChange, RestoredCore } from "../../search/core/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
 import type { PackedRecords } from "../../search/knowledge/table.ts";
 import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../../search/limits.ts";

@@ -10,7 +10,7 @@ import type { FromEngine } from "../../engine/browser-messages.ts";
 import { abilitiesOf } from "../../teaching/classroom/abilities.ts";
 import type { LinkEvent, Progress } from "../../teaching/classroom/messages.ts";
 import type { Handlers } from "../../peer/driver.ts";
-import type { ConnectionOutput } from "../../node/events.ts";
+import type { ConnectionOutput } from "../../search/core/events.ts";
 import { TIMING } from "../../protocol/base/routines.ts";
 import { wireForm } from "../../protocol/messages/kinds.ts";
 import { parseMessage } from "../../protocol/messages/parse.ts";

@@ -5,11 +5,11 @@
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A
 // foreign node, such as a student's program or a phone, has no HTTP interface that the server
 // follows, so the page knows only what the watched nodes report about it (ForeignNode).
-import type { ClusterState } from "../../http/contract.ts";
-import { findKey, readFind } from "../../reports/finds.ts";
-import type { PaceSample } from "../../http/history.ts";
-import type { Find } from "../../reports/merge-finds.ts";
-import { type LogLine, nameOfPeer, type ShownState } from "../../state/reading.ts";
+import type { ClusterState } from "../../daemon/http/contract.ts";
+import { findKey, readFind } from "../../daemon/logging/finds.ts";
+import type { PaceSample } from "../../daemon/http/history.ts";
+import type { Find } from "../../daemon/logging/merge-finds.ts";
+import { type LogLine, nameOfPeer, type ShownState } from "../../daemon/state/reading.ts";
 import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../common/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";

@@ -8,7 +8,7 @@ import {
 	readLine,
 	readState,
 	type ShownState,
-} from "../../state/reading.ts";
+} from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { isRoutine } from "./routine-messages.ts";
 

@@ -2,7 +2,7 @@
 // each node is working on, and charts of the progress. The "frontier" of a search is its lowest
 // exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
-import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../state/reading.ts";
+import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../daemon/state/reading.ts";
 import { parseLike } from "../../common/schema.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";

@@ -3,8 +3,8 @@
 // Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The
 // lane below it shows which node works where, according to the leases by which nodes reserve
 // exponents.
-import type { StripState } from "../../state/node-state.ts";
-import type { ShownSearch, ShownState } from "../../state/reading.ts";
+import type { StripState } from "../../daemon/state/node-state.ts";
+import type { ShownSearch, ShownState } from "../../daemon/state/reading.ts";
 import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";

@@ -7,7 +7,7 @@ import {
 	otherReservations,
 	type ShownState,
 	stageVerb,
-} from "../../state/reading.ts";
+} from "../../daemon/state/reading.ts";
 import {
 	formatCompact,
 	formatDate,
@@ -20,7 +20,7 @@ import {
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
-import { describeActivity } from "../../state/describe/summary.ts";
+import { describeActivity } from "../../daemon/state/describe/summary.ts";
 
 /**
  * What each node is working on, and how fast. Relays, the nodes without workers, get no row in the

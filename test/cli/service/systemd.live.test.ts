@@ -2,7 +2,7 @@
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../end-to-end/daemon-process.ts";
-import { TUNED } from "../../hunting/cards/tuned.ts";
+import { TUNED } from "../../daemon/compute/cards/tuned.ts";
 import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-machine.ts";
 
 /** The whole range. Its test takes long, and no factor ends it, since the number is prime. */
@@ -150,7 +150,7 @@ test("a tuned card lives through a late disk, a late driver, a full disk and an 
 	// The stand-in has no device without its variable.
 	const wrapper = `#!/bin/sh
 [ "$1" = -h ] || [ "$RUSTICL_ENABLE" = radeonsi ] || exec echo No OpenCL platform
-exec /opt/bin/node /opt/program/test/hunting/cards/stand-in-main.ts PRPLL /home/member/prpll "$@"`;
+exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL /home/member/prpll "$@"`;
 	const files = { "prpll/prpll": wrapper, "prpll/tune.txt": TUNED.transforms, "prpll/config.txt": TUNED.config };
 	const writes = Object.entries(files).map(([name, text]) => `printf %s '${text}' >${name}`);
 	await outputOf("member", `mkdir prpll; ${writes.join("; ")}; chmod +x prpll/prpll; ln -s prpll/prpll card`);

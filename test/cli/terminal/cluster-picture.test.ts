@@ -3,11 +3,11 @@ import { stripVTControlCharacters } from "node:util";
 import { array, assert, boolean, integer, property, string } from "fast-check";
 import stringWidth from "string-width";
 import { describe, expect, it } from "vitest";
-import type { NodeState } from "../../../src/state/node-state.ts";
+import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
-import type { Find } from "../../../src/reports/merge-finds.ts";
+import type { Find } from "../../../src/daemon/logging/merge-finds.ts";
 
 const PLAIN = createPaint(false);
 const COLOURED = createPaint(true);

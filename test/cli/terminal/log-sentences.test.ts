@@ -1,6 +1,6 @@
 // The sentences that the terminal shows instead of JSON log lines.
 import { expect, it } from "vitest";
-import { LOG_LINES } from "../../../src/reports/log-lines.ts";
+import { LOG_LINES } from "../../../src/daemon/logging/log-lines.ts";
 import { createLogFormatter, parseRecord } from "../../../src/cli/terminal/log-sentences.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 

@@ -1,5 +1,5 @@
 // What docs/reference/logs.md adds to the sentence of a log line. Every warning and error has a note.
-import type { EventName } from "../../../src/reports/events.ts";
+import type { EventName } from "../../../src/daemon/logging/events.ts";
 
 export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"search-failed":

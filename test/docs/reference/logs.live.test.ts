@@ -1,6 +1,6 @@
 // Generates docs/reference/logs.md. The fields come from the compiler, which is another process.
 import { expect, it } from "vitest";
-import { LOG_LINES } from "../../../src/reports/log-lines.ts";
+import { LOG_LINES } from "../../../src/daemon/logging/log-lines.ts";
 import { declarations } from "../../promises/declarations.ts";
 import { LOG_NOTES } from "./log-notes.ts";
 import { code, expectPage, table } from "./page.ts";

@@ -12,7 +12,7 @@ import { attempt } from "../../../src/common/attempt.ts";
 import { lastStoredIteration } from "../../../src/engine/proof/residue-store.ts";
 import { savedShares } from "../../../src/engine/saved-work.ts";
 import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
-import { openFrom } from "../../node/scripted-peers.ts";
+import { openFrom } from "../../search/core/scripted-peers.ts";
 import type { LogLine } from "../daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 

@@ -5,8 +5,8 @@ import { DHT_LINKS, QUIET_DHT_LINKS } from "../../../src/protocol/limits.ts";
 import { DhtAddresses } from "../../../src/protocol/links/dht-addresses.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
 import { TcpAddresses } from "../../../src/protocol/links/tcp-addresses.ts";
-import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { type Peer, times } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
+import { type Peer, times } from "../../search/core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const plain = (options: Options = {}): ScriptedNode =>

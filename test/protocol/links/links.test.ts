@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
-import { HOUR, MINUTE, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
+import { OPEN, type Peer, times } from "../../search/core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const PLAIN = { search: "alone", searches: false } as const;

@@ -3,8 +3,8 @@ import { describe, expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
 import { fnv1a } from "../../../src/search/blocks.ts";
 import type { Have } from "../../../src/search/payloads.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { LIE, OPEN, type Peer, times } from "../core/scripted-peers.ts";
 import { hashOf, keyOf } from "../../simulation/simulated-crypto.ts";
 import { JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 

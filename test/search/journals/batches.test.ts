@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { batchText, byteLength } from "../../../src/search/batch.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, times } from "../../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, times } from "../core/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
 import { JournalsUnderTest } from "./journals-under-test.ts";
 

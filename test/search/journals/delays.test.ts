@@ -1,7 +1,7 @@
 // Tests the fetching of journals that is held up: by the disk, a partner, Sleep or a quota.
 import { expect, it, vi } from "vitest";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { ll, OPEN, type Peer, times } from "../core/scripted-peers.ts";
 
 /** A node that has lost its database, and has a result to write. Others hold 20 of its batches. */
 function recoveringNode() {

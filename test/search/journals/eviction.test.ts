@@ -3,8 +3,8 @@
 import { describe, expect, it } from "vitest";
 import { JournalTable } from "../../../src/search/journals/journal-table.ts";
 import type { Journal, TrustLevel } from "../../../src/search/shared/events.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { JournalsUnderTest } from "./journals-under-test.ts";
 
 const MIB = 2 ** 20;

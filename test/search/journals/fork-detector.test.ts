@@ -1,8 +1,8 @@
 // Tests how a node finds out that a key has signed two batches with the same number.
 import { expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
-import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { Author, type Peer, times } from "../../node/scripted-peers.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { Author, type Peer, times } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { batchOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 

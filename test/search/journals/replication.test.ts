@@ -2,7 +2,7 @@
 // remembers of the journals of its partners.
 import { describe, expect, it } from "vitest";
 import { fnv1a } from "../../../src/search/blocks.ts";
-import { times } from "../../node/scripted-peers.ts";
+import { times } from "../core/scripted-peers.ts";
 import { batchOf, hashOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 
 const stored = (key: string) => ({ key, seq: 1, hash: hashOf(key, 1), bytes: 1 });

@@ -1,8 +1,8 @@
 // Tests that a node fetches whole journals, however slow its link is.
 import { expect, it } from "vitest";
 import type { Batch } from "../../../src/search/batch.ts";
-import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, times } from "../../node/scripted-peers.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { ll, OPEN, times } from "../core/scripted-peers.ts";
 
 it("a slow partner that delivers a batch every 2 s has none of them thrown away", () => {
 	const node = new ScriptedNode({ workers: 0 });

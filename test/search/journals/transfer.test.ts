@@ -1,8 +1,8 @@
 // Tests how a node requests batches from its partners, and how it answers their requests.
 import { describe, expect, it } from "vitest";
 import type { Want } from "../../../src/search/payloads.ts";
-import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { type Author, LIE, ll, OPEN, type Peer, times } from "../../node/scripted-peers.ts";
+import { MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { type Author, LIE, ll, OPEN, type Peer, times } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 

@@ -1,7 +1,7 @@
 // Tests which results of other keys a node tests again, how often, and in which order.
 import { describe, expect, it } from "vitest";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, LIE, ll, OPEN, openFrom, PRIME_RESIDUE, prp, times, WRONG } from "../core/scripted-peers.ts";
 
 const [A, B, C, D, E] = OPEN as [number, number, number, number, number];
 const results = (from: number, count: number) => OPEN.slice(from, from + count).map((exponent) => ll(exponent));

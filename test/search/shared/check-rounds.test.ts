@@ -4,8 +4,8 @@ import { LARGEST_EXPONENT } from "../../../src/search/exponents.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import { Checks } from "../../../src/search/shared/checks/checks.ts";
 import { OWN, Trust } from "../../../src/search/shared/checks/trust.ts";
-import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
-import { times } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, SECOND } from "../core/scripted-node.ts";
+import { times } from "../core/scripted-peers.ts";
 
 const [EVE, BOB, TRUSTED] = [101, 102, 103];
 

@@ -10,8 +10,8 @@ import { Mistakes } from "../../../src/search/shared/checks/mistakes.ts";
 import { Postponed } from "../../../src/search/shared/work/postponed.ts";
 import { RepeatedTests } from "../../../src/search/shared/checks/repeated-tests.ts";
 import { RestoredResults } from "../../../src/search/shared/checks/restored-results.ts";
-import { HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
-import { times } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, SECOND } from "../core/scripted-node.ts";
+import { times } from "../core/scripted-peers.ts";
 import { A, B, C, checked, D, EXPONENTS, factor, ll, Parts, PRIME, prp, RIGHT, WRONG } from "./evidence-parts.ts";
 
 type Results = Record<string, readonly WireRecord[]>;

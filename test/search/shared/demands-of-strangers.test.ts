@@ -3,7 +3,7 @@ import { expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	factor,
 	FACTORABLE,
@@ -16,7 +16,7 @@ import {
 	prp,
 	times,
 	WRONG,
-} from "../../node/scripted-peers.ts";
+} from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
 

@@ -1,7 +1,7 @@
 // Tests who repeats a test on which keys disagree, and when.
 import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	factor,
 	FACTORABLE,
@@ -13,7 +13,7 @@ import {
 	prp,
 	times,
 	WRONG,
-} from "../../node/scripted-peers.ts";
+} from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = FACTORABLE as [number, number];

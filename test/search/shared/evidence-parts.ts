@@ -10,7 +10,7 @@ import type { Journal, ProofVerdict, SharedOutput, TestKind } from "../../../src
 import { Evidence } from "../../../src/search/shared/checks/evidence.ts";
 import { Proofs } from "../../../src/search/shared/proofs/proofs.ts";
 import type { Test } from "../../../src/search/shared/stored-agenda.ts";
-import { openFrom, proofBytes } from "../../node/scripted-peers.ts";
+import { openFrom, proofBytes } from "../core/scripted-peers.ts";
 
 /** The file of a proof for one of these has a single piece. */
 export const EXPONENTS = openFrom(5_000, 1_026);

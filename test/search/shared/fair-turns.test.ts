@@ -1,7 +1,7 @@
 // A node's own search and its checks of other keys do not displace each other.
 import { expect, test } from "vitest";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, times } from "../../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { ll, OPEN, times } from "../core/scripted-peers.ts";
 
 test("every fifth test is the node's own, however many double checks are waiting", () => {
 	const node = new ScriptedNode({ from: 600_000, doubleCheck: 1 });

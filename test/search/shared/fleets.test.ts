@@ -5,8 +5,8 @@ import { blockOf } from "../../../src/search/blocks.ts";
 import { MAX_JOURNALS } from "../../../src/search/limits.ts";
 import { reservationToWire } from "../../../src/search/notices.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { MINUTE, type Options, ScriptedNode } from "../../node/scripted-node.ts";
-import { openFrom, prp } from "../../node/scripted-peers.ts";
+import { MINUTE, type Options, ScriptedNode } from "../core/scripted-node.ts";
+import { openFrom, prp } from "../core/scripted-peers.ts";
 
 const HUNT = { from: 160_000_000, to: 162_000_000, secondsPerTest: 3e6 };
 const KEYS = 1.05 * MAX_JOURNALS;

@@ -1,8 +1,8 @@
 // Tests how leases spread: to whom a node sends them, when, and how many it verifies.
 import { describe, expect, it } from "vitest";
 import type { SignedLease } from "../../../src/search/payloads.ts";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, OPEN, type Peer, prp, times } from "../../node/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { LIE, OPEN, type Peer, prp, times } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const leasesAt = (peer: Peer): SignedLease[] => peer.got("LEASE").flatMap(({ data }) => data);

@@ -2,7 +2,7 @@
 import { array, assert, integer, property, record, uniqueArray } from "fast-check";
 import { describe, expect, it } from "vitest";
 import { Leases } from "../../../src/search/shared/work/leases.ts";
-import { times } from "../../node/scripted-peers.ts";
+import { times } from "../core/scripted-peers.ts";
 
 const BLOCKS = 8;
 const lease = record({

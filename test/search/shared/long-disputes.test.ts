@@ -2,19 +2,8 @@
 // share their rate limit with the checks of proofs.
 import { expect, it } from "vitest";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import {
-	checked,
-	factor,
-	FACTORABLE,
-	ll,
-	OPEN,
-	proof,
-	proofBytes,
-	prp,
-	times,
-	WRONG,
-} from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, factor, FACTORABLE, ll, OPEN, proof, proofBytes, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B, C] = FACTORABLE as [number, number, number];

@@ -1,8 +1,8 @@
 // Tests what a node keeps when a failure, a lost file or a liar comes together with a restart.
 import { expect, it } from "vitest";
 import type { SavedTest } from "../../../src/search/shared/events.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, openFrom, PRIME_RESIDUE, prp, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { LIE, ll, OPEN, openFrom, PRIME_RESIDUE, prp, WRONG } from "../core/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 
 const MONTH_SECONDS = (30 * DAY) / SECOND;

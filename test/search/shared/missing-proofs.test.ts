@@ -3,7 +3,7 @@
 import { expect, it } from "vitest";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	type Author,
 	checked,
@@ -17,7 +17,7 @@ import {
 	prp,
 	times,
 	WRONG,
-} from "../../node/scripted-peers.ts";
+} from "../core/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 
 const PRIME = 216_091;

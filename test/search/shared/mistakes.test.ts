@@ -1,8 +1,8 @@
 // Tests what a node does when it finds that it has computed a wrong residue.
 import { expect, it } from "vitest";
 import { batchText } from "../../../src/search/batch.ts";
-import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, WRONG } from "../core/scripted-peers.ts";
 import { prpResidueOf, residueOf } from "../../simulation/residues.ts";
 import { hashOf } from "../../simulation/simulated-crypto.ts";
 

@@ -1,8 +1,8 @@
 // Tests a node's own work at the size of the record, where a test takes weeks.
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, ll, openFrom, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, ll, openFrom, WRONG } from "../core/scripted-peers.ts";
 
 const HUNT = 160_000_000;
 const MONTHS = { from: HUNT, secondsPerTest: (20 * DAY) / SECOND };

@@ -1,7 +1,7 @@
 // Tests what a free worker does next.
 import { expect, it } from "vitest";
-import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 
 const [A] = OPEN as [number];
 

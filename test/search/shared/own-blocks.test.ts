@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { blockOf, fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { StoredLease } from "../../../src/search/shared/events.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, LIE, ll, OPEN, openFrom, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, LIE, ll, OPEN, openFrom, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const startOf = (exponent: number): number => blockOf(exponent).start;

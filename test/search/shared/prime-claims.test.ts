@@ -1,7 +1,7 @@
 // A claimed prime is named at once, and counts as verified only after this node's own check.
 import { describe, expect, it } from "vitest";
-import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, LIE, ll, OPEN, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, LIE, ll, OPEN, proof, prp, WRONG } from "../core/scripted-peers.ts";
 
 const [NEW, OTHER] = OPEN as [number, number];
 const ONE = "0000000000000001";

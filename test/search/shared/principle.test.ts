@@ -3,7 +3,7 @@
 import { describe, expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length } from "../../../src/search/payloads.ts";
-import { DAY, HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	checked,
 	factor,
@@ -16,7 +16,7 @@ import {
 	prp,
 	times,
 	WRONG,
-} from "../../node/scripted-peers.ts";
+} from "../core/scripted-peers.ts";
 import { liesPerCaughtKey } from "../../simulation/false-results.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 

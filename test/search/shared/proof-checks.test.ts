@@ -4,7 +4,7 @@ import { batchText } from "../../../src/search/batch.ts";
 import { fnv1a, weight } from "../../../src/search/blocks.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
 import type { ProofVerdict } from "../../../src/search/shared/events.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import {
 	type Author,
 	checked,
@@ -18,7 +18,7 @@ import {
 	prp,
 	times,
 	WRONG,
-} from "../../node/scripted-peers.ts";
+} from "../core/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 import { hashOf, keyOf } from "../../simulation/simulated-crypto.ts";
 

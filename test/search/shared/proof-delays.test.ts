@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { base64Length } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, LIE, OPEN, type Peer, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, LIE, OPEN, type Peer, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const A = OPEN[0]!;

@@ -4,8 +4,8 @@ import { fnv1a, weight } from "../../../src/search/blocks.ts";
 import { type Offer, ProofOffers } from "../../../src/search/shared/proofs/proof-offers.ts";
 import { ProofTurns } from "../../../src/search/shared/proofs/proof-turns.ts";
 import { OWN } from "../../../src/search/shared/checks/trust.ts";
-import { DAY, HOUR, MINUTE, SECOND } from "../../node/scripted-node.ts";
-import { OPEN, proof, proofBytes, times } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, SECOND } from "../core/scripted-node.ts";
+import { OPEN, proof, proofBytes, times } from "../core/scripted-peers.ts";
 import { A, B, C, checked, D, EXPONENTS, factor, Parts, prp, RIGHT, WRONG } from "./evidence-parts.ts";
 
 /** With these tests, the check of a proof takes 3 s, and 1,000 s. */

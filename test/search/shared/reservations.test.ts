@@ -4,8 +4,8 @@ import { DAY_MS } from "../../../src/search/limits.ts";
 import { type Notice, reservationToWire } from "../../../src/search/notices.ts";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
 import type { StoredAgenda } from "../../../src/search/shared/stored-agenda.ts";
-import { openFrom, times } from "../../node/scripted-peers.ts";
-import { ScriptedNode, SECOND } from "../../node/scripted-node.ts";
+import { openFrom, times } from "../core/scripted-peers.ts";
+import { ScriptedNode, SECOND } from "../core/scripted-node.ts";
 
 const EXPONENT = 5_000_077;
 const NOW = 100 * DAY_MS;

@@ -5,8 +5,8 @@ import { blockOf } from "../../../src/search/blocks.ts";
 import { isPrime } from "../../../src/search/exponents.ts";
 import { proofIn } from "../../../src/search/payloads.ts";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, factor, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, factor, ll, OPEN, openFrom, PRIME_RESIDUE, proof, prp, WRONG } from "../core/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
 
 const HUNT = 160_000_000;

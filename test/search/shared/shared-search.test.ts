@@ -1,8 +1,8 @@
 // Tests what the shared search passes between its parts, and when it wants a timer.
 import { expect, it } from "vitest";
 import { SharedSearch } from "../../../src/search/shared/shared-search.ts";
-import { NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { ll, OPEN, times, WRONG } from "../../node/scripted-peers.ts";
+import { NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { ll, OPEN, times, WRONG } from "../core/scripted-peers.ts";
 
 const [A, B] = OPEN as [number, number];
 

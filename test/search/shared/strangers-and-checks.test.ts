@@ -1,8 +1,8 @@
 // Keys cost nothing, so they must not be able to switch off a node's checks, or to multiply them.
 import { expect, test } from "vitest";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
-import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { factor, FACTORABLE, LIE, ll, OPEN, openFrom, times, WRONG } from "../core/scripted-peers.ts";
 
 const SECONDS_PER_DAY = DAY / SECOND;
 

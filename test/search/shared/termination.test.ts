@@ -1,7 +1,7 @@
 // Tests when a node may exit at the end of its range.
 import { expect, it } from "vitest";
-import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { LIE, ll, OPEN, PRIME_RESIDUE, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const [A, B] = OPEN as [number, number];

@@ -2,8 +2,8 @@
 import { describe, expect, it } from "vitest";
 import { packFactors } from "../../../src/search/record.ts";
 import { OWN, Trust } from "../../../src/search/shared/checks/trust.ts";
-import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, factor, FACTORABLE, LIE, ll, OPEN, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { factorOf } from "../../simulation/small-factors.ts";
 
 const [A, B, C, D, E, F] = OPEN as [number, number, number, number, number, number];

@@ -5,8 +5,8 @@
 import { expect, it } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
-import { DAY, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { checked, ll, OPEN, proof, prp, times, WRONG } from "../../node/scripted-peers.ts";
+import { DAY, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { checked, ll, OPEN, proof, prp, times, WRONG } from "../core/scripted-peers.ts";
 import { prpResidueOf } from "../../simulation/residues.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 

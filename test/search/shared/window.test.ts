@@ -2,8 +2,8 @@
 import { expect, it } from "vitest";
 import { blockOf } from "../../../src/search/blocks.ts";
 import { chooseAtRandom } from "../../../src/search/shared/work/free-blocks.ts";
-import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { OPEN, times } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { OPEN, times } from "../core/scripted-peers.ts";
 
 const BLOCKS = [...new Set(OPEN.map((exponent) => blockOf(exponent).start))];
 const farAway = (count: number, from = 400_000): number[] => times(count, (index) => from + 8 * index);

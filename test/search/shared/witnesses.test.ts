@@ -1,8 +1,8 @@
 // Tests what a node publishes as the witness of a prime, and how it weighs what others publish.
 import { describe, expect, it } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
-import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../node/scripted-node.ts";
-import { LIE, ll, PRIME_RESIDUE, times, WRONG } from "../../node/scripted-peers.ts";
+import { HOUR, MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
+import { LIE, ll, PRIME_RESIDUE, times, WRONG } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 
 const PRIME = 216_091;

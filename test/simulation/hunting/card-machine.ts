@@ -2,8 +2,8 @@
 // tests, and P-1 has the bounds and the cost that the engine would choose. Only the computing is
 // simulated: all compute processes share the machine's cores equally.
 import { setImmediate as settlePromises } from "node:timers/promises";
-import { Dispatcher, type Steps, type Worker } from "../../../src/hunting/cards/dispatcher.ts";
-import { CardError } from "../../../src/hunting/cards/program-error.ts";
+import { Dispatcher, type Steps, type Worker } from "../../../src/daemon/compute/cards/dispatcher.ts";
+import { CardError } from "../../../src/daemon/compute/cards/program-error.ts";
 import {
 	EngineError,
 	type FactoredResult,

@@ -1,7 +1,7 @@
 // Nodes with --exit-when-done share a few long tests, too few to come to trust each other. Each then
 // needs the proofs of all others.
 import { expect, it } from "vitest";
-import { openFrom } from "../../node/scripted-peers.ts";
+import { openFrom } from "../../search/core/scripted-peers.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";
 
 const STEP_MS = 5_000;

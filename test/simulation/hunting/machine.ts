@@ -6,7 +6,7 @@
 //   minutes.
 import { TokenBucket } from "../../../src/common/token-bucket.ts";
 import { restoreCore, whyRetired } from "../../../src/daemon/restore.ts";
-import type { Input } from "../../../src/node/events.ts";
+import type { Input } from "../../../src/search/core/events.ts";
 import { PIECE_RATE } from "../../../src/protocol/limits.ts";
 import { DOUBLE_CHECK_SHARE, PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
 import { base64Length, type Proof, type SharedPayload } from "../../../src/search/payloads.ts";

@@ -9,8 +9,8 @@
 // What must hold once the faults have ended is in end-state.ts.
 import { strict as assert } from "node:assert";
 import { whyRetired } from "../../../src/daemon/restore.ts";
-import type { CoreOptions } from "../../../src/node/create-core.ts";
-import type { Input, Output, Records } from "../../../src/node/events.ts";
+import type { CoreOptions } from "../../../src/search/core/create-core.ts";
+import type { Input, Output, Records } from "../../../src/search/core/events.ts";
 import type { AcceptedPrime } from "../../../src/protocol/base/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";
 import { batchText } from "../../../src/search/batch.ts";

@@ -3,8 +3,8 @@
 // It learns from the node only which peers are connected, and which primes the node has accepted.
 // When a peer may and must be evicted is checked for all simulations, in ../invariants.ts.
 import { strict as assert } from "node:assert";
-import type { CoreOptions } from "../../../src/node/create-core.ts";
-import type { Input, Output } from "../../../src/node/events.ts";
+import type { CoreOptions } from "../../../src/search/core/create-core.ts";
+import type { Input, Output } from "../../../src/search/core/events.ts";
 import { type AnyMessage, isSigned } from "../../../src/protocol/messages/kinds.ts";
 import type { Node } from "../../../src/protocol/node.ts";
 import { MIN_SHARED_EXPONENT } from "../../../src/search/limits.ts";

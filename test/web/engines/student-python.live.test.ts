@@ -1,9 +1,9 @@
 // A student's node in a class runs a whole node.py, in each browser engine.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import type { ClusterState } from "../../../src/http/contract.ts";
+import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
 import { until } from "../../end-to-end/until.ts";
-import { SERVER, solution } from "../../respond/python/styles.ts";
+import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 
 /** The node's own routines never send a PONG with ttl 3, so such a message comes from this one. */

@@ -1,0 +1,372 @@
+// Divides a node's tests between its programs and its own workers, so that a card does not wait for
+// the processor. A test passes through a pipeline:
+//
+//   factoring (processor)  ->  PRP test (program)  ->  check of the proof (processor)
+//
+// While a program runs one test, its next one is factored and its last one is checked. The search
+// learns from testsWanted() how many tests that takes. This file has no I/O and no clock of its own,
+// so the simulator runs it unchanged.
+import type { FactoredResult, TestResult } from "../../../engine/engine.ts";
+import { DAY_MS } from "../../../search/limits.ts";
+import type { Emit } from "../../logging/events.ts";
+import { BackOff, type Wait } from "./back-off.ts";
+import { CardError, ProgramError } from "./program-error.ts";
+
+/** One is running, and one is being factored. */
+const TESTS_PER_PROGRAM = 2;
+/**
+ * This many tests, and one for each program, may be held beside those that occupy a worker: for the
+ * check of their proof, for example. Each is a reservation that other nodes must respect.
+ */
+const MAX_SIDE_TESTS = 6;
+/**
+ * Factoring takes about 4 % of the time that a factor is worth. Beside a busy program it costs that
+ * program nothing, so it is sized for this many of its tests, and takes less than half of one.
+ */
+const DEEP_FACTORING_TESTS = 10;
+/** Factoring that has lasted for this share of a program's test is behind. */
+const LATE_SHARE = 0.8;
+/** In shorter tests, delays come from starting processes, and say nothing about the processor. */
+const MIN_JUDGED_SECONDS = 600;
+/** A timer may fire slightly before the clock shows its time. */
+const TIMER_MARGIN_MS = 10;
+const BEHIND_HINT = "use fewer --workers, more --threads or a lower --nice";
+
+export interface Worker {
+	readonly name: string;
+	readonly secondsPerTest: (exponent: number) => number;
+}
+
+/** The steps of one test. Each rejects with EngineError if it fails, and ends soon after `signal`. */
+export interface Steps<Program extends Worker> {
+	readonly exponent: number;
+	readonly signal: AbortSignal;
+	/** How far the earlier attempts got. A begun test is not factored again, and stays with the programs. */
+	readonly state: "new" | "begun" | "proved";
+	readonly suits: (program: Program) => boolean;
+	/** Searches as deeply as is worthwhile before a test of this duration. */
+	readonly factor: (
+		depth: { readonly testSeconds: number; readonly isTrialOnly: boolean },
+		signal: AbortSignal,
+	) => Promise<FactoredResult | undefined>;
+	readonly runOn: (program: Program) => Promise<void>;
+	/** Rejects with CardError unless the program computes now. It leaves the test's files alone. */
+	readonly tryOut: (program: Program) => Promise<void>;
+	readonly verify: () => Promise<TestResult>;
+	/** Replaces the last two steps, if one of the node's own workers takes the test. */
+	readonly runOnProcessor: () => Promise<TestResult>;
+}
+
+interface Dependencies<Program> {
+	readonly programs: readonly Program[];
+	/** The number of the node's own workers. */
+	readonly workers: number;
+	readonly emit: Emit;
+	readonly now: () => number;
+	readonly after: (ms: number, callback: () => void) => void;
+}
+
+interface Slot<Program> {
+	readonly program: Program;
+	readonly backOff: BackOff;
+	/** The exponent of its test. */
+	running: number | null;
+	pause: Pause | null;
+}
+
+interface Pause extends Wait {
+	/** Whether the pause ends only when the program has shown that it computes. */
+	readonly needsTrial: boolean;
+	isInTrial?: true;
+}
+
+interface Waiting<Program extends Worker> {
+	readonly steps: Steps<Program>;
+	readonly since: number;
+	/** Quick factoring is worth keeping a program waiting. Deep factoring ends when one is free. */
+	factoring: "quick" | "deep" | "done";
+	readonly onTurn: () => void;
+	place?: Slot<Program> | "processor";
+}
+
+export class Dispatcher<Program extends Worker> {
+	readonly #dependencies: Dependencies<Program>;
+	readonly #slots: readonly Slot<Program>[];
+	/** Oldest first. */
+	readonly #waiting = new Set<Waiting<Program>>();
+	/** The tests that our own engine is running or has queued. */
+	#processorTests = 0;
+	/** Checks of proofs, and second runs of primes. */
+	#checks = 0;
+	#behind: { readonly reason: string; readonly at: number } | undefined;
+
+	constructor(dependencies: Dependencies<Program>) {
+		this.#dependencies = dependencies;
+		this.#slots = dependencies.programs.map((program) => ({
+			program,
+			backOff: new BackOff(),
+			running: null,
+			pause: null,
+		}));
+	}
+
+	/** How many long tests the search should have requested at this moment. */
+	testsWanted(): number {
+		const sideTests = Math.min(this.#sideTests(), this.#maxSideTests);
+		return this.#dependencies.workers + TESTS_PER_PROGRAM * this.#working.length + sideTests;
+	}
+
+	/** Sentences about the present problems. */
+	warnings(): string[] {
+		const warnings = this.#slots.flatMap((slot) => this.#warningsAbout(slot));
+		if (!this.#wasBehindToday()) return warnings;
+		return [...warnings, `The processor cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
+	}
+
+	/** Tries again at once whatever waits after a failure. Returns the names of the paused programs. */
+	resume(): string[] {
+		const paused = this.#slots.filter(({ pause }) => pause !== null);
+		for (const slot of this.#slots) slot.backOff.onResume();
+		for (const slot of paused) this.#endPause(slot, slot.pause!);
+		this.#dispatch();
+		return paused.map(({ program }) => program.name);
+	}
+
+	/** Runs a test that suits at least one of the programs. It waits while their cards are failing. */
+	async test(steps: Steps<Program>): Promise<TestResult> {
+		if (steps.state === "proved") return this.check(steps.verify);
+		for (let isFactored = steps.state === "begun"; ; isFactored = true) {
+			const turn = await this.#factorUntilTurn(steps, isFactored);
+			if (turn === "processor") return steps.runOnProcessor().finally(() => this.#release(turn));
+			if ("factor" in turn) return turn;
+			const { now } = this.#dependencies;
+			const startedAt = now();
+			try {
+				await steps.runOn(turn.program).finally(() => turn.backOff.onRunEnded(now() - startedAt));
+			} catch (error) {
+				this.#onFailure(turn, steps, error);
+				if (error instanceof CardError) continue;
+				throw error;
+			} finally {
+				this.#release(turn);
+			}
+			return this.#verify(turn, steps);
+		}
+	}
+
+	/** Counts a test that no program can do. */
+	onProcessor(run: () => Promise<TestResult>): Promise<TestResult> {
+		this.#processorTests++;
+		return run().finally(() => this.#release("processor"));
+	}
+
+	/** Counts work that runs beside all workers. */
+	check(run: () => Promise<TestResult>): Promise<TestResult> {
+		this.#checks++;
+		return run().finally(() => this.#checks--);
+	}
+
+	async #verify(slot: Slot<Program>, steps: Steps<Program>): Promise<TestResult> {
+		const checked = this.check(steps.verify);
+		if (this.#sideTests() > this.#maxSideTests) {
+			this.#onBehind(slot.program, steps.exponent, `${this.#sideTests()} proofs and other tests are waiting for it`);
+		}
+		const result = await checked.catch((error: unknown): never => {
+			this.#onFailure(slot, steps, error);
+			throw error;
+		});
+		slot.backOff.onResult(steps.exponent);
+		return result;
+	}
+
+	/** Resolves with a factor, or with the place for the test, which the caller must release. */
+	async #factorUntilTurn(
+		steps: Steps<Program>,
+		isFactored: boolean,
+	): Promise<FactoredResult | Slot<Program> | "processor"> {
+		const turn = new AbortController();
+		const signal = AbortSignal.any([steps.signal, turn.signal]);
+		const test: Waiting<Program> = {
+			steps,
+			since: this.#dependencies.now(),
+			factoring: isFactored ? "done" : "quick",
+			onTurn: () => turn.abort(),
+		};
+		this.#waiting.add(test);
+		let usesPlace = false;
+		try {
+			const factored = await this.#factor(test, signal);
+			if (factored !== undefined) return factored;
+			if (!signal.aborted) await new Promise((resolve) => signal.addEventListener("abort", resolve, { once: true }));
+			steps.signal.throwIfAborted();
+			usesPlace = true;
+			return test.place!;
+		} finally {
+			this.#waiting.delete(test);
+			if (!usesPlace && test.place !== undefined) this.#release(test.place);
+		}
+	}
+
+	async #factor(test: Waiting<Program>, signal: AbortSignal): Promise<FactoredResult | undefined> {
+		const { exponent, suits, factor } = test.steps;
+		const programs = this.#dependencies.programs.filter(suits);
+		this.#dispatch();
+		while (test.factoring !== "done" && !signal.aborted) {
+			const isQuick = test.factoring === "quick";
+			const seconds = Math.min(...programs.map((program) => program.secondsPerTest(exponent)));
+			const depth = { testSeconds: isQuick ? seconds : DEEP_FACTORING_TESTS * seconds, isTrialOnly: isQuick };
+			const factored = await factor(depth, signal).catch((error: unknown): undefined => {
+				if (!signal.aborted) throw error;
+			});
+			if (factored !== undefined) return factored;
+			test.factoring = isQuick ? "deep" : "done";
+			this.#dispatch();
+		}
+		return undefined;
+	}
+
+	#release(place: Slot<Program> | "processor"): void {
+		if (place === "processor") this.#processorTests--;
+		else place.running = null;
+		this.#dispatch();
+	}
+
+	/** Free programs choose first. The node's own workers get the tests that the programs do not need. */
+	#dispatch(): void {
+		for (const slot of this.#working) {
+			if (slot.running === null) this.#startNextOn(slot);
+		}
+		for (const test of [...this.#waiting].toReversed()) {
+			if (this.#processorTests >= this.#dependencies.workers) return;
+			if (test.steps.state !== "new" || (this.#hasProgram(test) && !this.#hasSurplus())) continue;
+			this.#processorTests++;
+			this.#assign(test, "processor");
+		}
+	}
+
+	#startNextOn(slot: Slot<Program>): void {
+		const { program } = slot;
+		const isLate = ({ steps, since, factoring }: Waiting<Program>): boolean => {
+			const testSeconds = Math.max(MIN_JUDGED_SECONDS, program.secondsPerTest(steps.exponent));
+			return factoring !== "done" && this.#dependencies.now() - since > 1_000 * LATE_SHARE * testSeconds;
+		};
+		const suitable = this.#waitingFor(slot);
+		const next =
+			suitable.find(({ steps }) => steps.state === "begun") ??
+			suitable.find(({ factoring }) => factoring === "done") ??
+			suitable.find((test) => test.factoring === "deep" || isLate(test));
+		if (next === undefined) return;
+		const { exponent } = next.steps;
+		if (isLate(next)) this.#onBehind(program, exponent, `M${exponent} is tested before its factoring has ended`);
+		slot.running = exponent;
+		this.#assign(next, slot);
+	}
+
+	#assign(test: Waiting<Program>, place: Slot<Program> | "processor"): void {
+		this.#waiting.delete(test);
+		test.place = place;
+		test.onTurn();
+	}
+
+	get #working(): Slot<Program>[] {
+		return this.#slots.filter(({ pause }) => pause === null);
+	}
+
+	#canTake({ program, backOff }: Slot<Program>, steps: Steps<Program>): boolean {
+		return steps.suits(program) && !backOff.mustWait(this.#dependencies.now(), steps.exponent);
+	}
+
+	#waitingFor(slot: Slot<Program>): Waiting<Program>[] {
+		return [...this.#waiting].filter(({ steps }) => !steps.signal.aborted && this.#canTake(slot, steps));
+	}
+
+	#hasProgram({ steps }: Waiting<Program>): boolean {
+		return this.#working.some((slot) => this.#canTake(slot, steps));
+	}
+
+	#hasSurplus(): boolean {
+		const busy = this.#working.filter(({ running }) => running !== null);
+		const waiting = [...this.#waiting].filter((test) => this.#hasProgram(test));
+		return busy.length + waiting.length > TESTS_PER_PROGRAM * this.#working.length;
+	}
+
+	#sideTests(): number {
+		const beyondWorkers = Math.max(0, this.#processorTests - this.#dependencies.workers);
+		const withoutProgram = [...this.#waiting].filter((test) => !this.#hasProgram(test));
+		const onPaused = this.#slots.filter(({ running, pause }) => running !== null && pause !== null);
+		return this.#checks + beyondWorkers + withoutProgram.length + onPaused.length;
+	}
+
+	get #maxSideTests(): number {
+		return MAX_SIDE_TESTS + this.#slots.length;
+	}
+
+	/** A failure of our own engine does not count against the program. */
+	#onFailure(slot: Slot<Program>, { exponent, signal }: Steps<Program>, error: unknown): void {
+		if (!(error instanceof ProgramError) || signal.aborted) return;
+		const { now, after } = this.#dependencies;
+		if (error instanceof CardError) {
+			return this.#pause(slot, { ...slot.backOff.onCardFailure(now(), error.message), needsTrial: true });
+		}
+		const hasOtherTest = (slot.running ?? exponent) !== exponent || this.#waitingFor(slot).length > 0;
+		const { test, card } = slot.backOff.onTestFailure(now(), exponent, error.message, hasOtherTest);
+		after(test.ms + TIMER_MARGIN_MS, () => this.#dispatch());
+		if (card !== undefined && slot.pause === null) this.#pause(slot, { ...card, needsTrial: false });
+	}
+
+	#pause(slot: Slot<Program>, pause: Pause): void {
+		const { emit, after } = this.#dependencies;
+		const { failures, reason, ms } = pause;
+		slot.pause = pause;
+		// A card may be tried twice a minute for days.
+		if (!pause.needsTrial || Number.isInteger(Math.log2(failures))) {
+			emit("program-paused", { program: slot.program.name, failures, seconds_paused: ms / 1_000, reason });
+		}
+		after(ms, () => this.#endPause(slot, pause));
+		this.#dispatch();
+	}
+
+	/** A failing card may damage saves, so it gets a test again only after a trial. */
+	#endPause(slot: Slot<Program>, pause: Pause): void {
+		if (slot.pause !== pause || pause.isInTrial === true) return;
+		const end = (): void => {
+			if (slot.pause === pause) slot.pause = null;
+			this.#dispatch();
+		};
+		const [{ steps } = {}] = this.#waitingFor(slot);
+		if (!pause.needsTrial || steps === undefined) return end();
+		pause.isInTrial = true;
+		void steps
+			.tryOut(slot.program)
+			.catch((error: unknown) => {
+				if (!(error instanceof CardError) && !steps.signal.aborted) throw error;
+				this.#onFailure(slot, steps, error);
+			})
+			.then(end);
+	}
+
+	#warningsAbout({ program: { name }, pause, backOff }: Slot<Program>): string[] {
+		if (pause !== null) {
+			return [`${name} is paused after ${countFailures(pause)} (gimps-node resume tries it at once): ${pause.reason}`];
+		}
+		return [...this.#waiting].flatMap(({ steps: { exponent } }) => {
+			const wait = backOff.failureOf(exponent);
+			if (wait === undefined) return [];
+			return `M${exponent} waits after ${countFailures(wait)} (gimps-node drop ${exponent} ends it): ${wait.reason}`;
+		});
+	}
+
+	#onBehind(program: Program, exponent: number, reason: string): void {
+		if (program.secondsPerTest(exponent) < MIN_JUDGED_SECONDS || this.#wasBehindToday()) return;
+		this.#behind = { reason, at: this.#dependencies.now() };
+		this.#dependencies.emit("processor-behind", { program: program.name, reason, hint: BEHIND_HINT });
+	}
+
+	#wasBehindToday(): boolean {
+		return this.#behind !== undefined && this.#dependencies.now() - this.#behind.at < DAY_MS;
+	}
+}
+
+function countFailures({ failures }: Wait): string {
+	return failures === 1 ? "a failure" : `${failures} failures`;
+}

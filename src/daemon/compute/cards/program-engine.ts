@@ -1,0 +1,171 @@
+// The engine of a node with --program. It consists of the user's programs and three pools of compute
+// processes, so that none waits for another: the node's own workers, factoring, and checks.
+import { statSync } from "node:fs";
+import { createEngine } from "../../../engine/create-engine.ts";
+import { type Engine, EngineError, type EngineOptions, type TestResult } from "../../../engine/engine.ts";
+import { programExponents, programFolder } from "../../../engine/proof-space.ts";
+import { CommandError } from "../../../platform/shutdown.ts";
+import { DAY_MS } from "../../../search/limits.ts";
+import type { Emit } from "../../logging/events.ts";
+import type { SearchEngine, SearchOptions } from "../search-engine.ts";
+import { Dispatcher } from "./dispatcher.ts";
+import { ProgramError } from "./program-error.ts";
+import { ProgramWorker } from "./program-worker.ts";
+import type { Program } from "./recognise.ts";
+import { TestFolder } from "./test-folder.ts";
+import { stepsOfTest } from "./test-steps.ts";
+
+/** The folder of a proof stays this long if its result cannot be stored. */
+const KEEP_PROOF_MS = 7 * DAY_MS;
+
+export type ProgramEngineOptions = EngineOptions & Required<Pick<EngineOptions, "dataDir" | "nice" | "throttle">>;
+
+interface Dependencies {
+	readonly programs: readonly Program[];
+	readonly timeoutMs: number | null;
+	readonly emit: Emit;
+	/** Ends the self-tests, and makes the promise reject. */
+	readonly signal: AbortSignal;
+}
+
+/** Rejects with CommandError if a program fails its self-test. */
+export async function createProgramEngine(
+	options: ProgramEngineOptions,
+	dependencies: Dependencies,
+): Promise<SearchEngine> {
+	const { programs, timeoutMs, emit } = dependencies;
+	const { dataDir } = options;
+	const { own, factoring, checking } = await createPools(options, programs.length);
+	const pools = [own, factoring, checking];
+	// Estimates remain those of the processor: the search uses them for the cost of checks, and for the
+	// time that it allows other members.
+	const measured = options.workers > 0 ? own : checking;
+	const estimateSeconds = (exponent: number): number => measured.estimateSeconds(exponent);
+	const processor = { ...checking, estimateSeconds };
+	const workers = programs.map(
+		(program) => new ProgramWorker(program, { ...options, name: nameOf(program, programs), timeoutMs, processor }),
+	);
+	const dispatcher = new Dispatcher({
+		programs: workers,
+		workers: options.workers,
+		emit,
+		now: () => performance.now(),
+		after: (ms, callback) => void setTimeout(callback, ms).unref(),
+	});
+	const closing = new AbortController();
+	/** The latest request for each exponent that is with the dispatcher. */
+	const running = new Map<number, Promise<TestResult>>();
+	const folderOf = (exponent: number): TestFolder => new TestFolder(exponent, programFolder(dataDir, exponent));
+	const ableTo = (exponent: number): ProgramWorker[] =>
+		workers.filter(({ program }) => exponent >= program.minExponent);
+
+	function test(exponent: number, { planProof, isConfirmation, ...request }: SearchOptions = {}): Promise<TestResult> {
+		if (isConfirmation === true) return dispatcher.check(() => confirm(checking, exponent, request));
+		if (planProof === undefined) return dispatcher.onProcessor(() => own.test(exponent, request));
+		const signal = AbortSignal.any([closing.signal, request.signal ?? closing.signal]);
+		const parts = { programs: ableTo(exponent), own, factoring, emit };
+		// The program of a cancelled request may still be saving in the same folder.
+		const result: Promise<TestResult> = Promise.allSettled([running.get(exponent) ?? Promise.resolve()])
+			.then(() => stepsOfTest(folderOf(exponent), { ...request, planProof, signal }, parts))
+			.then((steps) => dispatcher.test(steps))
+			.finally(() => running.get(exponent) === result && running.delete(exponent));
+		running.set(exponent, result);
+		return result;
+	}
+
+	const engine: SearchEngine = {
+		...own,
+		parallel: options.workers + programs.length,
+		test,
+		estimateSeconds,
+		programs: {
+			accept: (exponent) => ableTo(exponent).length > 0 && own.resumableKinds(exponent).length === 0,
+			testsWanted: () => dispatcher.testsWanted(),
+			warnings: () => dispatcher.warnings(),
+			resume: () => dispatcher.resume(),
+		},
+		savedTests: async () => [
+			...(await own.savedTests()),
+			...(await programExponents(dataDir)).map((exponent) => ({
+				exponent,
+				done: folderOf(exponent).read()?.done ?? 0,
+			})),
+		],
+		async forgetFinishedTests(exponent) {
+			await own.forgetFinishedTests(exponent);
+			if (folderOf(exponent).findProof() !== undefined) await folderOf(exponent).remove();
+		},
+		removeSupersededSaves: (isSuperseded) =>
+			own.removeSupersededSaves(
+				(exponent) => isSuperseded(exponent) && !running.has(exponent) && !hasRecentProof(folderOf(exponent)),
+			),
+		squarings: () => sum([...pools.map((pool) => pool.squarings()), ...workers.map(({ squarings }) => squarings)]),
+		cpuSeconds: () => sum(pools.map((pool) => pool.cpuSeconds())),
+		async close() {
+			closing.abort();
+			await Promise.all([Promise.allSettled(running.values()), ...pools.map((pool) => pool.close())]);
+		},
+	};
+	try {
+		for (const exponent of await programExponents(dataDir)) await folderOf(exponent).untilUnused();
+		for (const worker of workers) await prepare(worker, dependencies);
+	} catch (error) {
+		await engine.close();
+		throw error;
+	}
+	return engine;
+}
+
+/** A pool starts its processes on demand. Even with --workers 0, one does what no program can do. */
+async function createPools(options: EngineOptions, programCount: number) {
+	const memoryShares = options.workers + programCount;
+	const create = (workers: number): Promise<Engine> => createEngine({ ...options, workers, memoryShares });
+	return {
+		own: await create(Math.max(1, options.workers)),
+		factoring: await create(programCount),
+		// The second run of a prime holds one of these for weeks.
+		checking: await create(programCount + 1),
+	};
+}
+
+async function prepare(worker: ProgramWorker, { emit, signal }: Dependencies): Promise<void> {
+	const { path, selfTest, minExponent } = worker.program;
+	if (worker.needsSelfTest) {
+		emit("program-self-test", { program: worker.name, exponent: selfTest });
+		await worker.selfTest(signal).catch((error: unknown) => {
+			if (!(error instanceof EngineError)) throw error;
+			const problem =
+				error instanceof ProgramError
+					? "failed its self-test, so check its driver and arguments"
+					: "left a proof in its self-test that the node could not check";
+			throw new CommandError(`${path} ${problem}: ${error.message}`);
+		});
+	}
+	emit("program-ready", { program: worker.name, path, from: minExponent });
+}
+
+/**
+ * The second run of a prime. Our engine has no save of a program's first run, and would repeat it.
+ * That is needed only if the Lucas-Lehmer test disagrees.
+ */
+async function confirm(engine: Engine, exponent: number, request: SearchOptions): Promise<TestResult> {
+	if (!engine.resumableKinds(exponent).includes("PRP")) {
+		const result = await engine.test(exponent, { ...request, kind: "LL", confirm: false });
+		if (result.prime) return result;
+	}
+	return engine.test(exponent, request);
+}
+
+function nameOf(program: Program, all: readonly Program[]): string {
+	const ofKind = all.filter(({ name }) => name === program.name);
+	return ofKind.length === 1 ? program.name : `${program.name} ${ofKind.indexOf(program) + 1}`;
+}
+
+function hasRecentProof(folder: TestFolder): boolean {
+	const file = folder.findProof();
+	return file !== undefined && Date.now() - statSync(file).mtimeMs < KEEP_PROOF_MS;
+}
+
+function sum(numbers: readonly number[]): number {
+	return numbers.reduce((total, number) => total + number, 0);
+}

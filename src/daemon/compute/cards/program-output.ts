@@ -1,0 +1,75 @@
+// Reads what another program prints or writes, in bounded memory however much that is.
+import { closeSync, fstatSync, openSync, readSync, truncateSync } from "node:fs";
+import { stripVTControlCharacters } from "node:util";
+import { attempt } from "../../../common/attempt.ts";
+
+/** Only the end of a longer line is kept. */
+const MAX_LINE_CHARACTERS = 1_000;
+/** Only this much of the end of a file is read at a time. */
+const MAX_READ_BYTES = 65_536;
+/** The log of a whole test of record size has about one megabyte. */
+const MAX_LOG_BYTES = 16 * 1_048_576;
+const QUOTED = { lines: 5, characters: 200 };
+
+/** Cuts text into lines without colour codes. A carriage return ends a line, too. */
+export class OutputLines {
+	readonly #onLine: (line: string) => void;
+	#pending = "";
+
+	constructor(onLine: (line: string) => void) {
+		this.#onLine = onLine;
+	}
+
+	add(text: string): void {
+		const lines = (this.#pending + text).split(/[\r\n]+/).map((line) => line.slice(-MAX_LINE_CHARACTERS));
+		this.#pending = lines.pop()!;
+		for (const line of lines) {
+			if (line !== "") this.#onLine(stripVTControlCharacters(line));
+		}
+	}
+
+	end(): void {
+		this.add("\n");
+	}
+}
+
+/** The latest different lines, for an error message. */
+export class LastLines {
+	readonly #lines = new Set<string>();
+
+	add(line: string): void {
+		if (line.trim() !== "") this.#lines.add(line.trim().slice(0, QUOTED.characters));
+		if (this.#lines.size > QUOTED.lines) this.#lines.delete(this.#lines.values().next().value!);
+	}
+
+	quote(): string {
+		return this.#lines.size === 0 ? "it printed nothing" : `its last lines: ${[...this.#lines].join(" | ")}`;
+	}
+}
+
+/** Returns a function that reports the lines that were added to a log since its last call. */
+export function followLog(path: string, onLine: (line: string) => void): () => void {
+	const lines = new OutputLines(onLine);
+	let position = 0;
+	return () => {
+		const { text, end } = readEnd(path, position);
+		position = end;
+		lines.add(text);
+		if (position > MAX_LOG_BYTES) attempt(() => truncateSync(path), undefined);
+	};
+}
+
+/** Reads what follows `position`, or from the start if the file has become shorter than that. */
+export function readEnd(path: string, position = 0): { readonly text: string; readonly end: number } {
+	const file = attempt(() => openSync(path, "r"), undefined);
+	if (file === undefined) return { text: "", end: position };
+	try {
+		const { size } = fstatSync(file);
+		const start = Math.max(size < position ? 0 : position, size - MAX_READ_BYTES);
+		const buffer = Buffer.alloc(size - start);
+		const count = attempt(() => readSync(file, buffer, { position: start }), 0);
+		return { text: buffer.toString("utf8", 0, count), end: start + count };
+	} finally {
+		closeSync(file);
+	}
+}

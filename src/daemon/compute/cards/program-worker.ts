@@ -1,0 +1,264 @@
+// One --program: it runs a test in that test's folder, measures the program's speed, and turns what
+// the program leaves into a result. Only a proof that our own engine has verified counts.
+import { hash } from "node:crypto";
+import { readFileSync, statSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../../common/attempt.ts";
+import { type Engine, NotAProofError, type ResidueResult, type WorkOptions } from "../../../engine/engine.ts";
+import { defaultPower } from "../../../engine/proof-power.ts";
+import { writeAtomicallySync } from "../../../platform/atomic-file.ts";
+import { rm } from "../../../platform/retrying-files.ts";
+import { candidatesAbove } from "../../../search/exponents.ts";
+import { looksLikeProofOf } from "../proofs/proof-header.ts";
+import { CardError, RunError } from "./program-error.ts";
+import type { Program } from "./recognise.ts";
+import { readResultLine, runProgram } from "./run-program.ts";
+import { REPORT_ITERATIONS } from "./settings.ts";
+import { TestFolder } from "./test-folder.ts";
+import { runTrial } from "./trial.ts";
+
+/** Until it is measured, a card is taken to be this many times as fast as one of our workers. */
+const TYPICAL_CARD_SPEEDUP = 30;
+/** Lines that arrive together say nothing about the speed. */
+const MIN_MEASURED_MS = 1_000;
+const STORE_INTERVAL_MS = 60_000;
+const DISK_CHECK_INTERVAL_MS = 5_000;
+/**
+ * By default a program may be silent for as long as our own engine needs for this many iterations.
+ * At the end it builds and checks its proof.
+ */
+const SILENCE = { iterations: 10 * REPORT_ITERATIONS, iterationsAtEnd: 5_000_000, minMs: 120_000 };
+
+export interface WorkerOptions {
+	/** The name of its kind, with a number if there are several. */
+	readonly name: string;
+	/** The node's folder. */
+	readonly dataDir: string;
+	readonly threads: number;
+	readonly throttle: number;
+	readonly nice: number;
+	/** Null for the default. */
+	readonly timeoutMs: number | null;
+	readonly processor: Pick<Engine, "estimateSeconds" | "verifyProof">;
+}
+
+interface Speed {
+	readonly exponent: number;
+	readonly msPerIteration: number;
+}
+
+export class ProgramWorker {
+	readonly name: string;
+	readonly program: Program;
+	/** The iterations that the program has reported since the node's start. */
+	squarings = 0;
+	/** The test that it is running. */
+	current: { readonly exponent: number; done: number } | undefined;
+	readonly #options: WorkerOptions;
+	/**
+	 * Holds its speed, and exists once it has passed its self-test. Another executable or other
+	 * arguments lead to another file.
+	 */
+	readonly #file: string;
+	#speed: Partial<Speed> | undefined;
+
+	constructor(program: Program, options: WorkerOptions) {
+		this.name = options.name;
+		this.program = program;
+		this.#options = options;
+		const { size, mtimeMs } = statSync(program.path);
+		const id = hash("sha256", JSON.stringify([this.name, program.path, program.extraArguments, size, mtimeMs]));
+		this.#file = join(options.dataDir, "programs", `${program.name}-${id.slice(0, 12)}.json`);
+		this.#speed = attempt(() => Object(JSON.parse(readFileSync(this.#file, "utf8"))), undefined);
+	}
+
+	get needsSelfTest(): boolean {
+		return this.#speed === undefined;
+	}
+
+	secondsPerTest(exponent: number): number {
+		const { exponent: measuredAt = 0, msPerIteration = 0 } = this.#speed ?? {};
+		// A small exponent uses only a part of a card, so a measurement holds only for similar ones.
+		const ratio = exponent / measuredAt;
+		if (ratio > 1 / 2 && ratio < 2) return (exponent * ratio * msPerIteration) / 1_000;
+		return this.#options.processor.estimateSeconds(exponent) / (this.program.usesCard ? TYPICAL_CARD_SPEEDUP : 1);
+	}
+
+	/** Rejects with EngineError unless the program proves a known prime. */
+	async selfTest(signal: AbortSignal): Promise<void> {
+		const { selfTest: exponent, saveFormat } = this.program;
+		const folder = new TestFolder(exponent, this.#file.replace(/\.json$/, "-self-test"));
+		await folder.untilUnused();
+		await folder.remove();
+		folder.write({ saveFormat, power: defaultPower(exponent), done: 0, seconds: 0 });
+		try {
+			const ending = await this.run(folder, signal, () => {});
+			const { prime, res64 } = await this.verify(folder, ending, { signal });
+			if (!prime) throw this.#failure(`the wrong residue ${res64}`, folder, ending);
+		} finally {
+			await folder.remove();
+		}
+		this.#speed = {};
+		this.#storeSpeed();
+	}
+
+	/**
+	 * Rejects with CardError unless the program can begin another test of about this size, which needs
+	 * as much of the card's memory. That tells a failing card from a failing test.
+	 */
+	async tryOut(size: number, signal: AbortSignal): Promise<void> {
+		const [exponent = size] = candidatesAbove(size);
+		const folder = new TestFolder(exponent, this.#file.replace(/\.json$/, "-trial"));
+		const options = { nice: this.#options.nice, timeoutMs: this.#timeoutMs(exponent, 0), signal };
+		const ending = await runTrial(this.program, folder, options);
+		if (ending !== undefined) throw new CardError(`${this.name} does not compute; ${ending}`);
+	}
+
+	/**
+	 * Begins or continues the test, whose state must have been written. Resolves with a description of
+	 * the program's end if it has left a complete proof, and otherwise rejects with
+	 * RunError, or with CardError if the disk is full.
+	 */
+	async run(folder: TestFolder, signal: AbortSignal, onIteration: (iteration: number) => void): Promise<string> {
+		// The program may have been stopped while it wrote its proof.
+		const partial = folder.findProof();
+		if (partial !== undefined) await rm(partial);
+		const doneBefore = folder.read()!.done;
+		const { ending, furthest } = await this.#follow(folder, signal, onIteration);
+		signal.throwIfAborted();
+		if (await hasCompleteProof(folder)) {
+			await folder.removeResidues();
+			return ending;
+		}
+		const what = folder.findProof() === undefined ? "no proof" : "an incomplete or unusable proof";
+		const hasResult = readResultLine(this.program, folder.path) !== "";
+		// After a result the program has deleted its saves. Otherwise they stay for the next attempt.
+		if (hasResult || (doneBefore === 0 && furthest === 0)) await folder.remove();
+		else this.checkDisk(folder);
+		if (hasResult) throw this.#failure(what, folder, ending);
+		if (furthest === 0) throw this.#failure(what, folder, ending, "nothing");
+		throw this.#failure(what, folder, ending, furthest / folder.exponent > doneBefore ? "further" : "same");
+	}
+
+	/** Throws CardError unless the program has room to save a begun test, and to write its proof. */
+	checkDisk(folder: TestFolder): void {
+		if (folder.hasRoom({ withProof: true })) return;
+		throw new CardError(
+			`${this.name} has no room to save M${folder.exponent}: free some of the disk of ${folder.path}`,
+		);
+	}
+
+	/**
+	 * The folder must have a complete proof. If that is wrong, the folder is removed. If our engine
+	 * fails, the proof stays for another check.
+	 */
+	async verify(folder: TestFolder, ending: string, options: WorkOptions): Promise<ResidueResult> {
+		const { exponent } = folder;
+		const discard = async (reason: string): Promise<never> => {
+			await folder.remove();
+			throw this.#failure(`a wrong proof (${reason})`, folder, ending);
+		};
+		const verdict = await this.#options.processor
+			.verifyProof(folder.findProof() ?? join(folder.path, "*.proof"), options)
+			.catch((error: unknown) => {
+				if (!(error instanceof NotAProofError)) throw error;
+				return discard(error.message);
+			});
+		if (verdict.refusal !== null) return discard(verdict.refusal);
+		if (verdict.base !== 3) return discard("peers accept only base 3");
+		const { prime, res64, proof } = verdict;
+		const history = { seconds: folder.read()?.seconds ?? 0, errors: 0, roundOff: 0, transformLength: 0 };
+		const report = reportIfAgreeing(readResultLine(this.program, folder.path), verdict);
+		const result = { exponent, kind: "PRP", iterations: exponent, prime, res64, proof } as const;
+		return { ...result, ...history, ...report, ...(prime && { isUnconfirmed: true }) };
+	}
+
+	async #follow(
+		folder: TestFolder,
+		signal: AbortSignal,
+		report: (iteration: number) => void,
+	): Promise<{ readonly ending: string; readonly furthest: number }> {
+		const { threads, throttle, nice } = this.#options;
+		const { exponent } = folder;
+		const state = folder.read()!;
+		const current = { exponent, done: state.done };
+		const startedAt = performance.now();
+		let storedAt = Number.NEGATIVE_INFINITY;
+		let furthest = 0;
+		const store = (): void => {
+			storedAt = performance.now();
+			const seconds = state.seconds + (storedAt - startedAt) / 1_000;
+			const done = furthest === 0 ? state.done : furthest / exponent;
+			attempt(() => folder.write({ ...state, done, seconds }), undefined);
+			this.#storeSpeed();
+		};
+		let first: { readonly iteration: number; readonly at: number } | undefined;
+		const onIteration = (iteration: number): void => {
+			const at = performance.now();
+			// The speed is measured again after the program has gone back.
+			if (first === undefined || iteration / exponent < current.done) first = { iteration, at };
+			furthest = Math.max(furthest, iteration);
+			this.squarings += Math.max(0, iteration - Math.round(current.done * exponent));
+			current.done = iteration / exponent;
+			if (at - first.at >= MIN_MEASURED_MS && !this.needsSelfTest) {
+				this.#speed = { exponent, msPerIteration: (at - first.at) / (iteration - first.iteration) };
+			}
+			if (at - storedAt >= STORE_INTERVAL_MS) store();
+			report(iteration);
+		};
+		const { path, extraArguments } = this.program;
+		const run = { exponent, power: state.power, folder: folder.path, path, extraArguments, threads, throttle };
+		// A program that cannot write a residue may go on, and then fail to build its proof days later.
+		const diskFull = new AbortController();
+		const diskTimer = setInterval(
+			() => folder.hasRoom({ withProof: false }) || diskFull.abort(),
+			DISK_CHECK_INTERVAL_MS,
+		);
+		const stop = AbortSignal.any([signal, diskFull.signal]);
+		const timeoutMsAt = (iteration: number): number => this.#timeoutMs(exponent, iteration);
+		this.current = current;
+		try {
+			const ending = await runProgram(this.program, run, { nice, signal: stop, timeoutMsAt, onIteration });
+			return { ending, furthest };
+		} finally {
+			clearInterval(diskTimer);
+			this.current = undefined;
+			store();
+		}
+	}
+
+	#timeoutMs(exponent: number, iteration: number): number {
+		const { timeoutMs, processor } = this.#options;
+		const isAtEnd = iteration + REPORT_ITERATIONS >= 0.99 * exponent;
+		const iterations = isAtEnd ? SILENCE.iterationsAtEnd : SILENCE.iterations;
+		return timeoutMs ?? Math.max(SILENCE.minMs, (1_000 * processor.estimateSeconds(exponent) * iterations) / exponent);
+	}
+
+	#storeSpeed(): void {
+		if (this.needsSelfTest) return;
+		attempt(() => writeAtomicallySync(this.#file, `${JSON.stringify(this.#speed)}\n`), undefined);
+	}
+
+	#failure(what: string, { exponent }: TestFolder, ending: string, reached: RunError["reached"] = "result"): RunError {
+		return new RunError(`${this.name} left ${what} for M${exponent}; ${ending}`, reached);
+	}
+}
+
+/** Whether the folder has a proof of the form that peers accept. It may still be wrong. */
+export async function hasCompleteProof(folder: TestFolder): Promise<boolean> {
+	const file = folder.findProof();
+	return file !== undefined && looksLikeProofOf(folder.exponent, file);
+}
+
+/** A result line that contradicts the proof is discarded. */
+function reportIfAgreeing(
+	programLine: string,
+	{ exponent, prime, res64 }: Pick<ResidueResult, "exponent" | "prime" | "res64">,
+): { programLine: string; shift: number } {
+	const line: Record<string, unknown> = attempt(() => Object(JSON.parse(programLine)), {});
+	const hasResidue = prime || String(line["res64"]).toUpperCase() === res64;
+	const agrees = Number(line["exponent"]) === exponent && line["status"] === (prime ? "P" : "C") && hasResidue;
+	if (!agrees) return { programLine: "", shift: 0 };
+	const shift = Number(line["shift-count"]);
+	return { programLine, shift: Number.isInteger(shift) && shift > 0 && shift < exponent ? shift : 0 };
+}

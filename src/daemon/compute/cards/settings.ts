@@ -1,0 +1,161 @@
+// Composes the arguments and the files for one run of a program. The node chooses the work, the
+// folders and the interval of progress lines. The user's tuning is kept where it suits the exponent;
+// elsewhere, as in the self-test, the program chooses its own transform. The user's files are read
+// again for each run, and are never changed.
+import { existsSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { attempt } from "../../../common/attempt.ts";
+import { encodingOf } from "../../../common/text-encoding.ts";
+import { largestExponentOf, suits } from "./transforms.ts";
+
+/** One start of a program, for a PRP test with a proof. */
+export interface Run {
+	readonly exponent: number;
+	readonly power: number;
+	/** The working directory. It is absolute, and holds no other test. */
+	readonly folder: string;
+	/** The executable, as the user has named it. */
+	readonly path: string;
+	readonly extraArguments: readonly string[];
+	readonly threads: number;
+	readonly throttle: number;
+}
+
+export interface Settings {
+	readonly args: readonly string[];
+	/** The files to write into the working directory, by name. An empty one is deleted. */
+	readonly files: Readonly<Record<string, string>>;
+}
+
+/** The programs report their progress at least this often. It divides each step of PRPLL's checks. */
+export const REPORT_ITERATIONS = 20_000;
+/** With this in its prime.txt, mprime contacts no server, asks nothing, and ends after its work. */
+export const MPRIME_OFFLINE = "UsePrimenet=0\nStressTester=0\nExitWhenOutOfWork=1\n";
+/** Options with which PRPLL would do other work or none, or use other folders. */
+export const PRPLL_REFUSED = /^-(dir|pool|prp|ll|proof|verify|iters|workers|\w*tune|info|version|h|-help)$/i;
+/** Three bits in each word of the smallest transform of PRPLL and Aevum. */
+export const MIN_TRANSFORM_EXPONENT = 786_433;
+/** PrMers has no transforms of radix 3 or 9 that suit lower exponents. */
+const MIN_PFA_EXPONENT = 10_627_319;
+/** A chain of links may be a loop. */
+const MAX_LINKS = 40;
+
+/** A word with a hyphen, followed by its values. */
+type Option = readonly [name: string, ...values: string[]];
+
+export function prpllSettings({ exponent, power, path, extraArguments }: Run): Settings {
+	const homes = foldersAlongLinks(path);
+	const ownConfig = readLines(homes, "config.txt");
+	// PRPLL reads the settings of a pool first, and its tune.txt only if there is no other.
+	const pool = ownConfig.flatMap(optionsInLine).findLast(([name]) => name === "-pool")?.[1];
+	const pools = pool === undefined ? [] : [pool];
+	const applies = ([name, value = ""]: Option): boolean => {
+		if (name === "-fft") return suits(exponent, largestExponentOf(value));
+		return name !== "-log" && !PRPLL_REFUSED.test(name);
+	};
+	// A line with "!" has definitions for one transform.
+	const filter = (line: string): string =>
+		line.startsWith("!") ? line : optionsInLine(line).filter(applies).flat().join(" ");
+	const config = [...readLines(pools, "config.txt"), ...ownConfig].map(filter);
+	const work = ["-prp", `${exponent}`, "-proof", `${power}`, "-log", `${REPORT_ITERATIONS}`];
+	return {
+		args: [...work, ...optionsIn(extraArguments).filter(applies).flat()],
+		files: {
+			"config.txt": textOf(config),
+			"tune.txt": textOf(tuningFor(exponent, readLines([...homes, ...pools], "tune.txt"))),
+		},
+	};
+}
+
+/** Each line is "COST TRANSFORM # LARGEST_EXPONENT", and PRPLL takes the first that is large enough. */
+function tuningFor(exponent: number, lines: readonly string[]): string[] {
+	const entries = lines.flatMap((line) => {
+		const [, transform, limit] = /^\s*[\d.]+\s+([^\s#]+)(?:\s*#\s*(\d+))?/.exec(line) ?? [];
+		if (transform === undefined) return [];
+		return { line, largest: limit === undefined ? largestExponentOf(transform) : Number(limit) };
+	});
+	const taken = entries.find(({ largest }) => largest === undefined || largest >= exponent);
+	return taken === undefined || suits(exponent, taken.largest) ? entries.map(({ line }) => line) : [];
+}
+
+export function prmersSettings({ exponent, power, path, extraArguments }: Run): Settings {
+	const hasAevum = exponent >= MIN_TRANSFORM_EXPONENT;
+	// PrMers ends if it is forced to use an engine or a transform that cannot do the exponent.
+	const adapt = (option: Option): readonly string[] => {
+		const [name, value = ""] = option;
+		if (name === "-kernelpath") return [name, resolveUsersPath(value, path)];
+		const isForced = /^-(aevum|aevum-fft|pfa(?!-off).*)$/.test(name);
+		if (!isForced) return option;
+		if (!hasAevum) return ["-engine-marin"];
+		const isSuitable = name === "-aevum-fft" ? suits(exponent, largestExponentOf(value)) : exponent >= MIN_PFA_EXPONENT;
+		return isSuitable ? option : ["-aevum"];
+	};
+	return {
+		args: [`${exponent}`, "-prp", "-proof", `${power}`, ...optionsIn(extraArguments).flatMap(adapt)],
+		files: {},
+	};
+}
+
+export function mprimeSettings({ exponent, power, folder, extraArguments, threads, throttle }: Run): Settings {
+	const settings = {
+		NumWorkers: 1,
+		CoresPerTest: threads,
+		ProofPower: power,
+		ProofPowerMult: 1,
+		AutoBench: 0,
+		// It inherits the priority of --nice, and must not bind itself to the cores of another mprime.
+		Nice: 0,
+		EnableSetPriority: 0,
+		EnableSetAffinity: 0,
+		...(throttle < 100 && { Throttle: throttle }),
+	};
+	const lines = Object.entries(settings).map(([name, value]) => `${name}=${value}`);
+	return {
+		// Our arguments come first, because mprime ignores all that follow a word without a hyphen.
+		args: ["-d", `-w${folder}`, ...extraArguments],
+		files: { "prime.txt": MPRIME_OFFLINE + textOf(lines), "worktodo.txt": `PRP=1,2,${exponent},-1\n` },
+	};
+}
+
+/** The folder of the path, followed by those of the files to which its symbolic links lead. */
+function foldersAlongLinks(path: string): string[] {
+	const folders: string[] = [];
+	for (let file: string | undefined = path; file !== undefined && folders.length < MAX_LINKS;) {
+		const link: string = file;
+		folders.push(dirname(link));
+		file = attempt(() => resolve(realpathSync(dirname(link)), readlinkSync(link)), undefined);
+	}
+	return folders;
+}
+
+/** The program runs in the folder of its test, where a relative path would lead nowhere. */
+function resolveUsersPath(relative: string, executable: string): string {
+	const candidates = [".", ...foldersAlongLinks(executable)].map((folder) => resolve(folder, relative));
+	return candidates.find((path) => existsSync(path)) ?? relative;
+}
+
+/** Reads the file in the first folder that has it. Throws if it is there, but cannot be read. */
+function readLines(folders: readonly string[], name: string): string[] {
+	const file = folders.map((folder) => join(folder, name)).find((path) => existsSync(path));
+	if (file === undefined) return [];
+	const bytes = readFileSync(file);
+	return new TextDecoder(encodingOf(bytes)).decode(bytes).split(/\r?\n/);
+}
+
+function optionsInLine(line: string): Option[] {
+	return optionsIn(line.replace(/(^|\s)#.*/, "").match(/\S+/g) ?? []);
+}
+
+function optionsIn(words: readonly string[]): Option[] {
+	const options: [string, ...string[]][] = [];
+	for (const word of words) {
+		const last = options.at(-1);
+		if (word.startsWith("-") || last === undefined) options.push([word]);
+		else last.push(word);
+	}
+	return options;
+}
+
+function textOf(lines: readonly string[]): string {
+	return lines.map((line) => (line === "" ? "" : `${line}\n`)).join("");
+}

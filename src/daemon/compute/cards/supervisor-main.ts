@@ -1,0 +1,52 @@
+// A process between the node and another program, which ensures that the program does not outlive
+// the node. Its standard input closes when the node wants the program to stop, or dies. It then sends
+// SIGINT, on which all the programs save, and later SIGKILL. The signals go to its whole process
+// group, so that they also reach a program behind a wrapper script. Until the program has ended, it
+// holds the lock of the working directory.
+import { spawn } from "node:child_process";
+import { basename } from "node:path";
+import { trySetPriority } from "../../../platform/priority.ts";
+import { lockWhenFree } from "./supervisor.ts";
+
+/** If the node does not read, as while it is suspended, further output is dropped. */
+const MAX_UNREAD_BYTES = 1_048_576;
+
+const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
+// If another host has taken the folder over, the program must not even save.
+const lock = await lockWhenFree(process.cwd(), exit);
+trySetPriority(Number(nice));
+// Given a path as its name, mprime would first enter that folder, which has its owner's settings.
+const child = spawn(path, args, { argv0: basename(path), stdio: ["ignore", "pipe", "pipe"], windowsHide: true });
+let isStopping = false;
+
+function signalAll(signal: NodeJS.Signals): void {
+	if (process.platform === "win32") child.kill();
+	else process.kill(-process.pid, signal);
+}
+
+function stop(): void {
+	if (isStopping) return;
+	isStopping = true;
+	signalAll("SIGINT");
+	setTimeout(exit, Number(graceMs));
+}
+
+function relay(data: Buffer): void {
+	if (process.stdout.writableLength < MAX_UNREAD_BYTES) process.stdout.write(data);
+}
+
+function exit(): void {
+	lock.release();
+	signalAll("SIGKILL");
+	process.exit();
+}
+
+// The output is relayed, since writing to a dead node would end the program before it has saved.
+process.stdout.on("error", () => {});
+for (const stream of [child.stdout, child.stderr]) stream.on("data", relay);
+child.on("error", (error) => process.stdout.write(`${error.message}\n`));
+child.on("close", (_code, signal) => {
+	process.stdout.write(signal === null || isStopping ? "" : `\n(ended by ${signal})\n`, exit);
+});
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, stop);
+process.stdin.on("close", stop).resume();

@@ -1,0 +1,79 @@
+// The working directory of one test by another program. Beside the program's own files it holds
+// test.json, with what the node needs to continue the test.
+import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
+import { join, resolve } from "node:path";
+import { attempt } from "../../../common/attempt.ts";
+import { writeAtomicallySync } from "../../../platform/atomic-file.ts";
+import { ensureFolder, rm } from "../../../platform/retrying-files.ts";
+import { lockWhenFree } from "./supervisor.ts";
+
+const STATE_FILE = "test.json";
+/** A save has up to three residues, and is written before the last one is deleted. */
+const RESIDUES_TO_SAVE = 4;
+/** Logs and settings need some room however small the residues are. */
+const MIN_FREE_BYTES = 65_536;
+
+export interface TestState {
+	/** See Program. */
+	readonly saveFormat: string;
+	/** It stays the same for the whole test, because it decides which residues the program stores. */
+	readonly power: number;
+	/** The share of the iterations that the program has reported. */
+	readonly done: number;
+	readonly seconds: number;
+}
+
+export class TestFolder {
+	readonly exponent: number;
+	readonly path: string;
+
+	constructor(exponent: number, path: string) {
+		this.exponent = exponent;
+		this.path = resolve(path);
+	}
+
+	/** Undefined if the test has not begun, or the file is damaged. */
+	read(): TestState | undefined {
+		const state: TestState = Object(attempt(() => JSON.parse(readFileSync(join(this.path, STATE_FILE), "utf8")), {}));
+		return [state.power, state.done, state.seconds].every(Number.isFinite) ? state : undefined;
+	}
+
+	write(state: TestState): void {
+		ensureFolder(this.path);
+		writeAtomicallySync(join(this.path, STATE_FILE), `${JSON.stringify(state)}\n`);
+	}
+
+	/** Whether the disk has room for a save, and perhaps the proof. True if the system cannot tell. */
+	hasRoom({ withProof }: { readonly withProof: boolean }): boolean {
+		const disk = attempt(() => statfsSync(this.path), undefined);
+		if (disk === undefined || disk.blocks === 0) return true;
+		const residues = RESIDUES_TO_SAVE + (withProof ? (this.read()?.power ?? 0) + 1 : 0);
+		return disk.bavail * disk.bsize >= MIN_FREE_BYTES + (residues * this.exponent) / 8;
+	}
+
+	/** The name is not known in advance, since a program may lower the power. */
+	findProof(): string | undefined {
+		return [this.path, join(this.path, "proof")].flatMap(pathsIn).find((path) => path.endsWith(".proof"));
+	}
+
+	/** Frees the gigabytes of residues that some programs leave behind. */
+	async removeResidues(): Promise<void> {
+		const residues = pathsIn(this.path).filter((path) => path.endsWith(".residues"));
+		for (const path of [...residues, join(this.path, `${this.exponent}`)]) {
+			await rm(path, { recursive: true, force: true });
+		}
+	}
+
+	/** Resolves when no program of an earlier run works here any more. */
+	async untilUnused(): Promise<void> {
+		if (existsSync(join(this.path, "lock.pid"))) (await lockWhenFree(this.path)).release();
+	}
+
+	remove(): Promise<void> {
+		return rm(this.path, { recursive: true, force: true });
+	}
+}
+
+function pathsIn(folder: string): string[] {
+	return attempt(() => readdirSync(folder), []).map((name) => join(folder, name));
+}

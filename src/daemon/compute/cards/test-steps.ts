@@ -1,0 +1,170 @@
+// The steps of one test with real programs and files, for the dispatcher, and their progress reports.
+// A program that ends early is started again here. If it does not get as far as an iteration, a trial
+// with another exponent shows whether the card or the test is at fault.
+import { type Engine, type OverallProgress, type TestProgress } from "../../../engine/engine.ts";
+import { explainFileError, isSystemError } from "../../../platform/file-error.ts";
+import { StorageError } from "../../../storage/types.ts";
+import type { Emit } from "../../logging/events.ts";
+import type { SearchOptions } from "../search-engine.ts";
+import type { Steps } from "./dispatcher.ts";
+import { CardError, ProgramError, RunError } from "./program-error.ts";
+import { hasCompleteProof, type ProgramWorker } from "./program-worker.ts";
+import type { TestFolder } from "./test-folder.ts";
+
+type Request = SearchOptions & Required<Pick<SearchOptions, "planProof">> & { readonly signal: AbortSignal };
+
+interface Dependencies {
+	/** Those that can test this exponent; at least one. */
+	readonly programs: readonly ProgramWorker[];
+	readonly own: Pick<Engine, "test">;
+	readonly factoring: Pick<Engine, "factorBeforeTest">;
+	readonly emit: Emit;
+}
+
+/** What a progress report says only about our own engine. */
+const UNKNOWN = { roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0 };
+/** PRPLL sets two damaged saves aside at each start, so a later start may find a good one. */
+const STARTS_ON_WORKING_CARD = 3;
+
+export async function stepsOfTest(
+	folder: TestFolder,
+	{ planProof, ...request }: Request,
+	{ programs, own, factoring, emit }: Dependencies,
+): Promise<Steps<ProgramWorker>> {
+	const { exponent } = folder;
+	const { signal, triedElsewhere, onOverall, onProgress } = request;
+	let { isBegun, suitable, doneBefore } = readProgress(folder, programs);
+	let lastRun = { worker: suitable[0]!, ending: "it is from an earlier run" };
+
+	function reportAhead(stage: Pick<OverallProgress, "stage" | "step" | "stageDone">): void {
+		const secondsOn = (worker: ProgramWorker): number => {
+			const { current } = worker;
+			const untilFree = current === undefined ? 0 : (1 - current.done) * worker.secondsPerTest(current.exponent);
+			return untilFree + (1 - doneBefore) * worker.secondsPerTest(exponent);
+		};
+		onOverall?.({
+			...stage,
+			exponent,
+			done: doneBefore,
+			// A waiting test makes no reports, but its end comes nearer.
+			get secondsToGo() {
+				return Math.min(...suitable.map(secondsOn));
+			},
+		});
+	}
+	const reportWaiting = (): void => reportAhead({ stage: "PRP", step: "waiting" });
+
+	function reportIteration(worker: ProgramWorker, iteration: number): void {
+		const seconds = worker.secondsPerTest(exponent);
+		const msPerIteration = (1_000 * seconds) / exponent;
+		const done = iteration / exponent;
+		onProgress?.({ exponent, kind: "PRP", iteration, iterations: exponent, msPerIteration, ...UNKNOWN });
+		onOverall?.({ exponent, stage: "PRP", done, secondsToGo: (1 - done) * seconds, program: worker.name });
+	}
+
+	function reportCheck(progress: Pick<TestProgress, "iteration" | "iterations" | "msPerIteration">): void {
+		const { iteration, iterations, msPerIteration } = progress;
+		const secondsToGo = ((iterations - iteration) * msPerIteration) / 1_000;
+		onOverall?.({ exponent, stage: "PRP", step: "proof", done: 1, stageDone: iteration / iterations, secondsToGo });
+	}
+
+	/** The proof is planned this late because the residues of the program's last test are gone by now. */
+	async function begin({ name, program: { minPower, saveFormat } }: ProgramWorker): Promise<void> {
+		await folder.remove();
+		const { power = 0 } = (await planProof(minPower)) ?? {};
+		if (power < minPower) {
+			throw new CardError(`${name} has no room for a proof of M${exponent}: free some disk, or raise --proof-disk`);
+		}
+		folder.write({ saveFormat, power, done: 0, seconds: 0 });
+	}
+
+	async function runOnce(worker: ProgramWorker): Promise<void> {
+		if (!isBegun || folder.read() === undefined) await begin(worker);
+		else worker.checkDisk(folder);
+		emit("program-started", { program: worker.name, exponent, folder: folder.path });
+		reportIteration(worker, Math.round(doneBefore * exponent));
+		try {
+			lastRun = { worker, ending: await worker.run(folder, signal, (count) => reportIteration(worker, count)) };
+		} finally {
+			({ isBegun, suitable, doneBefore } = readProgress(folder, programs));
+		}
+	}
+
+	async function runUntilProof(worker: ProgramWorker): Promise<void> {
+		for (let failedStarts = 0; ;) {
+			try {
+				return await runOnce(worker);
+			} catch (error) {
+				if (!signal.aborted) reportWaiting();
+				if (!(error instanceof RunError) || error.reached === "same" || error.reached === "result") throw error;
+				failedStarts = error.reached === "nothing" ? failedStarts + 1 : 0;
+				const hasGivenUp = failedStarts >= STARTS_ON_WORKING_CARD;
+				if (hasGivenUp && !isBegun) throw error;
+				if (failedStarts <= 1) emit("search-failed", { err: error });
+				if (failedStarts > 0) await worker.tryOut(exponent, signal);
+				if (hasGivenUp) await discardSaves(error);
+			}
+		}
+	}
+
+	async function discardSaves({ message }: RunError): Promise<void> {
+		const reason = `M${exponent} begins again, because its save fails on a card that can begin new tests`;
+		emit("search-failed", { err: new ProgramError(`${reason}: ${message}`) });
+		await folder.remove();
+		({ isBegun, suitable, doneBefore } = readProgress(folder, programs));
+	}
+
+	async function tryOut(worker: ProgramWorker): Promise<void> {
+		if (isBegun) worker.checkDisk(folder);
+		await worker.tryOut(exponent, signal);
+	}
+
+	/** What fails on the disk would fail in any test. */
+	function blameDisk({ name }: ProgramWorker): (error: unknown) => never {
+		return (error) => {
+			if (!isSystemError(error) && !(error instanceof StorageError)) throw error;
+			const reason = error instanceof StorageError ? error.message : explainFileError(error);
+			throw new CardError(`${name} cannot test M${exponent}: ${reason}`);
+		};
+	}
+
+	reportWaiting();
+	const isProved = await hasCompleteProof(folder);
+	return {
+		exponent,
+		signal,
+		get state() {
+			if (isProved) return "proved";
+			return isBegun ? "begun" : "new";
+		},
+		suits: (worker) => suitable.includes(worker),
+		factor: (depth, until) =>
+			factoring
+				.factorBeforeTest(exponent, { ...depth, triedElsewhere }, { signal: until, onOverall: reportAhead })
+				.finally(reportWaiting),
+		runOn: (worker) => runUntilProof(worker).catch(blameDisk(worker)),
+		tryOut: (worker) => tryOut(worker).catch(blameDisk(worker)),
+		async verify() {
+			const { worker, ending } = lastRun;
+			reportCheck({ iteration: 0, iterations: 1, msPerIteration: 0 });
+			const result = await worker.verify(folder, ending, { signal, onProgress: reportCheck });
+			emit("program-verified", { program: worker.name, exponent, res64: result.res64 });
+			return result;
+		},
+		async runOnProcessor() {
+			const proof = await planProof(0);
+			return own.test(exponent, { ...request, ...(proof && { proof }) });
+		},
+	};
+}
+
+/** A begun test suits only the programs that can read its saves. */
+function readProgress(
+	folder: TestFolder,
+	programs: readonly ProgramWorker[],
+): { isBegun: boolean; suitable: readonly ProgramWorker[]; doneBefore: number } {
+	const saved = folder.read();
+	const resuming = programs.filter(({ program }) => program.saveFormat === saved?.saveFormat);
+	if (resuming.length === 0) return { isBegun: false, suitable: programs, doneBefore: 0 };
+	return { isBegun: true, suitable: resuming, doneBefore: saved!.done };
+}

@@ -1,0 +1,25 @@
+// Chooses the engine for a node's search. The code for other programs is loaded only with --program.
+import type { NodeConfig } from "../config/options.ts";
+import { createEngine } from "../../engine/create-engine.ts";
+import type { Emit } from "../logging/events.ts";
+import type { ProgramEngineOptions } from "./cards/program-engine.ts";
+import type { SearchEngine } from "./search-engine.ts";
+
+/** `signal` shortens the start of a node that has been asked to stop. That node gets an idle engine. */
+export async function createSearchEngine(
+	{ program: commands, "program-timeout": timeoutMs }: NodeConfig,
+	options: ProgramEngineOptions,
+	emit: Emit,
+	signal: AbortSignal = new AbortController().signal,
+): Promise<SearchEngine> {
+	if (commands.length === 0) return createEngine(options);
+	const { recognise } = await import("./cards/recognise.ts");
+	const { createProgramEngine } = await import("./cards/program-engine.ts");
+	try {
+		const programs = await Promise.all(commands.map((command) => recognise(command, signal)));
+		return await createProgramEngine(options, { programs, timeoutMs, emit, signal });
+	} catch (error) {
+		if (!signal.aborted) throw error;
+		return createEngine({ ...options, workers: 0 });
+	}
+}

@@ -1,0 +1,396 @@
+// Runs the primality tests that the core requests on the engine (pools of compute processes), and
+// feeds the results back to the core. There are two kinds:
+// - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled
+//   test is never answered.
+// - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It
+//   has an engine of its own, so that it and the search do not wait for each other.
+// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times;
+// the final value (the residue) shows whether 2^p - 1 is prime.
+import type { NodeConfig } from "../config/options.ts";
+import { checksumOfResult } from "../../engine/checksums.ts";
+import type {
+	Engine,
+	OverallProgress,
+	ResidueResult,
+	Stage,
+	TestKind,
+	TestOptions,
+	TestProgress,
+	TestResult,
+	TriedElsewhere,
+} from "../../engine/engine.ts";
+import type { TestingState } from "../logging/observations.ts";
+import type { Input } from "../../search/core/events.ts";
+import { VERSION } from "../../platform/version.ts";
+import type { Verdict } from "../../protocol/base/events.ts";
+import { MAX_CHECK_SECONDS } from "../../protocol/limits.ts";
+import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { FailurePause } from "../../search/failure-pause.ts";
+import type { Provenance } from "../../search/provenance.ts";
+import type { Proof } from "../../search/payloads.ts";
+import type { ResidueOutcome, TestOutcome } from "../../search/shared/events.ts";
+import type { ProofFiles } from "./proofs/proof-files.ts";
+import type { SearchEngine, SearchOptions } from "./search-engine.ts";
+
+/**
+ * Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms.
+ */
+const MIN_ENGINE_EXPONENT = 1_300;
+/**
+ * The core requests only checks that should be short (secondsPerCheck), but the estimate may be
+ * wrong, or the machine busy.
+ */
+const CLAIM_TIMEOUT_MS = 300_000;
+/** A shorter test reports its progress within a second or so. */
+const MIN_SLOW_START_TEST_SECONDS = 3_600;
+
+interface RunningTest {
+	readonly exponent: number;
+	/**
+	 * The engine's latest reports: on the current stage (such as factoring or squaring), and on all
+	 * stages together.
+	 */
+	stageProgress?: TestProgress;
+	overallProgress?: OverallProgress;
+}
+
+interface SearchTest extends RunningTest {
+	readonly abort: AbortController;
+	result?: Promise<TestResult>;
+}
+
+interface Dependencies {
+	readonly config: Pick<NodeConfig, "kind" | "search" | "prove-above">;
+	readonly searchEngine: Pick<
+		SearchEngine,
+		"parallel" | "programs" | "test" | "resumableKinds" | "estimateSeconds" | "forgetFinishedTests"
+	>;
+	readonly checkEngine: Pick<Engine, "test">;
+	readonly proofs: Pick<ProofFiles, "plan" | "isBegun" | "addOwn" | "removeNew" | "drop">;
+	readonly feed: (input: Input) => void;
+	/**
+	 * How far others have already looked for factors, according to imported lists of GIMPS results.
+	 */
+	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
+	/** Whether the core has a result of this node's own test that shows a composite number. */
+	readonly isCompositeHere: (exponent: number) => boolean;
+	/** Called when a test of the search has ended with a residue, not with a factor. */
+	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
+	/** Called with each result of the engine, before the core gets the part that is published. */
+	readonly onResult?: (result: TestResult) => void;
+	readonly onFailure: (name: "search-failed" | "check-failed", error: Error) => void;
+}
+
+export class EngineAdapter {
+	testsDone = 0;
+	readonly #dependencies: Dependencies;
+	/**
+	 * An exponent can be in both collections, because the search may reach it while a claim of it is
+	 * being tested.
+	 */
+	readonly #searchTests = new Map<number, SearchTest>();
+	readonly #claimTests = new Set<RunningTest>();
+	readonly #failurePause = new FailurePause();
+	/**
+	 * The exponents of answered tests that have left their last save or their proof behind, so that a
+	 * crash before the result is stored loses neither.
+	 */
+	readonly #answered = new Set<number>();
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	/**
+	 * Answers with the input "tested" or "test-failed", unless the test is cancelled. isConfirmation:
+	 * the second run of a prime that is already published.
+	 */
+	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
+		const test = { exponent, abort: new AbortController() };
+		this.#searchTests.set(exponent, test);
+		void this.#runSearchTest(test, kind, isConfirmation);
+	}
+
+	cancel(exponent: number): void {
+		const test = this.#searchTests.get(exponent);
+		this.#searchTests.delete(exponent);
+		test?.abort.abort(new DOMException("the test is not wanted any more", "AbortError"));
+	}
+
+	cancelAll(): void {
+		for (const exponent of this.#searchTests.keys()) this.cancel(exponent);
+	}
+
+	/**
+	 * Deletes what the tests of these exponents have left behind; by default, what all have. Call it
+	 * once their results are stored. Otherwise the last save would answer a later test of the
+	 * exponent, and a wrong residue would confirm itself.
+	 */
+	async forget(exponents: Iterable<number> = this.#answered): Promise<void> {
+		const { searchEngine, proofs, onFailure } = this.#dependencies;
+		for (const exponent of exponents) {
+			if (!this.#answered.has(exponent)) continue;
+			await searchEngine.forgetFinishedTests(exponent).catch((error: Error) => onFailure("search-failed", error));
+			await proofs.removeNew((other) => other === exponent);
+			this.#answered.delete(exponent);
+		}
+	}
+
+	/** Answers with the input "verdict". */
+	check(exponent: number): void {
+		void this.#testClaim(exponent).then((answer) => this.#dependencies.feed({ type: "verdict", exponent, ...answer }));
+	}
+
+	/** The progress of a test of the search, from 0 to 1. */
+	shareDone(exponent: number): number {
+		return this.#searchTests.get(exponent)?.overallProgress?.done ?? 0;
+	}
+
+	/** The tests that have reported progress or will take long, for GET /state; those on programs first. */
+	running(): TestingState[] {
+		const { parallel } = this.#dependencies.searchEngine;
+		const searches = [...this.#searchTests.values()].flatMap(
+			(test, index) => testingState(test, "search") ?? (index < parallel ? this.#startingState(test) : null) ?? [],
+		);
+		searches.sort((a, b) => Number("program" in b) - Number("program" in a));
+		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
+	}
+
+	/**
+	 * Before its first report, a long test spends a while measuring the speed of the machine. Null
+	 * for a short test.
+	 */
+	#startingState({ exponent }: RunningTest): TestingState | null {
+		const secondsToGo = this.#dependencies.searchEngine.estimateSeconds(exponent);
+		if (secondsToGo < MIN_SLOW_START_TEST_SECONDS) return null;
+		return testingState(
+			{ exponent, overallProgress: { exponent, stage: "TF", step: "tuning", done: 0, secondsToGo } },
+			"search",
+		);
+	}
+
+	async #runSearchTest(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<void> {
+		const { searchEngine, proofs, feed, onResidue, onFailure } = this.#dependencies;
+		const { exponent } = test;
+		let result: TestResult;
+		let proof: Proof | undefined;
+		try {
+			// Assigned before the first await, so that a claim of the same exponent can wait for this
+			// result.
+			test.result = this.#compute(test, kind, isConfirmation);
+			result = await test.result;
+			const checksum = checksumOfResult(result);
+			if ("proof" in result && result.proof !== undefined) {
+				proof = await proofs.addOwn(
+					result.proof,
+					result.prime ? exponent : undefined,
+					result.programLine !== undefined,
+				);
+			}
+			// Other nodes would take a card's result, which has no shift, for one whose proof was checked.
+			if ("programLine" in result && proof === undefined) {
+				throw new Error(`the result of M${exponent} is withheld until its proof can be stored`);
+			}
+			// Storing a proof takes seconds at record size.
+			if (checksumOfResult(result) !== checksum) throw new Error(`M${exponent}: its result has changed in memory`);
+		} catch (error) {
+			if (!(error instanceof Error)) throw error;
+			if (this.#searchTests.get(exponent) !== test) return this.#removeUnusedProof(exponent);
+			onFailure("search-failed", error);
+			return this.#answerFailure(test);
+		}
+		this.#failurePause.onResult();
+		this.testsDone++;
+		this.#dependencies.onResult?.(result);
+		const outcome = outcomeOf(result, proof);
+		if (outcome.kind !== "factor") onResidue(exponent, outcome);
+		// The result of a cancelled test is not published, so no node will ask for its proof.
+		if (!this.#removeIfCurrent(test)) {
+			if (proof !== undefined) proofs.drop(proof.hash);
+			return this.#removeUnusedProof(exponent);
+		}
+		const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
+		// The second run of a prime needs the save of the first.
+		if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
+		feed({ type: "tested", exponent, outcome });
+	}
+
+	/** A test may have written its proof just before it was cancelled. Only one with a save can use that. */
+	#removeUnusedProof(exponent: number): Promise<void> {
+		const { searchEngine, proofs } = this.#dependencies;
+		const canContinue = (): boolean =>
+			this.#searchTests.has(exponent) || searchEngine.resumableKinds(exponent).length > 0;
+		return proofs.removeNew((other) => other === exponent && !canContinue());
+	}
+
+	#answerFailure(test: SearchTest): void {
+		const answer = (): void => {
+			if (this.#removeIfCurrent(test)) this.#dependencies.feed({ type: "test-failed", exponent: test.exponent });
+		};
+		const pauseMs = this.#failurePause.onFailure(performance.now());
+		if (pauseMs === 0) return answer();
+		const timer = setTimeout(answer, pauseMs);
+		test.abort.signal.addEventListener("abort", () => clearTimeout(timer));
+	}
+
+	/**
+	 * The second run of a prime takes as long as the first. A prime with a proof needs no second
+	 * opinion to be believed, so it is returned before that run.
+	 */
+	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
+		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
+		const { exponent, abort } = test;
+		const run = (request: SearchOptions): Promise<TestResult> =>
+			searchEngine.test(exponent, {
+				triedElsewhere: triedElsewhere(exponent),
+				signal: abort.signal,
+				...trackProgress(test),
+				...request,
+			});
+		if (isConfirmation) {
+			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
+		}
+		// An earlier run may have ended before it could delete the last save.
+		if (isCompositeHere(exponent)) this.#answered.add(exponent);
+		if (this.#answered.has(exponent)) await this.forget([exponent]);
+		const plan = await this.#chooseKindAndProof(exponent, kind);
+		if (plan.proof === undefined && plan.planProof === undefined) return run(plan);
+		const result = await run({ ...plan, confirm: false });
+		return result.prime && result.proof === undefined ? run({ kind: result.kind }) : result;
+	}
+
+	/** Removes a test that has ended. Returns false if it was cancelled meanwhile. */
+	#removeIfCurrent(test: SearchTest): boolean {
+		return this.#searchTests.get(test.exponent) === test && this.#searchTests.delete(test.exponent);
+	}
+
+	/**
+	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A
+	 * probable-prime test (PRP) can produce a proof, which spares other nodes the repetition of a
+	 * long test. In order of precedence: the core's request, an interrupted test that we can resume,
+	 * --kind, the duration.
+	 */
+	async #chooseKindAndProof(
+		exponent: number,
+		requestedKind: TestKind | undefined,
+	): Promise<Pick<SearchOptions, "kind" | "proof" | "planProof">> {
+		const { config, searchEngine, proofs } = this.#dependencies;
+		const seconds = searchEngine.estimateSeconds(exponent);
+		// Another program's result counts only with a proof, however short its test is.
+		if (requestedKind !== "LL" && searchEngine.programs?.accept(exponent) === true) {
+			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
+		}
+		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the
+		// estimate is only a guess, which must not cost a begun proof.
+		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
+		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
+		const resumableKinds = searchEngine.resumableKinds(exponent);
+		const resumableKind = resumableKinds.includes(preferredKind) ? preferredKind : resumableKinds[0];
+		const kind = requestedKind ?? resumableKind ?? preferredKind;
+		const proof = kind === "PRP" && isProofUseful ? await proofs.plan(exponent, seconds) : undefined;
+		return { kind, ...(proof && { proof }) };
+	}
+
+	/**
+	 * If the engine ran a new test for the claim, `outcome` is its result, which the node can publish
+	 * like a result of its search.
+	 */
+	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
+		const { checkEngine, searchEngine, onFailure } = this.#dependencies;
+		if (exponent < MIN_ENGINE_EXPONENT) {
+			this.testsDone++;
+			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
+		}
+		// If the search is testing the same exponent, we use its result, unless that test is cancelled
+		// or fails, or is still waiting for a worker.
+		const underWay = [...this.#searchTests.values()].slice(0, searchEngine.parallel);
+		const searchResult = await underWay.find((each) => each.exponent === exponent)?.result?.catch(() => undefined);
+		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
+		const test: RunningTest = { exponent };
+		this.#claimTests.add(test);
+		try {
+			const result = await checkEngine.test(exponent, {
+				signal: AbortSignal.timeout(CLAIM_TIMEOUT_MS),
+				...trackProgress(test),
+			});
+			this.testsDone++;
+			this.#dependencies.onResult?.(result);
+			return { verdict: result.prime ? "prime" : "composite", outcome: outcomeOf(result, undefined) };
+		} catch (error) {
+			if (!(error instanceof Error)) throw error;
+			onFailure("check-failed", error);
+			// Without a test we can still look the exponent up in the list of known Mersenne primes.
+			return { verdict: isKnownMersenne(exponent) ? "known" : "unverified", outcome: null };
+		} finally {
+			this.#claimTests.delete(test);
+		}
+	}
+}
+
+function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onOverall"> {
+	return {
+		onProgress: (progress) => (test.stageProgress = progress),
+		onOverall: (progress) => (test.overallProgress = progress),
+	};
+}
+
+function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
+	if ("factor" in result) {
+		return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
+	}
+	const { kind, res64, shift, isUnconfirmed } = result;
+	const published = proof && { proof, provenance: provenanceOf(result) };
+	return { kind, res64, shift, ...published, ...(isUnconfirmed && { isUnconfirmed }) };
+}
+
+function provenanceOf({ programLine, transformLength, errors, failedChecks = 0 }: ResidueResult): Provenance {
+	return programLine === undefined ? { version: VERSION, transformLength, errors, failedChecks } : { programLine };
+}
+
+/** Describes a running test for GET /state. Returns null before the engine's first report. */
+function testingState(
+	{ exponent, stageProgress, overallProgress }: RunningTest,
+	purpose: "search" | "claim",
+): TestingState | null {
+	if (stageProgress === undefined && overallProgress === undefined) return null;
+	// The search for small factors has only an overall report. Clients divide by `iterations`, so we
+	// give the number of squarings that will follow.
+	const { iteration, iterations, msPerIteration } = stageProgress ?? {
+		iteration: 0,
+		iterations: exponent,
+		msPerIteration: 0,
+	};
+	const eta =
+		stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
+	// A small exponent has only reports on its stage, which then stand for the whole test.
+	// "confirmation" is the second run that a prime needs.
+	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
+	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
+		stage,
+		done: iteration / iterations,
+		secondsToGo: eta,
+	};
+	return {
+		exponent,
+		purpose,
+		iteration,
+		iterations,
+		ms_per_iteration: msPerIteration,
+		eta: Number(eta.toFixed(1)),
+		stage: overall.stage,
+		step: overall.step ?? null,
+		stage_done: Number((overall.stageDone ?? overall.done).toFixed(6)),
+		done: Number(overall.done.toFixed(6)),
+		to_go: Number(overall.secondsToGo.toFixed(1)),
+		...(overallProgress?.program !== undefined && { program: overallProgress.program }),
+	};
+}
+
+/**
+ * Estimates the duration of check(). The special value 0 means "too long": the core then relies on
+ * the list of known primes instead.
+ */
+export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
+	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);
+	return seconds > MAX_CHECK_SECONDS ? 0 : seconds;
+}

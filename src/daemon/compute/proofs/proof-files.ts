@@ -1,0 +1,365 @@
+// The node's folder of proof files. A proof lets other nodes verify a long primality test in a
+// fraction of its time; they download it in pieces, by its SHA-256 hash. When the proofs take too
+// much space, some are deleted (prune-proofs.ts). That does not affect the results.
+// The files are:
+//   M<exponent>-<power>.new   made by a test of this node whose result is not stored yet
+//   <hash>.part               being downloaded from a peer, or verified; both continue after a restart
+//   <hash>.proof              complete, and offered to peers: our own, verified, or passed on without workers
+//   <hash>.own                marks a proof of this node, and says whether another program made it
+//   <hash>.verified           the residue that the proof was found to prove
+//   <hash>.sent               empty; a peer has confirmed that it has stored this proof of ours
+//   <hash>.exported           empty; `results --export` has copied the proof
+//   primes/M<exponent>.proof  a copy of the proof of a prime that this node has tested or verified; never deleted
+import { createHash } from "node:crypto";
+import { createReadStream, existsSync, readdirSync, statSync } from "node:fs";
+import { link, readdir, stat } from "node:fs/promises";
+import { dirname, join } from "node:path";
+import { pipeline } from "node:stream/promises";
+import {
+	EngineError,
+	type Engine,
+	type ProofOptions,
+	type ProofSummary,
+	type TestProgress,
+} from "../../../engine/engine.ts";
+import { MAX_PROOF_POWER, powerForSpeed, residueDiskBytes, residueFolder } from "../../../engine/proof-power.ts";
+import { planProof } from "../../../engine/proof-space.ts";
+import type { Input } from "../../../search/core/events.ts";
+import { isSystemError } from "../../../platform/file-error.ts";
+import {
+	copyFile,
+	ensureFolder,
+	open,
+	rename,
+	rm,
+	writeFile,
+	writeFileSync,
+} from "../../../platform/retrying-files.ts";
+import { retryAfterOutage, untilInReach } from "../../../platform/write-fence.ts";
+import { sync, syncFolder } from "../../../platform/atomic-file.ts";
+import { PROOF_PIECE_BYTES } from "../../../search/limits.ts";
+import type { Proof } from "../../../search/payloads.ts";
+import { isResidueOfPrime } from "../../../search/record.ts";
+import type { KeepOutcome, PartialDownload, ProofVerdict } from "../../../search/shared/events.ts";
+import { looksLikeProofOf, readBytes, readHeader } from "./proof-header.ts";
+import { BY_PROGRAM, type Marker, type PruneOptions, pruneProofs, removeProof } from "./prune-proofs.ts";
+import { attempt } from "../../../common/attempt.ts";
+
+/** Another program may fill the disk for a while, as a download or a backup does. */
+const SHORTAGE = { lookEveryMs: 60_000, lastingMs: 6 * 3_600_000 };
+
+interface ProofFilesOptions extends Partial<Pick<PruneOptions, "isChecked" | "emit">> {
+	/** A folder in the data folder of the engine that runs the tests. */
+	readonly folder: string;
+	/** How many tests share the disk. Default: 1. */
+	readonly workers?: number;
+	/**
+	 * Called for each planned proof. Power 0 means none, and `wanted` is the power if there were
+	 * room.
+	 */
+	readonly onPlan?: (plan: { exponent: number; power: number; wanted: number; disk_mb: number }) => void;
+	/**
+	 * Limits the stored proofs together, and separately the intermediate data of one running test.
+	 */
+	readonly maxBytes: number;
+	readonly engine: Pick<Engine, "verifyProof">;
+	readonly feed: (input: Input) => void;
+	readonly onFailure: (error: Error) => void;
+}
+
+export class ProofFiles {
+	/** How many proofs were kept beyond the limit when the last one was added. */
+	overLimit = 0;
+	readonly #options: ProofFilesOptions;
+	/** The hashes of the .part files. */
+	readonly #downloads: Set<string>;
+	/** Those of which a piece could not be written. */
+	readonly #incomplete = new Set<string>();
+	/** The latest report of each verification that the engine is running, by hash. */
+	readonly #progress = new Map<string, TestProgress>();
+	/** The downloads that are being verified, and whether they were dropped meanwhile. */
+	readonly #isDroppedDuringCheck = new Map<string, boolean>();
+	/** The .part files that earlier runs have left. The search continues or drops each. */
+	readonly interrupted: readonly PartialDownload[];
+	/**
+	 * The file operations of storePiece(), drop() and #makeRoom() run one after another. Resolves when the last
+	 * one has ended.
+	 */
+	#queue: Promise<void> = Promise.resolve();
+	readonly #closed = new AbortController();
+	/** Set while the disk is too full for all unexported proofs. */
+	#shortage: { readonly since: number; readonly timer: NodeJS.Timeout } | undefined;
+
+	constructor(options: ProofFilesOptions) {
+		this.#options = options;
+		const { folder } = options;
+		ensureFolder(folder);
+		this.#downloads = new Set(readdirSync(folder).flatMap((name) => /^(.+)\.part$/.exec(name)?.[1] ?? []));
+		this.interrupted = [...this.#downloads].map((hash) => ({ hash, bytes: statSync(this.#path(hash, "part")).size }));
+	}
+
+	/** Ends all waits for the disk. */
+	close(): void {
+		this.#closed.abort();
+		clearTimeout(this.#shortage?.timer);
+	}
+
+	/**
+	 * Plans the proof of a new test. With power n it is verified about 2^n times faster than the
+	 * test; a higher n needs more disk. Undefined if none fits.
+	 */
+	async plan(exponent: number, testSeconds: number, minPower = 0): Promise<ProofOptions | undefined> {
+		const { folder, maxBytes, workers = 1, onPlan } = this.#options;
+		await untilInReach(folder, this.#closed.signal);
+		const finished = this.#finishedProof(exponent);
+		if (finished !== undefined && finished.power >= minPower) return finished;
+		const wanted = Math.max(minPower, powerForSpeed(exponent, testSeconds));
+		const onWait = (reason: string): void => this.#options.onFailure(new Error(`M${exponent}: ${reason}`));
+		const request = { dataDir: dirname(folder), exponent, workers, wanted, maxBytes };
+		const { power } = await planProof({ ...request, patience: { signal: this.#closed.signal, onWait } });
+		onPlan?.({
+			exponent,
+			power,
+			wanted,
+			disk_mb: power === 0 ? 0 : Math.ceil(residueDiskBytes(exponent, power) / 1e6),
+		});
+		return power === 0 ? undefined : this.#planWith(exponent, power);
+	}
+
+	/** Whether an interrupted test has stored residues for its proof, or the proof itself. */
+	isBegun(exponent: number): boolean {
+		return (
+			existsSync(residueFolder(dirname(this.#options.folder), exponent)) || this.#finishedProof(exponent) !== undefined
+		);
+	}
+
+	#finishedProof(exponent: number): ProofOptions | undefined {
+		const plans = Array.from({ length: MAX_PROOF_POWER }, (_, index) => this.#planWith(exponent, index + 1));
+		return plans.find(({ file }) => existsSync(file));
+	}
+
+	#planWith(exponent: number, power: number): ProofOptions {
+		return { power, file: join(this.#options.folder, `M${exponent}-${power}.new`), waitsForDiskSpace: true };
+	}
+
+	/**
+	 * Stores the finished proof of one of our tests under its hash. Returns undefined if that fails.
+	 * `prime` is the exponent, if it gives one. The file also keeps its old name until removeNew(),
+	 * because after a crash the test continues from its last save and looks there.
+	 */
+	addOwn(proof: ProofSummary, prime?: number, isByProgram = false): Promise<Proof | undefined> {
+		const add = (): Promise<Proof> => this.#addOwn(proof, prime, isByProgram);
+		return retryAfterOutage(this.#options.folder, undefined, add).catch((error: unknown) => this.#report(error));
+	}
+
+	async #addOwn({ file, power }: ProofSummary, prime: number | undefined, isByProgram: boolean): Promise<Proof> {
+		const [{ size }, hash] = await Promise.all([stat(file), hashFile(file)]);
+		// The proof can be published even if the disk has no room for its copy or its marker.
+		const report = (error: unknown): undefined => this.#report(error);
+		if (prime !== undefined) await this.#keepForever(file, prime).catch(report);
+		await writeFile(this.#path(hash, "own"), isByProgram ? BY_PROGRAM : "").catch(report);
+		await addName(file, this.#path(hash, "proof"));
+		await this.#makeRoom();
+		return { power, bytes: size, hash };
+	}
+
+	/** Removes the .new files of the exponents whose tests will not be continued. */
+	async removeNew(isOver: (exponent: number) => boolean): Promise<void> {
+		const { folder } = this.#options;
+		try {
+			for (const name of await readdir(folder)) {
+				const exponent = /^M(\d+)-\d+\.new$/.exec(name)?.[1];
+				if (exponent !== undefined && isOver(Number(exponent))) await rm(join(folder, name), { force: true });
+			}
+		} catch (error) {
+			this.#report(error);
+		}
+	}
+
+	/**
+	 * Answers with the input "piece-read". The piece is in base64url, and empty if we do not have the
+	 * proof.
+	 */
+	readPiece(id: number, hash: string, offset: number): void {
+		void readBytes(this.#path(hash, "proof"), offset, PROOF_PIECE_BYTES)
+			.catch(() => Buffer.alloc(0))
+			.then((piece) => this.#options.feed({ type: "piece-read", id, bytes: piece.toString("base64url") }));
+	}
+
+	/** The exponents of this node's own proofs that no peer has confirmed, ascending. */
+	unsent(): Promise<number[]> {
+		return this.#exponentsWith((has) => has("own") && !has("sent"));
+	}
+
+	/** The same for the stored proofs that have not been exported, whoever made them. */
+	unexported(): Promise<number[]> {
+		return this.#exponentsWith((has) => !has("exported"));
+	}
+
+	async #exponentsWith(isWanted: (has: (marker: Marker) => boolean) => boolean): Promise<number[]> {
+		const names = new Set(await readdir(this.#options.folder).catch(() => []));
+		const exponents: number[] = [];
+		for (const hash of [...names].flatMap((name) => /^(.+)\.proof$/.exec(name)?.[1] ?? [])) {
+			if (!isWanted((marker) => names.has(`${hash}.${marker}`))) continue;
+			const header = await readHeader(this.#path(hash, "proof")).catch(() => null);
+			if (header !== null) exponents.push(header.exponent);
+		}
+		return exponents.sort((a, b) => a - b);
+	}
+
+	/** If the marker cannot be written, the proof counts as one that no peer has. */
+	markDelivered(hash: string): void {
+		if (!existsSync(this.#path(hash, "own")) || existsSync(this.#path(hash, "sent"))) return;
+		attempt(() => writeFileSync(this.#path(hash, "sent"), ""), undefined);
+	}
+
+	storePiece(hash: string, offset: number, base64url: string): void {
+		this.#downloads.add(hash);
+		this.#enqueue(async () => {
+			if (offset > 0 && this.#incomplete.has(hash)) return;
+			this.#incomplete.add(hash);
+			const piece = Buffer.from(base64url, "base64url");
+			await using file = await open(this.#path(hash, "part"), offset === 0 ? "w" : "r+");
+			const { bytesWritten } = await file.write(piece, 0, piece.length, offset);
+			if (bytesWritten === piece.length) this.#incomplete.delete(hash);
+		});
+	}
+
+	/**
+	 * Verifies a complete download, or else the stored file, and keeps it if it is valid. Answers with
+	 * the input "proof-checked".
+	 */
+	check(exponent: number, hash: string): void {
+		if (this.#downloads.has(hash)) this.#isDroppedDuringCheck.set(hash, false);
+		void this.#verify(exponent, hash)
+			.finally(() => {
+				const isDropped = this.#isDroppedDuringCheck.get(hash) === true;
+				this.#isDroppedDuringCheck.delete(hash);
+				if (isDropped && this.#downloads.has(hash)) this.drop(hash);
+			})
+			.catch((error: unknown): ProofVerdict => this.#report(error) ?? { type: "failed" })
+			.then((verdict) => this.#options.feed({ type: "proof-checked", exponent, verdict }));
+	}
+
+	/** The verifications whose progress the engine has reported. */
+	running(): Readonly<Record<"exponent" | "done" | "to_go", number>>[] {
+		return [...this.#progress.values()].map(({ exponent, iteration, iterations, msPerIteration }) => ({
+			exponent,
+			done: Number((iteration / iterations).toFixed(6)),
+			to_go: Math.round(((iterations - iteration) * msPerIteration) / 1_000),
+		}));
+	}
+
+	/**
+	 * Keeps a complete download if it has the right hash, without verifying the proof. Answers with
+	 * the input "proof-kept".
+	 */
+	keep(exponent: number, hash: string): void {
+		void this.#problemWith(hash)
+			.then(async (problem): Promise<KeepOutcome> => {
+				if (problem === null) await this.#offer(hash);
+				return problem ?? "kept";
+			})
+			.catch((error: unknown): KeepOutcome => this.#report(error) ?? "failed")
+			.then((outcome) => this.#options.feed({ type: "proof-kept", exponent, outcome }));
+	}
+
+	/** Deletes the download with this hash if there is one, otherwise the stored proof. */
+	drop(hash: string): void {
+		// A compute process is still reading the file.
+		if (this.#isDroppedDuringCheck.has(hash)) return void this.#isDroppedDuringCheck.set(hash, true);
+		const path = this.#path(hash, this.#downloads.delete(hash) ? "part" : "proof");
+		this.#enqueue(() => {
+			this.#incomplete.delete(hash);
+			return removeProof(path);
+		});
+	}
+
+	async #verify(exponent: number, hash: string): Promise<ProofVerdict> {
+		const isDownload = this.#downloads.has(hash);
+		const path = this.#path(hash, isDownload ? "part" : "proof");
+		const problem = await this.#problemWith(hash, path);
+		if (problem !== null) return { type: problem };
+		if (!(await looksLikeProofOf(exponent, path))) return { type: "false" };
+		const { base, refusal, res64 } = await this.#options.engine
+			.verifyProof(path, { onProgress: (progress) => this.#progress.set(hash, progress) })
+			.finally(() => this.#progress.delete(hash));
+		// Like GIMPS, all nodes test to base 3, so that their residues can be compared.
+		if (base !== 3 || refusal !== null) return { type: "false" };
+		// Without the marker, an export verifies the proof again.
+		await writeFile(this.#path(hash, "verified"), res64).catch((error: unknown) => this.#report(error));
+		if (isResidueOfPrime("PRP", res64)) {
+			await this.#keepForever(path, exponent).catch((error: unknown) => this.#report(error));
+		}
+		if (isDownload) await this.#offer(hash);
+		return { type: "holds", res64 };
+	}
+
+	/** Null if the download is on the disk and has this hash. */
+	async #problemWith(hash: string, path = this.#path(hash, "part")): Promise<"failed" | "wrong-file" | null> {
+		await this.#queue;
+		if (this.#incomplete.has(hash)) return "failed";
+		return (await hashFile(path)) === hash ? null : "wrong-file";
+	}
+
+	/** Makes a download available to peers, and durable: its source may then delete its own copy. */
+	async #offer(hash: string): Promise<void> {
+		const file = await open(this.#path(hash, "part"), "r+");
+		await sync(file).finally(() => file.close());
+		await rename(this.#path(hash, "part"), this.#path(hash, "proof"));
+		await syncFolder(this.#options.folder);
+		this.#downloads.delete(hash);
+		await this.#makeRoom();
+	}
+
+	async #keepForever(file: string, exponent: number): Promise<void> {
+		const folder = join(this.#options.folder, "primes");
+		ensureFolder(folder);
+		await copyFile(file, join(folder, `M${exponent}.proof`));
+	}
+
+	/** Two runs at once would delete each other's files. */
+	#makeRoom(): Promise<void> {
+		const { folder, maxBytes, workers = 1, isChecked = () => false, emit = () => {} } = this.#options;
+		this.#enqueue(async () => {
+			const since = this.#shortage?.since ?? performance.now();
+			clearTimeout(this.#shortage?.timer);
+			this.#shortage = undefined;
+			const isShortageLasting = (): boolean => {
+				this.#shortage ??= { since, timer: setTimeout(() => void this.#makeRoom(), SHORTAGE.lookEveryMs).unref() };
+				return performance.now() - since >= SHORTAGE.lastingMs;
+			};
+			this.overLimit = await pruneProofs({ folder, maxBytes, workers, isChecked, isShortageLasting, emit });
+		});
+		return this.#queue;
+	}
+
+	#path(hash: string, extension: "part" | "proof" | Marker): string {
+		return join(this.#options.folder, `${hash}.${extension}`);
+	}
+
+	#enqueue(action: () => Promise<void>): void {
+		this.#queue = this.#queue.then(action).catch((error: unknown) => this.#report(error));
+	}
+
+	/** Reports errors of the system and the engine, and rethrows bugs. */
+	#report(error: unknown): undefined {
+		if (!(error instanceof EngineError || isSystemError(error))) throw error;
+		this.#options.onFailure(error);
+	}
+}
+
+/** Gives a file a second name. A file system without hard links, such as FAT, gets a copy. */
+async function addName(file: string, path: string): Promise<void> {
+	await rm(path, { force: true });
+	await link(file, path)
+		.catch(() => copyFile(file, path))
+		// If there is no room for the copy, the new name matters more.
+		.catch(() => rename(file, path));
+}
+
+async function hashFile(path: string): Promise<string> {
+	const hash = createHash("sha256");
+	await pipeline(createReadStream(path), hash);
+	return hash.digest("base64url");
+}

@@ -1,0 +1,31 @@
+// Looks into a proof file without verifying it.
+import { stat } from "node:fs/promises";
+import { open } from "../../../platform/retrying-files.ts";
+
+/** See docs/design/engine.md. Files with several proofs have an x in POWER, and do not match. */
+const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M([1-9]\d*)\n/;
+const MAX_HEADER_BYTES = 256;
+
+/** All three numbers are 0 if the file has no such header. */
+export async function readHeader(path: string): Promise<Readonly<Record<"exponent" | "power" | "length", number>>> {
+	const start = await readBytes(path, 0, MAX_HEADER_BYTES);
+	const [header = "", power = 0, exponent = 0] = HEADER.exec(start.toString("latin1")) ?? [];
+	return { exponent: Number(exponent), power: Number(power), length: header.length };
+}
+
+/**
+ * A cheap check of header and size before the verification, which could take days if a peer sent us
+ * the proof of a much larger exponent.
+ */
+export async function looksLikeProofOf(exponent: number, path: string): Promise<boolean> {
+	const header = await readHeader(path);
+	const { size } = await stat(path);
+	// After the header come power + 1 residues of `exponent` bits each.
+	return header.exponent === exponent && size === header.length + (header.power + 1) * Math.ceil(exponent / 8);
+}
+
+export async function readBytes(path: string, offset: number, maxLength: number): Promise<Buffer> {
+	await using file = await open(path, "r");
+	const { buffer, bytesRead } = await file.read(Buffer.alloc(maxLength), 0, maxLength, offset);
+	return buffer.subarray(0, bytesRead);
+}

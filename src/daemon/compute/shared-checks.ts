@@ -1,0 +1,61 @@
+// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a
+// compute process of 20 MB for that at the same moment. So they send short tests to the cluster's
+// main process instead, which runs them in one shared process (teaching/cluster/shared-checks.ts). This
+// is the node's side. Outside a cluster it just passes each test to the node's own engine.
+import { once } from "node:events";
+import type { Engine, TestOptions, TestResult } from "../../engine/engine.ts";
+
+/** Longer tests would delay each other in the shared process, so each node runs them itself. */
+const MAX_SHARED_SECONDS = 5;
+
+export interface CheckRequest {
+	readonly type: "check";
+	readonly exponent: number;
+}
+
+export interface CheckAnswer extends CheckRequest {
+	/** Null if the test failed: the node then tests the exponent itself. */
+	readonly result: TestResult | null;
+}
+
+export class SharedChecks {
+	/** Set when the first message from a cluster arrives; null outside a cluster. */
+	sendToCluster: ((request: CheckRequest) => void) | null = null;
+	readonly #ownEngine: Engine;
+	/** Requests that wait for the cluster's answer, by exponent. */
+	readonly #pending = new Map<number, PromiseWithResolvers<TestResult>>();
+
+	constructor(ownEngine: Engine) {
+		this.#ownEngine = ownEngine;
+	}
+
+	test(exponent: number, options: TestOptions = {}): Promise<TestResult> {
+		const seconds = this.#ownEngine.estimateSeconds(exponent);
+		if (this.sendToCluster === null || seconds > MAX_SHARED_SECONDS) return this.#testHere(exponent, options);
+		const answer = this.#pending.get(exponent) ?? Promise.withResolvers();
+		this.#pending.set(exponent, answer);
+		this.sendToCluster({ type: "check", exponent });
+		options.onOverall?.({ exponent, stage: "LL", done: 0, secondsToGo: seconds });
+		return options.signal === undefined
+			? answer.promise
+			: Promise.race([answer.promise, rejectOnAbort(options.signal)]);
+	}
+
+	onAnswer({ exponent, result }: CheckAnswer): void {
+		this.#pending.get(exponent)?.resolve(result ?? this.#testHere(exponent));
+		this.#pending.delete(exponent);
+	}
+
+	/** The last save is deleted, since it would answer a later test even if its residue is wrong. */
+	async #testHere(exponent: number, options: TestOptions = {}): Promise<TestResult> {
+		const result = await this.#ownEngine.test(exponent, options);
+		// If that fails, the save is deleted later with other superseded ones.
+		await this.#ownEngine.forgetFinishedTests(exponent).catch(() => {});
+		return result;
+	}
+}
+
+async function rejectOnAbort(signal: AbortSignal): Promise<never> {
+	if (!signal.aborted) await once(signal, "abort");
+	throw signal.reason;
+}

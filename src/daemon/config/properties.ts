@@ -1,0 +1,51 @@
+// Reads the options of a table from a JavaScript object, as the library receives them. The values go
+// through the same parsers as the texts of a command line, and errors name them in camel case.
+import { didYouMean } from "../../common/closest-match.ts";
+import { describeValue } from "../../common/describe-value.ts";
+import { excerpt } from "../../common/printable-name.ts";
+import { type Config, type Options, readConfig, toKebabCase, UsageError } from "./reading.ts";
+import type { Parser } from "./values.ts";
+
+/** A table whose parsers take any JavaScript value. */
+export type TypedOptions = Readonly<Record<string, Options[string] & { readonly read: Parser<unknown> }>>;
+
+/**
+ * An option that is not among the properties comes from the config file, if there is one, or else has
+ * its default. Null means "none", so it suits only an option without a default. Throws UsageError.
+ */
+export function readProperties<Table extends TypedOptions>(table: Table, properties: object): Config<Table> {
+	const values: Record<string, unknown> = {};
+	for (const [property, value] of Object.entries(properties)) {
+		const name = toKebabCase(property);
+		const option = Object.hasOwn(table, name) ? table[name] : undefined;
+		if (option === undefined) {
+			const hint = didYouMean(property, Object.keys(table).map(toCamelCase));
+			throw new UsageError(`${excerpt(property)} is not an option of a node${hint}`);
+		}
+		if (value === undefined) continue;
+		try {
+			values[name] = value === null && option.fallback === undefined ? null : option.read(value);
+		} catch (error) {
+			throw new UsageError(`${property}: ${(error as Error).message}, not ${describeValue(value)}`);
+		}
+	}
+	return withPropertyNames(() => readConfig(table, { config: values["config"] ?? undefined }, {}, values));
+}
+
+/** Runs a check that is shared with the command line, and respells the options in its UsageError. */
+export function withPropertyNames<Result>(check: () => Result): Result {
+	try {
+		return check();
+	} catch (error) {
+		throw error instanceof UsageError ? new UsageError(respellOptions(error.message)) : error;
+	}
+}
+
+/** Turns each --data-dir in a text into `dataDir`. */
+export function respellOptions(text: string): string {
+	return text.replaceAll(/(?<!\S)--([a-z][a-z-]*)/g, (_, name: string) => `\`${toCamelCase(name)}\``);
+}
+
+export function toCamelCase(name: string): string {
+	return name.replaceAll(/-([a-z])/g, (_, letter: string) => letter.toUpperCase());
+}

@@ -1,0 +1,203 @@
+// Reads the options of a command, as described by a table such as those in options.ts. Each option
+// is taken from the first source that has it: the command line, the environment, the config file,
+// or the table's default. A bad value causes a UsageError that says what is wrong and what to give
+// instead.
+import { closestMatch, didYouMean } from "../../common/closest-match.ts";
+import { excerpt } from "../../common/printable-name.ts";
+import { explainFileError } from "../../platform/file-error.ts";
+import * as parse from "./values.ts";
+
+/** Wrong use of the command line. The process ends with exit code 2. */
+export class UsageError extends Error {
+	override readonly name = "UsageError";
+}
+
+interface Option<T> {
+	readonly help: string;
+	/** The heading under which the help lists the option. */
+	readonly group?: string;
+	/** The default value, as text. */
+	readonly fallback?: string;
+	/** Set for boolean options, which need no value on the command line. */
+	readonly isFlag?: true;
+	/** The value, as text, if the command line has the option without one. */
+	readonly bareValue?: string;
+	/** Joins the values of a repeated option, or of a list in the config file. Default: a comma. */
+	readonly separator?: string;
+	/** Parses the text: see values.ts. */
+	readonly read: (text: string) => T;
+}
+
+export type Options = Readonly<Record<string, Option<unknown>>>;
+
+/** Puts these options under one heading of the help. */
+export function optionGroup<const Table extends Options>(group: string, table: Table): Table {
+	const options = Object.entries(table).map(([name, option]) => [name, { ...option, group }]);
+	return Object.fromEntries(options);
+}
+
+export function flagOption(help: string) {
+	return { help, fallback: "false", isFlag: true, read: parse.flag } as const;
+}
+
+/**
+ * The values of all options in a table. An option without a default is null if it was not given.
+ */
+export type Config<Table extends Options> = {
+	readonly [Name in keyof Table]: Table[Name] extends { readonly fallback: string }
+		? ReturnType<Table[Name]["read"]>
+		: ReturnType<Table[Name]["read"]> | null;
+} & {
+	/** The names of the options that the user has set in any way, as opposed to defaults. */
+	readonly given: ReadonlySet<string>;
+};
+
+/** Returns the environment variable of an option: GIMPS_NODE_PING_EVERY for ping-every. */
+export function environmentName(name: string): string {
+	return `GIMPS_NODE_${name.toUpperCase().replaceAll("-", "_")}`;
+}
+
+/** The options on the command line by name, as yargs returns them. */
+type CommandLine = Readonly<Record<string, unknown>>;
+
+/** The text of an option, and where it came from, for error messages. */
+type OptionText = Readonly<Record<"source" | "text", string>>;
+
+/** Finds the text of each option that the user has set, without parsing it. */
+export function gatherOptions(
+	table: Options,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+): Map<string, OptionText> {
+	const fromFile =
+		"config" in table
+			? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config"))
+			: {};
+	const gathered = new Map<string, OptionText>();
+	for (const [name, { separator }] of Object.entries(table)) {
+		const sources = [
+			[`--${name}`, toText(commandLine[name], separator)],
+			[environmentName(name), fromEnvironment(environment, name)],
+			[`"${name}" in the config file`, fromFile[name]],
+		] as const;
+		const [source, text] = sources.find(([, candidate]) => candidate !== undefined) ?? [];
+		if (source !== undefined && text !== undefined) gathered.set(name, { source, text });
+	}
+	return gathered;
+}
+
+/** `parsed` holds values that need no parsing, and that take precedence over all sources. */
+export function readConfig<Table extends Options>(
+	table: Table,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+	parsed: Readonly<Record<string, unknown>> = {},
+): Config<Table> {
+	const gathered = gatherOptions(table, commandLine, environment);
+	const given = new Set([...gathered.keys(), ...Object.keys(parsed)].filter((name) => parsed[name] !== null));
+	const values: Record<string, unknown> = { ...parsed, given };
+	for (const [name, { read, fallback }] of Object.entries(table)) {
+		if (name in parsed) continue;
+		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
+		values[name] = text === undefined ? null : parseOption(read, { source, text });
+		// The values of a repeated option are joined with commas. That suits a list, but would silently
+		// change a name or a path.
+		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {
+			throw new UsageError(`--${name} is given more than once: remove all but one`);
+		}
+	}
+	return values as Config<Table>;
+}
+
+export function parseOption<T>(read: (text: string) => T, { source, text }: OptionText): T {
+	try {
+		return read(text);
+	} catch (error) {
+		throw new UsageError(
+			`${source}: ${error instanceof Error ? error.message : String(error)}, not "${excerpt(text)}"`,
+		);
+	}
+}
+
+/** An array, from a repeated option or the config file, becomes one text. */
+function toText(value: unknown, separator = ","): string | undefined {
+	if (value === undefined) return undefined;
+	if (Array.isArray(value)) return value.map(String).join(separator);
+	return typeof value === "string" ? value : JSON.stringify(value);
+}
+
+function readConfigFile(table: Options, pathText: string | undefined): Record<string, string> {
+	if (pathText === undefined) return {};
+	const path = parseOption(parse.path, { source: "--config", text: pathText });
+	let value: unknown;
+	try {
+		value = JSON.parse(parse.readTextFile(path));
+	} catch (error) {
+		throw new UsageError(`--config: cannot read the file: ${explainFileError(error, path)}`);
+	}
+	if (typeof value !== "object" || value === null || Array.isArray(value)) {
+		throw new UsageError(`--config: ${path} must hold one JSON object, such as {"port": 5001}`);
+	}
+	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
+	if (unknown !== undefined) {
+		const hint = didYouMean(toKebabCase(unknown), Object.keys(table));
+		throw new UsageError(`--config: ${path} holds "${excerpt(unknown)}", which is not an option here${hint}`);
+	}
+	const isNested = (option: unknown): boolean =>
+		[option].flat().some((item) => typeof item === "object" && item !== null);
+	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
+	if (nested !== undefined) {
+		throw new UsageError(
+			`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`,
+		);
+	}
+	// Programs that generate config files often write null for options that are not set.
+	const entries = Object.entries(value).filter(([, option]) => option !== null);
+	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));
+}
+
+const PREFIX = environmentName("");
+/**
+ * The variables that Kubernetes and Docker set for a service called gimps-node, such as
+ * GIMPS_NODE_SERVICE_HOST and GIMPS_NODE_PORT_5001_TCP_ADDR.
+ */
+const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)$/;
+/**
+ * Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets
+ * GIMPS_NODE_1_PORT. Neither means --port.
+ */
+const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
+
+/** Whether there is a GIMPS_NODE_ variable that is none of these options. */
+export function hasOtherVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): boolean {
+	const variables = new Set(optionNames.map(environmentName));
+	return Object.keys(environment).some((name) => name.startsWith(PREFIX) && !variables.has(name));
+}
+
+function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string | undefined {
+	const text = environment[environmentName(option)];
+	return text === undefined || SERVICE_ADDRESS.test(text) ? undefined : parse.withoutQuotes(text);
+}
+
+/**
+ * Returns the GIMPS_NODE_ variables that are not options, such as those that Kubernetes sets.
+ * Throws UsageError if one looks like a misspelt option.
+ */
+export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): string[] {
+	const variables = new Set(optionNames.map(environmentName));
+	return Object.entries(environment).flatMap(([name, text = ""]) => {
+		if (!name.startsWith(PREFIX)) return [];
+		if (SERVICE_ADDRESS.test(text)) return name;
+		if (variables.has(name)) return [];
+		const rest = name.slice(PREFIX.length);
+		const suggestion = SERVICE_VARIABLE.test(rest)
+			? undefined
+			: closestMatch(rest.toLowerCase().replaceAll("_", "-"), optionNames);
+		if (suggestion === undefined) return name;
+		throw new UsageError(`${name} in the environment is not an option (did you mean ${environmentName(suggestion)}?)`);
+	});
+}
+
+export function toKebabCase(name: string): string {
+	return name.replaceAll(/[A-Z]/g, (letter) => `-${letter.toLowerCase()}`);
+}

@@ -1,0 +1,108 @@
+// How commands reach a running node. Its folder `control`, which only its owner can open, leads to
+// two ways: a socket for commands on the same host (local-socket.ts), which works on a full disk, and
+// files for all others (request-files.ts).
+import { existsSync, mkdirSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import type { NodeState } from "../state/node-state.ts";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { rmSync } from "../../platform/retrying-files.ts";
+import { HEARTBEAT_MS, remoteHolder } from "../../storage/folder-lease.ts";
+import { StorageError } from "../../storage/types.ts";
+import { askBySocket, serveSocket } from "./local-socket.ts";
+import { askByFile, type Handler, serveFiles } from "./request-files.ts";
+
+export type Request =
+	| { readonly command: "state" | "pause" | "resume" }
+	| { readonly command: "leave"; readonly undo: boolean }
+	| { readonly command: "explain"; readonly exponent: number }
+	/** `target` is an exponent, or the name of a member. */
+	| { readonly command: "take-over"; readonly target: number | string }
+	/** Starts to fetch a key's proof from the peers. Refused if there is none. */
+	| {
+			readonly command: "download-proof";
+			readonly key: string;
+			readonly proof: Readonly<Record<"exponent" | "power" | "bytes", number> & { hash: string }>;
+	  }
+	/** Refused unless the node is still fetching or checking a proof for the exponent. */
+	| { readonly command: "is-fetching"; readonly exponent: number }
+	| { readonly command: "drop"; readonly exponent: number; readonly undo: boolean };
+
+export interface Answer {
+	readonly lines: readonly string[];
+	readonly isRefused?: boolean;
+	/** Set with a refusal that does not come from the node, because it could not be asked. */
+	readonly isUnreached?: boolean;
+	/** Set with a refusal that the other nodes of the folder would repeat. */
+	readonly isFinal?: boolean;
+	readonly state?: NodeState;
+	/** What `gimps-node work` gives in place of a state. */
+	readonly work?: unknown;
+}
+
+/** `expiresAt` is in Unix milliseconds, on the node's clock. */
+type SentRequest = Request & { readonly expiresAt: number };
+
+export const say = (...lines: readonly string[]): Answer => ({ lines });
+export const refuse = (line: string): Answer => ({ lines: [line], isRefused: true });
+
+const ANSWER_TIMEOUT_MS = 20_000;
+
+const channelOf = (folder: string): string => join(folder, "control");
+
+export function hasChannel(folder: string): boolean {
+	return existsSync(channelOf(folder));
+}
+
+/**
+ * Answers requests until the returned function is called. Those to an earlier run are discarded.
+ * `onFailure` gets the reason if the channel cannot be created.
+ */
+export function serveChannel(
+	folder: string,
+	answer: (request: Request) => Promise<Answer>,
+	onFailure: (reason: string) => void,
+): () => void {
+	const channel = channelOf(folder);
+	const remove = (): void => rmSync(channel, { recursive: true, force: true });
+	try {
+		remove();
+		mkdirSync(channel, { mode: 0o700 });
+	} catch (error) {
+		onFailure(describeFileError(error));
+		return () => {};
+	}
+	const handle: Handler = async (value) => {
+		if (typeof value !== "object" || value === null) return undefined;
+		const request = value as SentRequest;
+		// A command that was interrupted has left its request, which a suspended node finds much later.
+		if (Date.now() > request.expiresAt) return undefined;
+		return answer(request).catch((error: unknown) => refuse(describeFileError(error)));
+	};
+	const servers = [serveSocket(channel, handle), serveFiles(channel, handle)];
+	return () => {
+		for (const close of servers) close();
+		attempt(remove, undefined);
+	};
+}
+
+/** Null if the node does not answer in time, or `cancel` aborts first. Throws the system's errors. */
+export async function askNode(folder: string, request: Request, cancel?: AbortSignal): Promise<Answer | null> {
+	const channel = channelOf(folder);
+	const timeout = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
+	const signal = cancel === undefined ? timeout : AbortSignal.any([timeout, cancel]);
+	// The clock of another host may differ from ours, and its last heartbeat tells what it shows.
+	const remote = remoteHolder(folder);
+	const now = remote === undefined ? Date.now() : remote.time + HEARTBEAT_MS;
+	const sent: SentRequest = { ...request, expiresAt: now + ANSWER_TIMEOUT_MS };
+	let answer = remote === undefined ? await askBySocket(channel, sent, signal) : undefined;
+	if (answer === undefined) answer = await askByFile(channel, sent, signal);
+	return answer as Answer | null;
+}
+
+/** Any other error is a bug, and is rethrown. */
+function describeFileError(error: unknown): string {
+	if (error instanceof StorageError) return error.message;
+	if (isSystemError(error)) return explainFileError(error);
+	throw error;
+}

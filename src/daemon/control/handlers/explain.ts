@@ -1,0 +1,65 @@
+// The answer to `status --exponent`: the state of an exponent, and the reasons for it.
+import { formatTime } from "../../state/describe/overview-parts.ts";
+import { formatShare } from "../../state/reading.ts";
+import type { ExponentStatus } from "../../../search/shared/exponent-status.ts";
+
+const STATES: Readonly<Record<ExponentStatus["state"], string>> = {
+	none: "needs no test: its exponent is not prime",
+	refuted: "is composite, and needs no test",
+	factored: "has a factor, which this node has verified",
+	tested: "is composite, according to one test",
+	"double-checked": "is composite, and double-checked",
+	prime: "is prime, according to a trusted result",
+	open: "has no accepted result",
+	disputed: "is disputed: its results contradict each other",
+};
+
+interface Context {
+	readonly isListed: boolean;
+	readonly nameOf: (key: string) => string;
+}
+
+export function explainExponent(exponent: number, status: ExponentStatus, { isListed, nameOf }: Context): string[] {
+	const { state, begunFor, reservations } = status;
+	const isOpen = state === "open" || state === "disputed";
+	const reasons = status.results.map(({ key, kind, res64, isTrusted }) => {
+		if (kind === "factor") return `${nameOf(key)} has published a factor`;
+		return `${nameOf(key)}${isTrusted ? "" : ", not trusted yet,"} has published the ${kind} residue ${res64}`;
+	});
+	const hasResidue = state === "tested" || state === "double-checked" || state === "prime";
+	// A node tests the smallest exponents itself, and publishes no results for them.
+	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere) {
+		reasons.push("this node has not verified that");
+	}
+	if (!status.isInRange) reasons.push("it is outside this node's range");
+	if (isListed) reasons.push("an imported list calls it composite");
+	if (status.isLeftToOthers) reasons.push("this node has left its test to another node, and keeps its save");
+	else if (begunFor !== undefined) {
+		reasons.push(`this node has begun to ${begunFor === "own-block" ? "test" : "check"} it`);
+	}
+	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo takes that back`);
+	for (const { key, done, expiresAt } of reservations) {
+		reasons.push(
+			`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}; that expires on ${formatTime(expiresAt / 1_000)} unless it is renewed`,
+		);
+	}
+	if (isOpen && reservations.length === 0) {
+		for (const key of status.leasedBy) reasons.push(`${nameOf(key)} has leased its block`);
+	}
+	if (isOpen && status.isPostponed && begunFor === undefined) {
+		reasons.push("its test is postponed, since the published result may yet be confirmed");
+	}
+	if (status.isProofOffered && !status.isVerifiedHere && state !== "factored") {
+		reasons.push(
+			status.isProofMissing
+				? "waiting for its proof, which no peer has delivered"
+				: "a proof is on offer, which this node has not checked",
+		);
+	}
+	if (isOpen && reasons.length === 0) reasons.push("this node knows of nobody who has begun it");
+	const isHearsay = state === "double-checked" && !status.isVerifiedHere;
+	return [
+		`M${exponent} ${isHearsay ? "is composite, according to several other nodes" : STATES[state]}`,
+		...reasons.map((reason) => `  ${reason}`),
+	];
+}

@@ -1,0 +1,76 @@
+// Pauses a node's computations without the core's knowledge, so that the node stays connected and
+// keeps its reservations. A pause aborts each request, which makes the engine save it. Afterwards
+// the same request is made again, and continues from that save.
+import type { Engine } from "../../../engine/engine.ts";
+
+export class PauseGate {
+	#isPaused = false;
+	readonly #running = new Map<AbortController, Promise<unknown>>();
+	readonly #waiting = new Set<() => void>();
+
+	/** The number of requests that the engines have. In a pause, these are still being saved. */
+	get runningCount(): number {
+		return this.#running.size;
+	}
+
+	/** Returns an engine whose tests and checks of proofs obey this gate. */
+	guard<Guarded extends Engine>(engine: Guarded): Guarded {
+		return {
+			...engine,
+			test: (exponent, options) =>
+				this.#run(options?.signal, (signal) => engine.test(exponent, { ...options, signal })),
+			verifyProof: (file, options) =>
+				this.#run(options?.signal, (signal) => engine.verifyProof(file, { ...options, signal })),
+		};
+	}
+
+	/** Resolves when all requests have stopped. */
+	async pause(): Promise<void> {
+		this.#isPaused = true;
+		for (const abort of this.#running.keys()) abort.abort();
+		await Promise.allSettled(this.#running.values());
+	}
+
+	resume(): void {
+		this.#isPaused = false;
+		for (const wake of this.#waiting) wake();
+	}
+
+	async #run<Result>(
+		cancel: AbortSignal | undefined,
+		request: (signal: AbortSignal) => Promise<Result>,
+	): Promise<Result> {
+		for (;;) {
+			cancel?.throwIfAborted();
+			if (this.#isPaused) {
+				await this.#untilResumedOr(cancel);
+				continue;
+			}
+			const abort = new AbortController();
+			const onCancel = (): void => abort.abort(cancel?.reason);
+			cancel?.addEventListener("abort", onCancel);
+			try {
+				const result = request(abort.signal);
+				this.#running.set(abort, result);
+				return await result;
+			} catch (error) {
+				if (!abort.signal.aborted) throw error;
+			} finally {
+				this.#running.delete(abort);
+				cancel?.removeEventListener("abort", onCancel);
+			}
+		}
+	}
+
+	#untilResumedOr(cancel: AbortSignal | undefined): Promise<void> {
+		return new Promise((resolve) => {
+			const wake = (): void => {
+				this.#waiting.delete(wake);
+				cancel?.removeEventListener("abort", wake);
+				resolve();
+			};
+			this.#waiting.add(wake);
+			cancel?.addEventListener("abort", wake);
+		});
+	}
+}

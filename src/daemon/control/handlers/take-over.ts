@@ -1,0 +1,187 @@
+// The answer to `drop --take-over`: this node tests exponents that a member who has gone still
+// reserves. Nobody else has to agree, since other nodes leave a reserved exponent alone anyway.
+// If that member's folder lies beside this node's, its tests continue from their saves.
+import { basename, dirname } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../../common/attempt.ts";
+import type { NodeConfig } from "../../config/options.ts";
+import { type Answer, refuse, say } from "../channel.ts";
+import { describeWhereabouts, findOccupants, type Occupant } from "../occupants.ts";
+import { savedShares } from "../../../engine/saved-work.ts";
+import { explainFileError, isSystemError } from "../../../platform/file-error.ts";
+import type { ClubView } from "../../state/collect/club.ts";
+import { type Machine, machineLabels, machineNames } from "../../state/collect/roster.ts";
+import { formatShare } from "../../state/reading.ts";
+import { readPublicKey } from "../../../storage/identity.ts";
+import { type DaemonNode, nodeFolder } from "../../create-node.ts";
+
+/** Longer than it takes to notice a dead host, and shorter than the command waits. */
+const ANSWER_WITHIN_MS = 16_000;
+const STILL_BUSY = say(
+	'the node is still reading the other folder: keep that until the node logs "test taken over", or repeat this command to see the outcome',
+);
+
+/** The folder of another node in the same data folder. */
+interface Neighbour extends Occupant {
+	readonly key: string | undefined;
+	/** The saved share of each test, by exponent. */
+	readonly saves: ReadonlyMap<number, number>;
+}
+
+interface Start {
+	readonly savedShare: number;
+	readonly description: string;
+}
+
+export class TakeOver {
+	readonly #config: NodeConfig;
+	readonly #node: DaemonNode;
+	/** Requests run one after another, since two could copy the same files. */
+	#queue: Promise<unknown> = Promise.resolve();
+
+	constructor(config: NodeConfig, node: DaemonNode) {
+		this.#config = config;
+		this.#node = node;
+	}
+
+	/** `target` is an exponent, a member as `status` names it, or the name of a folder. */
+	request(target: number | string, view: ClubView): Promise<Answer> {
+		const answer = this.#queue.then(() => this.#takeAll(target, view));
+		this.#queue = answer;
+		return Promise.race([answer, sleep(ANSWER_WITHIN_MS, STILL_BUSY, { ref: false })]);
+	}
+
+	async #takeAll(target: number | string, view: ClubView): Promise<Answer> {
+		const neighbours = await findNeighbours(nodeFolder(this.#config));
+		const keys = keysCalled(String(target), view.machines);
+		const reserved = reservationsOfOthers(view).filter(({ exponent, key }) => exponent === target || keys.has(key));
+		// A short test is never reserved, and the reservation of a long one may have expired.
+		const saved = neighbours
+			.flatMap(({ name, key = "", saves }) =>
+				[...saves].filter(([exponent]) => exponent === target || name === target || keys.has(key)),
+			)
+			.filter(([exponent]) => !this.#node.core.isResolved(exponent));
+		const wanted = new Set([...reserved.map(({ exponent }) => exponent), ...saved.map(([exponent]) => exponent)]);
+		if (wanted.size === 0) {
+			const what =
+				typeof target === "number"
+					? `no other member reserves M${target}`
+					: `no member called ${target} reserves anything`;
+			return refuse(`${what} in this node's range: gimps-node status lists the reservations`);
+		}
+		const answers = await Promise.all(Array.from(wanted, (exponent) => this.#take(exponent, view, neighbours)));
+		const lines = answers.flatMap((answer) => answer.lines);
+		if (answers.every(({ isRefused }) => isRefused === true)) return { lines, isRefused: true, isFinal: true };
+		return say(
+			...lines,
+			"such a test runs as soon as a worker is free; if its member returns, whoever is further continues",
+		);
+	}
+
+	async #take(exponent: number, view: ClubView, neighbours: readonly Neighbour[]): Promise<Answer> {
+		const { feed, recorder } = this.#node;
+		if (this.#has(exponent)) return refuse(`the node has M${exponent} already`);
+		const nameOf = machineNames(view.machines);
+		const rivals = reservationsOfOthers(view).filter((each) => each.exponent === exponent);
+		const holders = rivals.map(({ key }) => view.machines.find((machine) => machine.key === key)!);
+		const connected = holders.find(({ isConnected }) => isConnected);
+		if (connected !== undefined) {
+			return refuse(
+				`M${exponent} stays with ${nameOf(connected)}, who is connected: gimps-node drop ${exponent} on that machine releases it`,
+			);
+		}
+		const ofHolders = neighbours.filter(({ key }) => rivals.some((rival) => rival.key === key));
+		const withSave = neighbours.filter(({ saves }) => saves.has(exponent));
+		const keeper = await findActive(rivals.length > 0 ? ofHolders : withSave);
+		if (keeper !== undefined) {
+			return refuse(
+				`M${exponent} stays with ${keeper.name} (${describeWhereabouts(keeper)}): stop or cancel that first`,
+			);
+		}
+		const sources = [...new Set([...withSave, ...ofHolders])];
+		let start: Start;
+		try {
+			start = await this.#adoptFurthest(exponent, sources);
+		} catch (error) {
+			if (!isSystemError(error)) throw error;
+			return refuse(`cannot copy the test of M${exponent}: ${explainFileError(error)}; then repeat this command`);
+		}
+		feed({ type: "take-over", exponent, savedShare: start.savedShare });
+		if (!this.#has(exponent)) {
+			return refuse(
+				`the node does not wait for the reservation of M${exponent}, and tests it in its turn; ${start.description}`,
+			);
+		}
+		const member = holders[0] === undefined ? sources[0]!.name : nameOf(holders[0]);
+		recorder.write("test-taken-over", { exponent, member });
+		const reported = rivals[0] === undefined ? "" : `, who last reported ${formatShare(rivals[0].done)}`;
+		return say(`the node has taken over M${exponent} from ${member}${reported}`, start.description);
+	}
+
+	#has(exponent: number): boolean {
+		const { clock, core } = this.#node;
+		const { begunFor, isLeftToOthers } = core.exponentStatus(clock.now(), exponent)!;
+		return begunFor !== undefined && !isLeftToOthers;
+	}
+
+	async #adoptFurthest(exponent: number, sources: readonly Neighbour[]): Promise<Start> {
+		const { adoptTest } = await import("../../../engine/adopt-test.ts");
+		const to = nodeFolder(this.#config);
+		const maxBytes = this.#config["proof-disk"] * 2 ** 30;
+		const ownShare = (await savedShares(to)).get(exponent) ?? 0;
+		const shareIn = ({ saves }: Neighbour): number => saves.get(exponent) ?? 0;
+		const continuing = (savedShare: number, name: string): Start => ({
+			savedShare,
+			description: `M${exponent} continues at ${formatShare(savedShare)}, from the save in ${name}`,
+		});
+		let obstacle: string | undefined;
+		for (const source of sources.toSorted((a, b) => shareIn(b) - shareIn(a))) {
+			if (ownShare > 0 && shareIn(source) <= ownShare) break;
+			const adoption = await adoptTest({ exponent, from: source.folder, to, maxBytes });
+			if ("done" in adoption) return continuing(adoption.done, source.name);
+			obstacle ??= adoption.obstacle;
+		}
+		if (ownShare > 0) return continuing(ownShare, basename(to));
+		obstacle ??= `no folder node-* in ${dirname(to)} has a save of it`;
+		return { savedShare: 0, description: `M${exponent} starts again from the beginning: ${obstacle}` };
+	}
+}
+
+async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
+	const { adoptableShares } = await import("../../../engine/adopt-test.ts");
+	const nodes = await findOccupants(
+		{ "data-dir": dirname(ownFolder) },
+		{ only: ({ kind, folder }) => kind === "node" && folder !== ownFolder },
+	);
+	return Promise.all(
+		nodes.map(async (node) => ({
+			...node,
+			key: attempt(() => readPublicKey(node.folder), undefined),
+			saves: await adoptableShares(node.folder),
+		})),
+	);
+}
+
+/** One of these that runs or waits in a queue. Only a missing heartbeat shows that another host has died. */
+async function findActive(neighbours: readonly Neighbour[]): Promise<Occupant | undefined> {
+	if (neighbours.length === 0) return undefined;
+	const folders = neighbours.map(({ folder }) => folder);
+	const watched = await findOccupants(
+		{ "data-dir": dirname(folders[0]!) },
+		{ awaitsHeartbeats: true, only: ({ folder }) => folders.includes(folder) },
+	);
+	return watched.find(({ state }) => state !== "stopped");
+}
+
+function keysCalled(name: string, machines: readonly Machine[]): Set<string> {
+	const namings = [machineNames(machines), machineLabels(machines)];
+	const called = machines.filter((machine) =>
+		namings.some((nameOf) => nameOf(machine).normalize() === name.normalize()),
+	);
+	return new Set(called.map(({ key }) => key));
+}
+
+function reservationsOfOthers({ machines, shared }: ClubView): ClubView["shared"]["reservations"] {
+	const others = new Set(machines.filter(({ trust }) => trust !== "own").map(({ key }) => key));
+	return shared.reservations.filter(({ key }) => others.has(key));
+}

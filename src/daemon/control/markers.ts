@@ -1,0 +1,31 @@
+// A wish of the user that must survive a restart is an empty file in the data folder.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { rmSync, syncFolderSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { isOutOfReach } from "../../platform/write-fence.ts";
+import { makeFolder } from "../../storage/data-folder.ts";
+import { StorageError } from "../../storage/types.ts";
+
+export type Marker = "paused" | "leaving";
+
+export function hasMarker(folder: string, marker: Marker): boolean {
+	return existsSync(join(folder, marker));
+}
+
+/** Returns the reason if the disk refuses. */
+export function setMarker(folder: string, marker: Marker, isSet: boolean): string | undefined {
+	if (hasMarker(folder, marker) === isSet && !isOutOfReach(folder)) return undefined;
+	try {
+		if (isSet) {
+			makeFolder(folder);
+			writeFileSync(join(folder, marker), "");
+		} else rmSync(join(folder, marker), { force: true });
+		syncFolderSync(folder);
+		return undefined;
+	} catch (error) {
+		if (error instanceof StorageError) return error.message;
+		if (isSystemError(error)) return explainFileError(error);
+		throw error;
+	}
+}

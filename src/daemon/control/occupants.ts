@@ -1,0 +1,158 @@
+// Says what a folder holds (nodes, `gimps-node work`, and the jobs of either), and where each of them
+// runs. Every command and every piece of advice starts from this answer. It changes nothing on the
+// disk, so it can be used on a cluster's login host at any time.
+import { existsSync, readdirSync, realpathSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+import { databasePath } from "../../storage/database.ts";
+import { isSilent, remoteHolder } from "../../storage/folder-lease.ts";
+import { isInUse } from "../../storage/idle-folders.ts";
+import { continues, type Job, lastJobIn, type QueuedJob, queuedJobs } from "./slurm-queue.ts";
+import { DATA_DIR, STATUS_FILE } from "./work-files.ts";
+
+interface Found {
+	readonly kind: "node" | "work";
+	/** As in "node-5001" or "work-3". The work in `dir` itself is called "work". */
+	readonly name: string;
+	/** The number in that name: a port, an --id, or the index of a job. */
+	readonly number: number | null;
+	/** Has its lock, its channel, its markers and its saves. For work, worktodo.txt is in the parent. */
+	readonly folder: string;
+}
+
+export interface Occupant extends Found {
+	readonly state: "here" | "elsewhere" | "queued" | "stopped";
+	/** The other host that runs it, or has left it locked. */
+	readonly host: string | undefined;
+	/** The Slurm job that used the folder last. */
+	readonly job: Job | undefined;
+	/** True for a stopped job that may yet wait in the queue, since Slurm cannot be asked from here. */
+	readonly mayBeQueued: boolean;
+}
+
+export interface Place {
+	/** The data folder of nodes, or the folder of one node. */
+	readonly "data-dir": string;
+	/** The folder of `work`, or of an array of it. Default: the parent of the data folder. */
+	readonly dir?: string | undefined;
+}
+
+interface Options {
+	/**
+	 * Whether to wait for a heartbeat of each other host, which takes seconds. Otherwise a process that
+	 * has crashed on another host counts as running there.
+	 */
+	readonly awaitsHeartbeats?: boolean;
+	/** Spares the others the look at their locks. */
+	readonly only?: (found: Found) => boolean;
+}
+
+/** Ordered by name. Empty if the folder is missing or cannot be read. */
+export async function findOccupants(place: Place, options: Options = {}): Promise<Occupant[]> {
+	const { "data-dir": dataDir, dir = dirname(dataDir) } = place;
+	const { awaitsHeartbeats = false, only = () => true } = options;
+	let queue: Promise<Job[] | undefined> | undefined;
+	const locate = async (found: Found): Promise<Occupant> => {
+		const { folder } = found;
+		const host = remoteHolder(folder)?.host;
+		const job = lastJobIn(folder);
+		const stopped: Occupant = { ...found, state: "stopped", host, job, mayBeQueued: false };
+		const hasCrashed = host !== undefined && awaitsHeartbeats && (await isSilent(folder));
+		if (!hasCrashed && isInUse(folder)) return { ...stopped, state: host === undefined ? "here" : "elsewhere" };
+		if (job === undefined) return stopped;
+		const jobs = await (queue ??= queuedJobs());
+		if (jobs === undefined) return { ...stopped, mayBeQueued: true };
+		return jobs.some((queued) => continues(queued, job)) ? { ...stopped, state: "queued" } : stopped;
+	};
+	return Promise.all([...nodesIn(dataDir), ...workIn(dir)].filter(only).map(locate));
+}
+
+/**
+ * The jobs of arrays that were submitted for this place, and have no folder of their own yet. `unplaced`
+ * has those whose folder follows neither from another job of their array, nor from their command.
+ */
+export async function findUnstartedJobs(
+	{ "data-dir": dataDir }: Place,
+	occupants: readonly Occupant[],
+): Promise<{ unstarted: Occupant[]; unplaced: Job[] }> {
+	const inArrays = occupants.filter(({ job, number }) => job?.index === String(number));
+	const byArray = new Map(inArrays.map((occupant) => [occupant.job!.id, occupant]));
+	const started = new Set(
+		occupants.filter((each) => each.job !== undefined || isRunning(each)).map(({ name }) => name),
+	);
+	const dir = attempt(() => realpathSync(dirname(dataDir)), undefined);
+	const unstarted: Occupant[] = [];
+	const unplaced: Job[] = [];
+	for (const job of (await queuedJobs()) ?? []) {
+		const sibling = byArray.get(job.id);
+		if (job.index === null || (sibling === undefined && job.workDir !== dir)) continue;
+		const found = sibling === undefined ? folderByCommand(job, dataDir) : folderBeside(sibling, job);
+		if (found === undefined) {
+			if (!inArrays.some((each) => continues(job, each.job!))) unplaced.push(job);
+		} else if (!started.has(found.name)) {
+			unstarted.push({ ...found, state: "queued", host: undefined, job, mayBeQueued: false });
+		}
+	}
+	return { unstarted, unplaced };
+}
+
+function folderBeside({ kind, folder }: Found, { index }: Job): Found {
+	if (kind === "node") return namedAfter(join(folder, "..", `node-${index}`), "node");
+	return workOfJob(join(folder, "../../..", `work-${index}`));
+}
+
+/** The folder that hunt.sbatch will choose. Undefined unless it is a default one. */
+function folderByCommand({ command, index }: QueuedJob, dataDir: string): Found | undefined {
+	if (basename(dataDir) !== DATA_DIR || / --(data-dir|dir|job)\b/.test(command)) return undefined;
+	if (/\.sbatch join /.test(command)) return namedAfter(join(dataDir, `node-${index}`), "node");
+	if (/\.sbatch work( |$)/.test(command)) return workOfJob(join(dirname(dataDir), `work-${index}`));
+	return undefined;
+}
+
+export function isRunning({ state }: Occupant): boolean {
+	return state === "here" || state === "elsewhere";
+}
+
+/** As in "runs on lab7", or "job 3 is in the queue". */
+export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant): string {
+	if (state === "here") return "runs here";
+	if (state === "elsewhere") return `runs on ${host}`;
+	const silence = host === undefined ? "" : `no sign of life from ${host}; `;
+	if (job === undefined || mayBeQueued) return `${silence}not running`;
+	return `${silence}job ${job.index ?? job.id} ${state === "queued" ? "is in the queue" : "is not in the queue"}`;
+}
+
+/** A folder that a user has renamed, such as node-sophie, counts if it has a database. */
+function nodesIn(dataDir: string): Found[] {
+	const hasDatabase = (folder: string): boolean => existsSync(databasePath(folder));
+	const nodes = pathsIn(dataDir, /^node-/)
+		.map((folder) => namedAfter(folder, "node"))
+		.filter(({ number, folder }) => number !== null || hasDatabase(folder));
+	return nodes.length === 0 && hasDatabase(dataDir) ? [namedAfter(dataDir, "node")] : nodes;
+}
+
+function workIn(dir: string): Found[] {
+	const jobs = pathsIn(dir, /^work-\d+$/).map(workOfJob);
+	const folder = join(dir, DATA_DIR);
+	const hasOwnWork = existsSync(join(dir, "worktodo.txt")) || existsSync(join(folder, STATUS_FILE));
+	return hasOwnWork ? [{ kind: "work", name: "work", number: null, folder }, ...jobs] : jobs;
+}
+
+function workOfJob(path: string): Found {
+	return { ...namedAfter(path, "work"), folder: join(path, DATA_DIR) };
+}
+
+function namedAfter(folder: string, kind: Found["kind"]): Found {
+	const name = basename(folder);
+	const digits = /^(?:node|work)-(\d+)$/.exec(name)?.[1];
+	return { kind, name, number: digits === undefined ? null : Number(digits), folder };
+}
+
+/** Shorter names come first, which orders numbers by their value. */
+function pathsIn(parent: string, pattern: RegExp): string[] {
+	const names = attempt(() => readdirSync(parent), []).filter((name) => pattern.test(name));
+	return names
+		.sort()
+		.sort((a, b) => a.length - b.length)
+		.map((name) => join(parent, name));
+}

@@ -1,0 +1,152 @@
+// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
+// named programs run, on battery, and on request.
+import { setTimeout as sleep } from "node:timers/promises";
+import type { Config } from "../config/reading.ts";
+import type { PAUSE_OPTIONS } from "../config/pauses.ts";
+import { hasMarker, setMarker } from "./markers.ts";
+import { type MachineProbes, machineProbes } from "../../platform/machine-probes.ts";
+import { slurmJob } from "../../platform/slurm.ts";
+import { watchFolder } from "../../platform/watch-folder.ts";
+import { isOutOfReach } from "../../platform/write-fence.ts";
+
+/** How often the options for pauses are checked, if any is given. */
+const CHECK_INTERVAL_MS = 10_000;
+/** How long the answer to the command pause waits for the work to be saved. */
+const SAVE_WAIT_MS = 5_000;
+
+interface PauseDependencies {
+	readonly dataDir: string;
+	/**
+	 * The number of our own computing threads, which are part of the system's load while the work is
+	 * not paused.
+	 */
+	readonly ownLoad: () => number;
+	/** Called when a pause begins. Saves the work, which can take minutes, and resolves with why that failed. */
+	readonly onPause: () => Promise<string | undefined>;
+	readonly onResume?: () => void;
+	/** What ends a pause by the user. */
+	readonly resumedBy?: string;
+	readonly log: (line: string) => void;
+	readonly machine?: MachineProbes;
+}
+
+export type Pauses = ReturnType<typeof createPauses>;
+
+export function createPauses(
+	config: Omit<Config<typeof PAUSE_OPTIONS>, "given">,
+	{
+		dataDir,
+		ownLoad,
+		onPause,
+		onResume,
+		resumedBy = "gimps-node resume, or SIGUSR1",
+		log,
+		machine = machineProbes(),
+	}: PauseDependencies,
+) {
+	const { hours, "pause-when-busy": busyLoad, "pause-on-battery": onBattery, "pause-while": programs } = config;
+	/** Why the work is paused; undefined while it is not. */
+	let reason: string | undefined;
+	let timer: NodeJS.Timeout | undefined;
+	/** Whether the user's pause was in effect at the last check(). */
+	let isUserPause = false;
+	let pauseCount = 0;
+	/** Resolves with the reason if the latest pause could not save the work. */
+	let saving = Promise.resolve<string | undefined>(undefined);
+	let stopWatching: (() => void) | undefined;
+	/** The user's wish, if the disk refuses to store it or it must end with this process. */
+	let unstoredWish: boolean | undefined;
+	const isPauseWanted = (): boolean =>
+		unstoredWish ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));
+	/** Returns the reason if the wish will not outlast this process. */
+	const storeWish = (isPause: boolean): string | undefined => {
+		const refusal = setMarker(dataDir, "paused", isPause);
+		unstoredWish = refusal === undefined ? undefined : isPause;
+		return refusal;
+	};
+
+	const findReason = (): string | undefined => {
+		if (isUserPause) return `until ${resumedBy}`;
+		if (hours !== null) {
+			const { from, to } = hours;
+			const time = machine.time();
+			const hour = Number.parseInt(time, 10);
+			// A range such as 22-6 crosses midnight.
+			const isWithin = from < to ? hour >= from && hour < to : hour >= from || hour < to;
+			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
+		}
+		const ourLoad = reason === undefined ? ownLoad() : 0;
+		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) {
+			return `other programs cause a load above ${busyLoad}`;
+		}
+		const program = machine.firstRunning(programs);
+		if (program !== undefined) return `${program} is running`;
+		return onBattery && machine.isOnBattery() ? "the machine runs on its battery" : undefined;
+	};
+	const save = async (): Promise<void> => {
+		const pause = ++pauseCount;
+		saving = onPause();
+		const isSaved = (await saving) === undefined;
+		// In the meantime this pause may have ended, and another one begun.
+		if (reason !== undefined && pause === pauseCount) {
+			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
+		}
+	};
+	const check = (): void => {
+		isUserPause = isPauseWanted();
+		const previous = reason;
+		reason = findReason();
+		if (reason !== undefined && previous === undefined) {
+			log(`pausing: ${reason}`);
+			void save();
+		}
+		if (reason === undefined && previous !== undefined) {
+			log("continuing");
+			onResume?.();
+		}
+	};
+	return {
+		get reason() {
+			return reason;
+		},
+		check,
+		start: (): void => {
+			check();
+			const hasOptions = hours !== null || busyLoad !== null || onBattery || programs.length > 0;
+			if (hasOptions) timer = setInterval(check, CHECK_INTERVAL_MS);
+			// A command that cannot reach this process leaves the marker instead.
+			stopWatching = watchFolder(dataDir, "paused", () => {
+				if (isPauseWanted() !== isUserPause) check();
+			});
+		},
+		stop: (): void => {
+			clearInterval(timer);
+			stopWatching?.();
+		},
+		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
+		obey: async (command: "pause" | "resume"): Promise<string> => {
+			const wasPaused = reason !== undefined;
+			const refusal = storeWish(command === "pause");
+			const caveat = refusal === undefined ? "" : `; a restart undoes that, because ${refusal}`;
+			check();
+			if (reason === undefined) return `${wasPaused ? "continues" : "was not paused"}${caveat}`;
+			if (command === "resume") return `stays paused by one of its options: ${reason}`;
+			const outcome = await Promise.race([
+				saving.then((failure) => `has paused${failure === undefined ? "" : `, but could not save (${failure})`}`),
+				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
+			]);
+			if (refusal !== undefined) return `${outcome}${caveat}`;
+			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;
+		},
+		/** Starts or ends the user's pause. */
+		toggle: (): void => {
+			const isPausing = !isPauseWanted();
+			// Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job.
+			const isForThisJob = isPausing && slurmJob() !== undefined;
+			if (isForThisJob) unstoredWish = true;
+			const refusal = isForThisJob ? undefined : storeWish(isPausing);
+			if (refusal !== undefined) log(`cannot save whether to pause: ${refusal}`);
+			check();
+		},
+	};
+}

@@ -1,0 +1,71 @@
+// Carries requests and answers as files in a folder: a command writes ID.request, and the node
+// replaces that with ID.answer. This reaches a node on another host or in another container, and it
+// is the only way that version 1.1.0 knows. It needs free space on the disk.
+import { randomUUID } from "node:crypto";
+import { closeSync, fchmodSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../common/attempt.ts";
+import { openSync, renameSync, rmSync } from "../../platform/retrying-files.ts";
+import { watchFolder } from "../../platform/watch-folder.ts";
+
+const FIRST_POLL_MS = 25;
+/** A command may wait for a thousand nodes on a shared disk. */
+const MAX_POLL_MS = 1_000;
+
+/** Resolves with the answer, or with undefined if the request gets none. */
+export type Handler = (request: unknown) => Promise<unknown>;
+
+/** Answers requests until the returned function is called. */
+export function serveFiles(channel: string, handle: Handler): () => void {
+	const serve = async (file: string): Promise<void> => {
+		const answer = await handle(attempt(() => take(file), undefined));
+		// If this fails, the command reports that it got no answer.
+		if (answer !== undefined) attempt(() => put(file.replace(/request$/, "answer"), answer), undefined);
+	};
+	return watchFolder(channel, ".request", () => {
+		for (const name of attempt(() => readdirSync(channel), [])) {
+			if (name.endsWith(".request")) void serve(join(channel, name));
+		}
+	});
+}
+
+/** Null if the channel is removed or the signal aborts first. The request is then withdrawn. */
+export async function askByFile(channel: string, request: unknown, signal: AbortSignal): Promise<unknown> {
+	const id = randomUUID();
+	const path = join(channel, id);
+	put(`${path}.request`, request);
+	for (let waitMs = FIRST_POLL_MS; !signal.aborted; waitMs = Math.min(1.5 * waitMs, MAX_POLL_MS)) {
+		await sleep(waitMs);
+		// NFS would remember for a while that a file with a given name was missing.
+		const names = attempt(() => readdirSync(channel), undefined);
+		if (names === undefined) break;
+		if (names.includes(`${id}.answer`)) return take(`${path}.answer`);
+	}
+	rmSync(`${path}.request`, { force: true });
+	return null;
+}
+
+function put(file: string, value: unknown): void {
+	const part = `${file}.part`;
+	const descriptor = openSync(part, "wx");
+	try {
+		try {
+			// The folder keeps others out. The node must be able to read a request of root, whatever its umask.
+			attempt(() => fchmodSync(descriptor, 0o644), undefined);
+			writeFileSync(descriptor, JSON.stringify(value));
+		} finally {
+			closeSync(descriptor);
+		}
+		renameSync(part, file);
+	} catch (error) {
+		rmSync(part, { force: true });
+		throw error;
+	}
+}
+
+function take(file: string): unknown {
+	const text = readFileSync(file, "utf8");
+	rmSync(file, { force: true });
+	return JSON.parse(text);
+}

@@ -1,0 +1,15 @@
+// Finds the address of the browser behind a request, to which limits and bans apply.
+import type { IncomingMessage } from "node:http";
+import { isIP } from "node:net";
+import { isLoopback, parseHost } from "../../common/address.ts";
+
+/**
+ * X-Forwarded-For is believed only from this machine: from a cluster, or a proxy such as nginx.
+ * Only its last entry counts, since the proxy has added that one; the client may have written the
+ * others.
+ */
+export function clientAddress({ socket, headers }: IncomingMessage): string {
+	const peer = parseHost(socket.remoteAddress ?? "") ?? "";
+	const forwarded = headers["x-forwarded-for"]?.toString().split(",").at(-1)?.trim() ?? "";
+	return isLoopback(peer) && isIP(forwarded) !== 0 ? (parseHost(forwarded) ?? peer) : peer;
+}

@@ -1,0 +1,208 @@
+// What a dashboard remembers, so that a page that is opened late can also show the past: how each
+// prime spread, and the speed of each node over time. It polls GET /finds of every node and
+// collects the answers (finds.ts); serve.ts sends each change to the browsers. The primes are also
+// written to a file, if one is given, so that they survive a restart of the dashboard.
+import { setTimeout as delay } from "node:timers/promises";
+import { attempt } from "../../common/attempt.ts";
+import { writeAtomically } from "../../platform/atomic-file.ts";
+import { readFile } from "../../platform/retrying-files.ts";
+import type { SeenFinds } from "../logging/observations.ts";
+import type { NodeState } from "../state/node-state.ts";
+import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "../logging/finds.ts";
+import type { Find } from "../logging/merge-finds.ts";
+import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
+import { fieldsOf, listOf } from "../../common/schema.ts";
+
+/**
+ * Polling is needed because a node sends no message when it confirms a prime. It is faster while
+ * somebody watches.
+ */
+const POLL_INTERVAL_MS = 5_000;
+const WATCHED_POLL_INTERVAL_MS = 2_000;
+const REQUEST_TIMEOUT_MS = 5_000;
+const FIRST_SAMPLE_INTERVAL_MS = 15_000;
+/**
+ * When there are this many samples, every second one is dropped and the interval doubles: to 30 s
+ * after 2 hours, to 1 min after 4 hours.
+ */
+const MAX_SAMPLES = 480;
+/**
+ * Smaller differences between two clocks are ignored, because a request cannot measure them
+ * reliably.
+ */
+const CLOCK_TOLERANCE_SECONDS = 1;
+
+/** The speed of all nodes at one moment. */
+export interface PaceSample {
+	/** Unix seconds. */
+	readonly at: number;
+	/**
+	 * Squarings per second of each node, in the order of the list of nodes; null for a node that
+	 * reported no speed.
+	 */
+	readonly squarings: readonly (number | null)[];
+}
+
+/** The whole history, or the part of it that has changed. */
+export interface HistoryPart {
+	readonly finds: readonly Find[];
+	readonly pace: readonly PaceSample[];
+}
+
+export class History {
+	readonly #nodes: WatchedNodes;
+	readonly #file: string | undefined;
+	readonly #finds = new Finds();
+	readonly #listeners = new Set<(change: HistoryPart) => void>();
+	/**
+	 * The revision in each node's last answer. The next request asks only for what has changed since
+	 * then.
+	 */
+	readonly #revisions = new Map<WatchedNode, number>();
+	readonly #closing = new AbortController();
+	readonly #closed: Promise<void>;
+	#samples: PaceSample[] = [];
+	#sampleIntervalMs = FIRST_SAMPLE_INTERVAL_MS;
+	#isDirty = false;
+
+	constructor(nodes: WatchedNodes, file?: string) {
+		this.#nodes = nodes;
+		this.#file = file;
+		nodes.onEvent = (event) => this.#onNodeEvent(event);
+		this.#closed = this.#pollUntilClosed();
+	}
+
+	get all(): HistoryPart {
+		return { finds: this.#finds.list(), pace: this.#samples };
+	}
+
+	/** Returns the function that unsubscribes. */
+	onChange(listener: (change: HistoryPart) => void): () => void {
+		this.#listeners.add(listener);
+		return () => this.#listeners.delete(listener);
+	}
+
+	/** Resolves when the file is written. Can be called repeatedly. */
+	close(): Promise<void> {
+		this.#closing.abort();
+		return this.#closed;
+	}
+
+	async #pollUntilClosed(): Promise<void> {
+		await this.#load();
+		let sampledAt = 0;
+		while (!this.#closing.signal.aborted) {
+			await Promise.all(this.#nodes.list.map((node) => this.update(node)));
+			if (Date.now() - sampledAt >= this.#sampleIntervalMs) {
+				sampledAt = Date.now();
+				await this.#sampleSpeed(sampledAt);
+			}
+			await this.#save();
+			const intervalMs = this.#listeners.size > 0 ? WATCHED_POLL_INTERVAL_MS : POLL_INTERVAL_MS;
+			await delay(intervalMs, undefined, { signal: this.#closing.signal, ref: false }).catch(() => {});
+		}
+		await this.#save();
+	}
+
+	/**
+	 * Does not wait for the next poll if a node has sent or received a PRIME, or has become
+	 * reachable.
+	 */
+	#onNodeEvent({ node, event, value }: MergedEvent): void {
+		const hasPrime =
+			event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
+		if (hasPrime || value["reachable"] === true) void this.update(node);
+	}
+
+	/**
+	 * Asks a node what it has seen of primes and test broadcasts since the last request, and adds
+	 * that to the history.
+	 */
+	async update(node: WatchedNode): Promise<void> {
+		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
+		const revision = this.#revisions.get(node) ?? 0;
+		const requestedAt = Date.now() / 1_000;
+		const answer = node.api?.view.finds(revision) ?? (await this.#fetch<SeenFinds>(node, `finds?after=${revision}`));
+		const now = Date.now() / 1_000;
+		if (answer === null || !Array.isArray(answer.finds) || node.id === null) return;
+		this.#revisions.set(node, answer.revision);
+		if (typeof answer.now === "number") updateClockOffset(node, answer.now, requestedAt, now);
+
+		const changedKeys = new Set<string>();
+		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
+			// A time that the offset would move into the future was recorded before the node's clock fell
+			// behind, so it needs no correction.
+			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
+			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
+			const key = seen && this.#finds.add(node.id, seen);
+			if (key !== null) changedKeys.add(key);
+		}
+		if (changedKeys.size === 0) return;
+		this.#isDirty = true;
+		this.#notify({ finds: [...changedKeys].flatMap((key) => this.#finds.get(key) ?? []), pace: [] });
+	}
+
+	async #sampleSpeed(nowMs: number): Promise<void> {
+		const states = await Promise.all(this.#nodes.list.map((node) => this.#fetchState(node)));
+		const sample = { at: nowMs / 1_000, squarings: states.map((state) => state?.search?.squarings_per_second ?? null) };
+		this.#samples.push(sample);
+		this.#notify({ finds: [], pace: [sample] });
+		if (this.#samples.length < MAX_SAMPLES) return;
+		this.#samples = this.#samples.filter((_, index) => index % 2 === 1);
+		this.#sampleIntervalMs *= 2;
+	}
+
+	#notify(change: HistoryPart): void {
+		for (const listener of this.#listeners) listener(change);
+	}
+
+	async #fetchState(node: WatchedNode): Promise<NodeState | null> {
+		return node.api?.view.state() ?? (await this.#fetch<NodeState>(node, "state"));
+	}
+
+	#fetch<Answer>({ url }: WatchedNode, path: string): Promise<Answer | null> {
+		return fetchJson<Answer>(
+			`${url}/${path}`,
+			AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
+		);
+	}
+
+	/** The file has one Find per line. Invalid lines are skipped. */
+	async #load(): Promise<void> {
+		if (this.#file === undefined) return;
+		const text = String(await readFile(this.#file).catch(() => ""));
+		for (const line of text.split("\n")) {
+			attempt(() => {
+				const find = readFind(JSON.parse(line));
+				// A cluster with other ids may have used this folder. Its primes are left out, so that the
+				// page shows when our nodes find them.
+				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) {
+					this.#finds.restore(find);
+				}
+			}, undefined);
+		}
+	}
+
+	async #save(): Promise<void> {
+		if (this.#file === undefined || !this.#isDirty) return;
+		this.#isDirty = false;
+		const primes = this.#finds.list().filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
+		const lines = primes.map((find) => `${JSON.stringify(find)}\n`);
+		// The history is not essential. If the disk is full, we try again after the next poll.
+		await writeAtomically(this.#file, lines).catch(() => {
+			this.#isDirty = true;
+		});
+	}
+}
+
+/**
+ * The node read `nodeTime` between our request and its answer. If it lies outside that interval,
+ * the distance to it is the error of the node's clock.
+ */
+function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
+	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
+	// A small change is ignored: with a slightly different timestamp, a message that we already have
+	// would look like a new one.
+	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
+	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
+}

@@ -1,0 +1,216 @@
+// The HTTP server underneath the routes (serve.ts) and the page for visitors (visitors.ts): limits,
+// security checks, and simple types for requests and responses. It uses node:http directly, because
+// the Request and Response classes of the fetch standard would cost each node 7 MB. Other websites
+// can neither read nor change anything: the Host header is checked against DNS rebinding, the
+// Origin header against request forgery.
+import { once } from "node:events";
+import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { type AddressInfo, isIP } from "node:net";
+import type { Duplex } from "node:stream";
+import { formatAddress, isLoopback } from "../../common/address.ts";
+
+/**
+ * Far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open
+ * files. WebSockets do not count.
+ */
+const MAX_CONNECTIONS = 128;
+/** A connection without a request within this time is closed. */
+const HEADERS_TIMEOUT_MS = 10_000;
+const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
+/**
+ * A connection on which no data moves for this long is closed, for example because the client has
+ * stopped reading.
+ */
+const IDLE_TIMEOUT_MS = 15_000;
+
+export interface HttpRequest {
+	readonly method: string;
+	/** The parts between the slashes, such as ["5001", "state"]. */
+	readonly path: readonly string[];
+	/** Includes the question mark. Empty if there is none. */
+	readonly query: string;
+	readonly headers: IncomingMessage["headers"];
+}
+
+export interface HttpResponse {
+	readonly status?: number;
+	readonly headers: Readonly<Record<string, string>>;
+	/**
+	 * A function writes the body piece by piece, and ends the response. The client may have
+	 * disconnected before.
+	 */
+	readonly body: string | Uint8Array | ((response: ServerResponse) => void);
+}
+
+export const NO_STORE = { "cache-control": "no-store" } as const;
+
+export function json(value: unknown, status = 200, headers: HttpResponse["headers"] = {}): HttpResponse {
+	return { status, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(value) };
+}
+
+export function text(body: string, status = 200): HttpResponse {
+	return { status, headers: { "content-type": "text/plain; charset=UTF-8" }, body };
+}
+
+export interface ServerOptions {
+	/** Address to listen on, such as 127.0.0.1. */
+	readonly host: string;
+	/** 0 means any free port. */
+	readonly port: number;
+	/** Further host names that this server answers to, without ports. */
+	readonly allowedHosts?: readonly string[];
+	/**
+	 * Only for the page for visitors: the value of --public-url. Requests for it are accepted, even
+	 * if a proxy has replaced their Host header.
+	 */
+	readonly publicUrl?: string | null;
+	/** Replaces MAX_CONNECTIONS. */
+	readonly maxConnections?: number;
+	/**
+	 * Called with the reason for each WebSocket that is refused. A browser does not show that to its
+	 * user.
+	 */
+	readonly onUpgradeRefused?: (reason: string) => void;
+	/** Called for each connection that is refused because there are too many. */
+	readonly onRefused?: () => void;
+	/**
+	 * Takes over a request for a WebSocket from a page of this server. Without it such requests are
+	 * refused.
+	 */
+	readonly upgrade?:
+		| ((request: HttpRequest, incoming: IncomingMessage, socket: Duplex, head: Buffer) => void)
+		| undefined;
+}
+
+export interface HttpServer {
+	/** Contains the actual port, and has no slash at the end. */
+	readonly url: string;
+	readonly close: () => Promise<void>;
+}
+
+/**
+ * Starts a server that passes each permitted request to `answer`. Rejects with the system's error,
+ * such as EADDRINUSE.
+ */
+export async function listen(
+	options: ServerOptions,
+	answer: (request: HttpRequest) => Promise<HttpResponse>,
+): Promise<HttpServer> {
+	const { host, upgrade } = options;
+	const server = createServer({
+		headersTimeout: HEADERS_TIMEOUT_MS,
+		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
+		// Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer.
+		shouldUpgradeCallback: ({ headers }) => headers.upgrade?.toLowerCase() === "websocket",
+	});
+	server.on("request", async (incoming, response) => {
+		// The client may disconnect at any time, which is not an error.
+		response.on("error", () => {});
+		try {
+			const request = parseRequest(incoming);
+			const reason = refusal(request, options);
+			writeResponse(response, reason === null ? await answer(request) : text(`${reason}\n`, 403));
+		} catch (error) {
+			// For example, a build or a virus scanner may have locked a file of the page. The node keeps
+			// running.
+			process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
+			if (response.headersSent) response.destroy();
+			else response.writeHead(500).end("this server could not answer\n");
+		}
+	});
+	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
+		// From here on node:http no longer handles errors of this socket, and an unhandled one would
+		// end the process.
+		socket.on("error", () => {});
+		const request = parseRequest(incoming);
+		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a
+		// POST request.
+		const reason = refusal({ ...request, method: "POST" }, options);
+		if (reason !== null) options.onUpgradeRefused?.(reason);
+		if (upgrade === undefined || reason !== null) return refuseUpgrade(socket, "403 Forbidden");
+		// WebSockets must not use up the connection limit, or they would lock out other clients.
+		// `upgrade` limits their number.
+		server.maxConnections++;
+		socket.once("close", () => server.maxConnections--);
+		upgrade(request, incoming, socket, head);
+	});
+	server.maxConnections = options.maxConnections ?? MAX_CONNECTIONS;
+	server.timeout = IDLE_TIMEOUT_MS;
+	server.on("drop", () => options.onRefused?.());
+	server.listen(options.port, host);
+	await once(server, "listening");
+	const { port } = server.address() as AddressInfo;
+	// If the server listens on all addresses, its URL has the loopback address.
+	const urlHost = host === "::" ? "::1" : host.replace(/^(0\.0\.0\.0)?$/, "127.0.0.1");
+	const close = async (): Promise<void> => {
+		if (!server.listening) return;
+		server.close().closeAllConnections();
+		await once(server, "close");
+	};
+	return { url: `http://${formatAddress({ host: urlHost, port })}`, close };
+}
+
+function writeResponse(response: ServerResponse, { status = 200, headers, body }: HttpResponse): void {
+	response.statusCode = status;
+	// HTTP/1.1 keeps connections open without this header, and some simple proxies wrongly forward it
+	// to their own clients.
+	response.removeHeader("connection");
+	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
+	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
+	if (headers["etag"] !== undefined && response.req.headers["if-none-match"] === headers["etag"]) {
+		response.writeHead(304).end();
+	} else if (typeof body === "function") body(response);
+	else response.end(body);
+}
+
+export function refuseUpgrade(socket: Duplex, status: string): void {
+	socket.end(`HTTP/1.1 ${status}\r\ncontent-length: 0\r\nconnection: close\r\n\r\n`, () => socket.destroy());
+}
+
+function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): HttpRequest {
+	// Requests through a proxy may contain the whole URL.
+	const [path = "", ...query] = url.replace(/^https?:\/\/[^/?]*/i, "").split("?");
+	return { method, path: path.split("/").slice(1), query: query.length === 0 ? "" : `?${query.join("?")}`, headers };
+}
+
+/** Returns the reason to refuse a request, in one line, or null to accept it. */
+export function refusal(
+	{ method, headers }: Pick<HttpRequest, "method" | "headers">,
+	options: Omit<ServerOptions, "port">,
+): string | null {
+	const { host, origin, "sec-fetch-site": site } = headers;
+	const name = hostName(host);
+	const publicUrl = URL.parse(options.publicUrl ?? "");
+	if (name === null || (name !== publicUrl?.hostname && !isAllowedHost(name, options))) {
+		const option = options.publicUrl === undefined ? `--http-allow ${name}` : "--public-url and the URL of this page";
+		const remedy = name === null || isLoopback(options.host) ? "" : `; give its address, or start it with ${option}`;
+		return `refused: this server does not answer to the host ${JSON.stringify(host ?? "")}${remedy}`;
+	}
+	if (method === "GET" || method === "HEAD") return null;
+	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin ?? "")?.[1]?.toLowerCase();
+	if (origin !== undefined && originHost !== host?.toLowerCase() && origin !== publicUrl?.origin) {
+		return "refused: a page from another origin may not change this node";
+	}
+	if (site !== undefined && site !== "same-origin" && site !== "none") {
+		return "refused: a page from another site may not change this node";
+	}
+	return null;
+}
+
+/**
+ * DNS rebinding always uses a name, so a server that other machines can reach also accepts any IP
+ * address.
+ */
+function isAllowedHost(name: string, { host, allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
+	if (isLoopback(name) || allowedHosts.some((allowed) => allowed.toLowerCase() === name)) return true;
+	return !isLoopback(host.toLowerCase()) && (name === host.toLowerCase() || isIP(name) !== 0);
+}
+
+/**
+ * Returns the host of a Host header in lower case, without port and brackets, or null if the header
+ * is missing or malformed.
+ */
+function hostName(host: string | undefined): string | null {
+	const match = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/i.exec(host ?? "");
+	return (match?.[1] ?? match?.[2])?.toLowerCase() ?? null;
+}

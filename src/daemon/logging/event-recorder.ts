@@ -1,0 +1,219 @@
+// Observes a daemon: the driver passes each output of the core to performed(), which turns it into
+// events, counters, and entries of the message log that the HTTP API serves. It never influences
+// the node. A protocol violation by a peer is called a "fault" in outputs, logs and metrics.
+import { sourceOf } from "../../common/address.ts";
+import type { ConnectionInfo } from "../../common/connection.ts";
+import { dropOldest } from "../../common/drop-oldest.ts";
+import type { MessageEntry } from "./observations.ts";
+import { KEY_REASONS } from "../../net/handshake.ts";
+import type { Output } from "../../search/core/events.ts";
+import type { Recipient } from "../../protocol/events.ts";
+import type { AnyMessage } from "../../protocol/messages/kinds.ts";
+import type { Emit } from "./events.ts";
+import { clockLagMs, unixSeconds } from "../../peer/system-clock.ts";
+import { LOG_LINES, shortKey } from "./log-lines.ts";
+import { increment, MessageLog } from "./message-log.ts";
+import { SearchRate } from "./search-rate.ts";
+
+/**
+ * How often we warn about a host that keeps connecting with the wrong network key. It may be one of
+ * the operator's own machines, set up wrongly.
+ */
+const WRONG_KEY_WARNING_INTERVAL_MS = 3_600_000;
+const MAX_WRONG_KEY_HOSTS = 1_024;
+
+/** Single messages are only counted, unless somebody can see them. */
+interface Options {
+	/** Whether they go into the message log, which only the HTTP API shows. */
+	readonly keepsMessages: boolean;
+	/** Whether each is an event. */
+	readonly emitsMessages: boolean;
+}
+
+const EVERYTHING: Options = { keepsMessages: true, emitsMessages: true };
+
+export class EventRecorder {
+	readonly messageLog = new MessageLog();
+	readonly searchRate = new SearchRate();
+	/** Emits an event. */
+	readonly write: Emit;
+	readonly #now: () => number;
+	readonly #options: Options;
+	/** When we last warned about each host with the wrong network key, oldest first. */
+	readonly #wrongKeyWarnings = new Map<string, number>();
+
+	constructor(emit: Emit, now: () => number, options: Options = EVERYTHING) {
+		this.#options = options;
+		this.write = emit;
+		this.#now = now;
+	}
+
+	/** `at` is a time on the daemon's clock from shortly before the output was performed. */
+	performed(output: Output, at: number): void {
+		const { messageLog } = this;
+		switch (output.type) {
+			case "message-received":
+				return this.#onReceived(output.message, output.duplicate, unixSeconds(at));
+			case "send":
+				return this.#onSent(output.message, output.to, at);
+			// The node has accepted a prime, or a better claim to have found it.
+			case "record":
+				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
+			case "dropped":
+				return increment(messageLog.counts.messages_dropped, output.msg_type);
+			// The peer on a new link has identified itself.
+			case "trust":
+				messageLog.counts.links_opened++;
+				return;
+			case "fault":
+				return this.#recordViolation(output.peer, output.fault);
+			case "event":
+				return this.#recordEvent(output, unixSeconds(at));
+			default:
+				return;
+		}
+	}
+
+	#onReceived(message: AnyMessage, duplicate: boolean, timestamp: number): void {
+		const { keepsMessages, emitsMessages } = this.#options;
+		const peer = message.msg_forwarder;
+		if (keepsMessages) {
+			this.messageLog.add({ ...summarize(message), timestamp, received: true, peer, ...(duplicate && { duplicate }) });
+		} else this.messageLog.countReceived(peer, message.msg_type, duplicate, timestamp);
+		if (emitsMessages) this.write("message-received", { peer, duplicate, ...summarize(message) });
+	}
+
+	#onSent(message: AnyMessage, to: readonly Recipient[], at: number): void {
+		const { keepsMessages, emitsMessages } = this.#options;
+		for (const { peer } of to) {
+			if (keepsMessages) this.messageLog.add({ ...summarize(message), timestamp: unixSeconds(at), peer });
+			else this.messageLog.countSent(peer, message.msg_type);
+			if (emitsMessages) this.write("message-sent", { peer, ...summarize(message) });
+		}
+	}
+
+	onLinkClosed(): void {
+		this.messageLog.counts.links_closed++;
+	}
+
+	onConnectionRefused(host: string, reason: string): void {
+		increment(this.messageLog.counts.connections_refused, reason);
+		const source = sourceOf(host);
+		const warnedAt = this.#wrongKeyWarnings.get(source) ?? Number.NEGATIVE_INFINITY;
+		const shouldWarn = KEY_REASONS.has(reason) && this.#now() - warnedAt >= WRONG_KEY_WARNING_INTERVAL_MS;
+		this.write(shouldWarn ? "outsider-refused" : "connection-refused", { host, reason });
+		if (!shouldWarn) return;
+		this.#wrongKeyWarnings.delete(source);
+		this.#wrongKeyWarnings.set(source, this.#now());
+		dropOldest(this.#wrongKeyWarnings, MAX_WRONG_KEY_HOSTS);
+	}
+
+	onVisitorRefused({ host, isInRoom }: ConnectionInfo, reason: string): void {
+		increment(this.messageLog.counts.connections_refused, reason);
+		const hint =
+			reason === "too many links"
+				? "--max-links makes room for more"
+				: isInRoom !== true && reason !== "banned"
+					? "if a whole room has this address or network, give --remote-room"
+					: undefined;
+		this.write("visitor-refused", { host, reason, hint });
+	}
+
+	/**
+	 * A connection has ended in the middle of a line. `hint` is given if that looks like a mistake in
+	 * somebody's own node; only then is it reported.
+	 */
+	onMissingNewline(address: string, hint: string | undefined): void {
+		if (hint === undefined) return;
+		this.#recordViolation(null, { code: "no-newline" });
+		this.write("first-fault", { peer: null, address, code: "no-newline", hint });
+	}
+
+	#recordViolation(
+		peer: number | null,
+		{ hint: _hint, ...details }: { readonly code: string; readonly hint?: unknown },
+	): void {
+		increment(this.messageLog.counts.faults, details.code);
+		const error = Object.values(details).join(" ");
+		this.messageLog.add({ error, timestamp: unixSeconds(this.#now()), received: true, ...(peer !== null && { peer }) });
+	}
+
+	/** Some events of the core change what the HTTP API reports. The peer has them logged. */
+	#recordEvent(output: Extract<Output, { readonly type: "event" }>, timestamp: number): void {
+		const { messageLog } = this;
+		const { counter } = LOG_LINES[output.event];
+		if (counter !== undefined) messageLog.counts[counter]++;
+		if (output.event === "reset") messageLog.clear(timestamp);
+		if (output.event === "rumour-started") messageLog.startedRumour(output.facts.msg_id);
+		if (output.event === "prime-confirmed") messageLog.confirmed({ ...output.facts, timestamp });
+		if (output.event === "peer-evicted") messageLog.peers.setEvicted(output.facts.peer, timestamp);
+		if (output.event === "peer-joined") messageLog.peers.setEvicted(output.facts.peer, null);
+		if (output.event === "page-taken") {
+			const { key, written, tests, squarings } = output.facts;
+			this.searchRate.addBatch(this.#now(), { key, at: written * 1_000 - clockLagMs(), tests, squarings });
+		}
+	}
+}
+
+type MessageSummary = Omit<MessageEntry, "timestamp" | "received" | "peer" | "duplicate">;
+
+/**
+ * Messages of the base protocol are logged as they are. The data of other messages can be large, so
+ * a short description replaces it.
+ */
+function summarize(message: AnyMessage): MessageSummary {
+	const about = aboutOf(message);
+	return about === undefined ? (message as MessageSummary) : { ...message, data: null, about };
+}
+
+/**
+ * Summarizes a message of the extensions (docs/protocol/extensions.md); undefined for the base protocol.
+ * Programs may match these texts, so they keep two older words: a "cell" is a block of exponents,
+ * and a "page" a signed batch of results.
+ */
+function aboutOf(message: AnyMessage): string | undefined {
+	switch (message.msg_type) {
+		case "LEASE":
+			return describeList(
+				message.data,
+				({ key, cells, seconds }) =>
+					`${shortKey(key)} holds ${plural(cells.length, "cell")} from ${cells[0] ?? "none"} for ${seconds} s`,
+			);
+		case "HAVE": {
+			const { heads, forks } = message.data;
+			const firstHead = heads[0] === undefined ? "" : `: ${shortKey(heads[0][0])} to ${heads[0][1]}`;
+			return `${plural(heads.length, "journal")}${firstHead}${heads.length > 1 ? " ..." : ""}${forks.length > 0 ? `, ${forks.length} forked` : ""}`;
+		}
+		case "WANT":
+			return describeList(
+				message.data,
+				([key, from, batches]) => `${plural(batches, "page")} of ${shortKey(key)} from ${from}`,
+			);
+		case "RESULT":
+			return describeList(
+				message.data,
+				({ key, seq, records }) => `${shortKey(key)} page ${seq}, ${plural(records.length, "record")}`,
+			);
+		case "KEY":
+			return `key ${shortKey(message.data.key)}`;
+		case "PROOF":
+			return "signature";
+		case "PIECE": {
+			const { hash, at, bytes } = message.data;
+			const piece = `proof ${shortKey(hash)} from byte ${at}`;
+			if (bytes === undefined) return `asks for ${piece}`;
+			return bytes === "" ? `has no ${piece}` : `a piece of ${piece}`;
+		}
+		default:
+			return undefined;
+	}
+}
+
+function describeList<Item>(items: readonly Item[], describe: (item: Item) => string): string {
+	if (items[0] === undefined) return "nothing";
+	return items.length > 1 ? `${describe(items[0])}, and ${items.length - 1} more` : describe(items[0]);
+}
+
+function plural(number: number, noun: string): string {
+	return `${number} ${noun}${number === 1 ? "" : "s"}`;
+}

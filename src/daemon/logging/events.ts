@@ -1,0 +1,160 @@
+// The events of a running node, with their fields, and the bus that delivers them. The log
+// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of the
+// protocol and the search are declared there; this file adds those of the daemon around them.
+import type { KernelReport, WarningKind } from "../../engine/engine.ts";
+import type { MessageEntry } from "./observations.ts";
+import type { Output } from "../../search/core/events.ts";
+import type { GossipEvents } from "../../peer/gossip-log.ts";
+
+type CoreEvent = Extract<Output, { readonly type: "event" }>;
+type CoreEvents = { readonly [Event in CoreEvent as Event["event"]]: Event["facts"] };
+
+type NoFields = Readonly<Record<string, never>>;
+type Hint = { readonly hint: string };
+type Refusal = { readonly host: string; readonly reason: string };
+type Residue = { readonly exponent: number; readonly res64: string };
+type StageProgress = {
+	readonly stage: string;
+	readonly percent: number;
+	readonly seconds_to_go: number;
+	readonly program?: string;
+};
+type ProgramTest = { readonly program: string; readonly exponent: number };
+type ProgramProblem = { readonly program: string; readonly reason: string };
+type MessageFields = Omit<MessageEntry, "timestamp" | "received" | "duplicate">;
+
+interface DaemonEvents {
+	readonly listening: {
+		readonly host: string;
+		readonly port: number;
+		readonly name: string;
+		readonly key: string;
+		/** The folder with the node's key, results and tests. */
+		readonly folder: string;
+		/** The URL of the node's page and HTTP API. */
+		readonly http: string | null;
+		/** The URL of the page for visitors. */
+		readonly visitors?: string | undefined;
+		readonly join?: string | undefined;
+	};
+	readonly stopped: NoFields;
+	/** The node stops computing, on request or because of an option such as --hours. */
+	readonly paused: { readonly reason: string };
+	readonly resumed: NoFields;
+	readonly "test-dropped": { readonly exponent: number };
+	readonly "test-taken-over": { readonly exponent: number; readonly member: string };
+	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
+	readonly left: NoFields;
+	/** The node exits, and no peer is known to have these results and proofs. `what` names them. */
+	readonly "only-copy": Hint & { readonly results: number; readonly proofs: number; readonly what: string };
+	readonly "open-to-all": Hint & { readonly host: string };
+	/** A process on another host has locked the node's folder, and shows no sign of life. */
+	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
+	/** Another host has taken the node's folder over. The node stops next. */
+	readonly "folder-lost": { readonly reason: string };
+	/** The folder cannot be read. The node writes nothing meanwhile, and stops after this time. */
+	readonly "folder-away": { readonly folder: string; readonly seconds_to_go: number };
+	readonly "folder-back": { readonly folder: string };
+	/** This machine has a new address, which the node advertises from now on. */
+	readonly "address-changed": { readonly address: string };
+	readonly "tests-left-behind": Hint & { readonly folder: string };
+	/** `peer` is the id of the key's node, if it is known. */
+	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };
+	/** `others` is an exponent at which another node works. */
+	readonly "range-apart": Hint & { readonly from: number; readonly others: number };
+	/** This node's range is done, and the member searches another one, as in "from 21000 to 22000". */
+	readonly "club-moved-on": Hint & { readonly member: string; readonly range: string };
+	/** This node's range has work left, which these members do not take. */
+	readonly "members-idle": Hint & { readonly members: string };
+	readonly "new-prime": Hint & { readonly exponent: number };
+	readonly "on-prime-failed": { readonly exponent: number; readonly reason: string };
+	readonly "not-reachable": Hint;
+	readonly "proxy-misconfigured": Hint;
+
+	readonly "message-received": MessageFields & { readonly duplicate: boolean };
+	readonly "message-sent": MessageFields;
+	readonly "connection-refused": Refusal;
+	readonly "outsider-refused": Refusal;
+	readonly "visitor-refused": Refusal & { readonly hint?: string | undefined };
+	readonly "table-reached": { readonly join: string };
+	readonly "table-missed": { readonly join: string };
+	readonly "nobody-found": Hint & { readonly join: string };
+	readonly relaying: Hint;
+
+	readonly kernels: Readonly<KernelReport>;
+	readonly "measuring-cores": NoFields;
+	readonly "cores-divided": { readonly workers: number; readonly threads: number; readonly reason: string };
+	/** The fields of the stage are missing while no test runs. */
+	readonly searching: Partial<StageProgress> & {
+		readonly above: number;
+		readonly exponent: number | null;
+		readonly tests_running: number;
+		readonly tests_done: number;
+		readonly squarings: number;
+		readonly seconds_idle?: number;
+	};
+	readonly "test-progress": StageProgress & { readonly exponent: number };
+	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
+	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
+	/** An own proof that had not been exported. `checked`: whether another node had confirmed its result. */
+	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean; readonly foreign?: true };
+	/** Proofs of programs that nobody has checked or exported are kept beyond --proof-disk. */
+	readonly "proofs-over-limit": Hint & { readonly proofs: number };
+	readonly "program-self-test": ProgramTest;
+	/** `from` is the lowest exponent that the program gets. */
+	readonly "program-ready": { readonly program: string; readonly path: string; readonly from: number };
+	readonly "program-started": ProgramTest & { readonly folder: string };
+	readonly "program-verified": ProgramTest & Residue;
+	readonly "program-paused": ProgramProblem & { readonly failures: number; readonly seconds_paused: number };
+	readonly "processor-behind": ProgramProblem & Hint;
+	readonly "proof-failed": { readonly reason: string };
+	readonly "residue-confirmed": Residue;
+	readonly "residue-contradicted": Residue;
+	readonly "search-failed": { readonly err: Error };
+	readonly "check-failed": { readonly err: Error };
+	/** `kind` is set where a program may want to act. */
+	readonly engine: { readonly engine: string; readonly kind?: WarningKind };
+	readonly ledger: { readonly ledger: string };
+	readonly "keeping-failed": { readonly reason: string };
+	readonly "keeping-recovered": { readonly lost: number };
+
+	readonly "respond-reloaded": NoFields;
+	/** Whose routines run: those of the file of --respond, or the node's own. */
+	readonly "routines-chosen": {
+		readonly send_pings_to_everyone: "file" | "node";
+		readonly evict_stale_peers: "file" | "node";
+		/** Why a routine that the file defines is not used. */
+		readonly reason?: string;
+	};
+	readonly "respond-failed": { readonly reason: string; readonly at: string };
+
+	readonly "log-lost": { readonly lines: number };
+	/** `of` is the text of the lines that the log has left out. */
+	readonly "log-withheld": { readonly of: string; readonly lines: number };
+}
+
+/** The fields of each event, by its name. */
+export type NodeEvents = CoreEvents & GossipEvents & Readonly<DaemonEvents>;
+export type EventName = keyof NodeEvents;
+export type Emit = <Name extends EventName>(name: Name, fields: NodeEvents[Name]) => void;
+
+export class EventBus {
+	/** With --join the id comes from the node's key, so it changes when a key is read or replaced. */
+	nodeId: number;
+	/** False if no subscriber wants an event for each message, which would slow the node down. */
+	wantsMessages = true;
+	readonly #subscribers: Emit[] = [];
+
+	constructor(nodeId: number) {
+		this.nodeId = nodeId;
+	}
+
+	/** A subscriber is called in the middle of a step of the node, and must not call back into it. */
+	subscribe(subscriber: Emit): void {
+		this.#subscribers.push(subscriber);
+	}
+
+	readonly emit: Emit = (name, fields) => {
+		for (const subscriber of this.#subscribers) subscriber(name, fields);
+	};
+}

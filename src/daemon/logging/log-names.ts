@@ -1,0 +1,39 @@
+// Adds the names of members to log lines, beside the keys and node ids that the lines have: `member`
+// for `key`, and `peer_name`, `originator_name` and `finder_name`. It learns them from the events.
+import { dropOldest } from "../../common/drop-oldest.ts";
+import { MAX_READABLE_ID, memberNames } from "../../common/member-names.ts";
+import type { EventName, NodeEvents } from "./events.ts";
+
+export const NODE_ID_FIELDS: ReadonlySet<string> = new Set(["peer", "originator", "finder"]);
+const MAX_REMEMBERED = 1_024;
+
+export class LogNames {
+	readonly #namesByKey = new Map<unknown, string>();
+	readonly #keysById = new Map<unknown, string>();
+	readonly #unnamed = memberNames();
+
+	/** Call this with every event. Returns the fields to add to its line. */
+	fieldsFor(event: EventName, fields: object): Record<string, string> {
+		const values = fields as Readonly<Record<string, unknown>>;
+		if (event !== "member-named" && event !== "key-proved") return this.#namesIn(values);
+		const { key, peer, member } = fields as NodeEvents["member-named"];
+		if (peer !== null) this.#keysById.set(peer, key);
+		if (event === "member-named") this.#namesByKey.set(key, member);
+		for (const map of [this.#namesByKey, this.#keysById]) dropOldest(map, MAX_REMEMBERED);
+		// These two lines say which id and key belong together.
+		return {};
+	}
+
+	#namesIn(values: Readonly<Record<string, unknown>>): Record<string, string> {
+		const member = this.#namesByKey.get(values["key"]);
+		const names: Record<string, string> = member === undefined ? {} : { member };
+		for (const field of NODE_ID_FIELDS) {
+			const key = this.#keysById.get(values[field]);
+			if (key === undefined) continue;
+			const fallback = Number(values[field]) > MAX_READABLE_ID ? this.#unnamed(key) : undefined;
+			const name = this.#namesByKey.get(key) ?? fallback;
+			if (name !== undefined) names[`${field}_name`] = name;
+		}
+		return names;
+	}
+}

@@ -1,0 +1,39 @@
+// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal.
+// Levels: debug for details such as single messages, info for changes of the node's state, warn for
+// violations by peers and what the operator should know, error for failures of this node, and
+// fatal for a crash.
+import pino from "pino";
+import { ignoreOutputErrors } from "../../platform/output.ts";
+import type { EventBus } from "./events.ts";
+import { logEvents } from "./event-log.ts";
+
+interface LogOptions {
+	readonly level: string;
+	/** Whether the level and the time are numbers, beside `pid` and `hostname`, as pino's tools expect. */
+	readonly hasPinoFields: boolean;
+	/** Converts a JSON line into the sentence for a terminal, both without the line break. */
+	readonly show?: ((line: string) => string) | undefined;
+}
+
+const READABLE_FIELDS: pino.LoggerOptions = {
+	base: {},
+	timestamp: pino.stdTimeFunctions.isoTime,
+	formatters: { level: (label) => ({ level: label }) },
+};
+
+export function openLog(events: EventBus, { level, hasPinoFields, show }: LogOptions) {
+	let linesLost = 0;
+	ignoreOutputErrors({ onLost: () => linesLost++, onRecovered: (lines) => events.emit("log-lost", { lines }) });
+	const logger = pino(
+		{ level, ...(hasPinoFields ? {} : READABLE_FIELDS) },
+		{ write: (line) => process.stdout.write(show === undefined ? line : `${show(line.trimEnd())}\n`) },
+	);
+	// Node still prints the error and ends the process, but often only stdout is kept.
+	process.on("uncaughtExceptionMonitor", (err) => logger.fatal({ node: events.nodeId, err }, "crashed"));
+	events.wantsMessages = logger.isLevelEnabled("debug");
+	return {
+		...logEvents(events, logger),
+		/** Lines that were dropped because stdout was not read, or the disk was full. */
+		linesLost: () => linesLost,
+	};
+}

@@ -1,0 +1,98 @@
+// Turns the files of a solution in JavaScript or TypeScript into functions, in a browser as in Node.
+// The checker and the real nodes of an assignment both load them here, so that neither refuses a
+// file that the other accepts.
+import { transform } from "sucrase";
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import { functionsOf } from "../../protocol/user-functions.ts";
+import { importText } from "./import-text.ts";
+
+/** The other files of a submission, by their paths relative to the folder of its main file. */
+export type Helpers = Readonly<Record<string, string>>;
+type Exports = Record<string, unknown>;
+type ModuleBody = (module: { exports: Exports }, exports: Exports, require: (name: string) => Exports) => void;
+
+const EXTENSIONS = ["", ".ts", ".js", ".mjs", ".cjs", "/index.ts", "/index.js"];
+
+/** The paths of the files that this code may import. `importer` is its own path. */
+export function pathsImportedBy(code: string, importer: string): string[] {
+	const imports = code.matchAll(/\b(?:from|import|require)\s*\(?\s*["']([^"'\n]+)["']/g);
+	return [...imports].flatMap(([, name]) => pathsOfImport(name!, importer));
+}
+
+/** The paths that `import name` in the file `importer` may mean, the most likely first. */
+function pathsOfImport(name: string, importer: string): string[] {
+	if (!name.startsWith(".")) return [];
+	const parts = importer.split("/").slice(0, -1);
+	for (const part of name.split("/")) {
+		if (part === ".." && parts.pop() === undefined) return [];
+		if (part !== ".." && part !== ".") parts.push(part);
+	}
+	const path = parts.join("/");
+	return [...EXTENSIONS.map((extension) => path + extension), path.replace(/\.js$/, ".ts")];
+}
+
+/**
+ * Returns the file as the body of a CommonJS module, without types and with the same line numbers.
+ * Throws a SyntaxError whose stack is `file` and the line.
+ */
+export function toCommonJs(code: string, file: string): string {
+	try {
+		return transform(code.replace(/^#!/, "//"), { transforms: ["typescript", "imports"], disableESTransforms: true })
+			.code;
+	} catch (error) {
+		const { message, loc } = error as Error & { readonly loc?: { readonly line: number } };
+		const syntaxError = new SyntaxError(message.replace(/ \(\d+:\d+\)$/, ""));
+		throw Object.assign(syntaxError, { stack: loc === undefined ? "" : `${file}:${loc.line}` });
+	}
+}
+
+/**
+ * An ES module runs only once, and importing it for each of a thousand nodes would take seconds. So
+ * each file becomes a function. The result runs them, and returns the main file's exports.
+ * `nameOf` gives a file's name in stack traces; the path of the main file is "".
+ */
+export async function link(
+	code: string,
+	helpers: Helpers,
+	nameOf: (path: string) => string,
+): Promise<() => UserRespond> {
+	const bodies = new Map([["", await compile(code, nameOf(""))]]);
+	for (const [path, text] of Object.entries(helpers)) {
+		const body = await compile(text, nameOf(path)).catch((error: unknown) => {
+			throw new Error(`${String(error)} (in ${path})`);
+		});
+		bodies.set(path, body);
+	}
+	return () => {
+		const modules = new Map<string, { exports: Exports }>();
+		const run = (path: string): Exports => {
+			if (!modules.has(path)) {
+				const module = { exports: {} };
+				modules.set(path, module);
+				bodies.get(path)!(module, module.exports, (name) => importFrom(path, name));
+			}
+			return modules.get(path)!.exports;
+		};
+		const importFrom = (importer: string, name: string): Exports => {
+			if (name === "gimps-node/respond") return {};
+			const path = pathsOfImport(name, importer).find((each) => Object.hasOwn(helpers, each));
+			if (path !== undefined) return run(path);
+			throw new Error(`cannot import "${name}": a solution has no packages, and only its own files`);
+		};
+		const exported = run("");
+		// `module.exports = respond` makes the function the whole module.
+		return functionsOf(typeof exported === "function" ? { ...(exported as Exports), default: exported } : exported);
+	};
+}
+
+async function compile(code: string, file: string): Promise<ModuleBody> {
+	// The inner function lets the file declare these three names itself.
+	const body = toCommonJs(code, file);
+	const importAs = (kind: "" | "async") =>
+		importText(`export default (module, exports, require) => (${kind} () => {${body}\n})()`, file);
+	const module = await importAs("").catch(async () => {
+		await importAs("async");
+		throw new Error('a solution cannot run "await" outside a function');
+	});
+	return module["default"] as ModuleBody;
+}

@@ -1,0 +1,297 @@
+// Lets users write their respond function and their routines (protocol/respond.ts) in Python. The
+// interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works both in the
+// daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python
+// side.
+import { dropOldest } from "../../../common/drop-oldest.ts";
+import { ROUTINE_NAMES, type UserRespond } from "../../../protocol/custom-respond.ts";
+import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../../protocol/respond.ts";
+import { TimeLimit } from "./time-limit.ts";
+
+/** What is used of Pyodide's interface. */
+export interface Pyodide {
+	pyimport(name: string): unknown;
+	setInterruptBuffer(buffer: Int32Array): void;
+}
+
+/** For loadPyodide(). A fixed hash seed makes the order of a set of strings reproducible. */
+export const PYODIDE_OPTIONS = { env: { PYTHONHASHSEED: "0" }, stdin: (): null => null };
+
+interface Dependencies {
+	/** Unix time in milliseconds. */
+	readonly now: () => number;
+	/** Gets each line that the user's code prints. */
+	readonly print: (line: string) => void;
+	/** Called often while Python runs, until its time is up. */
+	readonly onBusy?: () => void;
+	readonly onWrongValue?: (value: WrongValue) => void;
+}
+
+/**
+ * A mistake of `respond` that its actions do not show, since the node keeps its own timestamps and
+ * peers, and gives a copy the right msg_id. `value` is what the code stored or sent.
+ */
+export type WrongValue =
+	| { readonly kind: "timestamp"; readonly peer: number; readonly value: string }
+	| { readonly kind: "removed"; readonly peer: number }
+	| { readonly kind: "msg_id"; readonly value: string };
+
+/** The folder of a file, from which it may import modules. */
+export interface Folder {
+	/** In the interpreter's file system. */
+	readonly path: string;
+	/** Called before a module is read, with its path relative to the folder. */
+	readonly onImport: (path: string) => void;
+}
+
+/** The names of the functions of a file, and of those among them that are not written yet. */
+type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly string[]>>;
+
+interface ProgramModule {
+	install(draw: () => number): void;
+	restore_modules(): void;
+	write_folder(path: string, files: string): void;
+	Program(source: string, file: string, folder?: Folder): Program;
+}
+
+interface Program {
+	load(nowSeconds: number): string;
+	new_node(id: number): NodeProxy;
+}
+
+interface NodeProxy {
+	(request: string): string;
+	destroy(): void;
+}
+
+interface PythonNode {
+	readonly memory: State["memory"];
+	readonly call: NodeProxy;
+	/**
+	 * The latest PRIMEs by originator and exponent. A Python solution forwards them without their
+	 * msg_id.
+	 */
+	readonly primes: Map<string, Message>;
+}
+
+/** What one call did, as gimps_node/node.py reports it. */
+interface Effects {
+	readonly heard: readonly number[];
+	readonly isRemembered: boolean;
+	readonly largest: readonly [exponent: number, sender: number] | null;
+	readonly evicted: readonly number[];
+	readonly wrongValues: readonly WrongValue[];
+	/** `fields` is SentFields as JSON. */
+	readonly sent: readonly (readonly [peer: number, fields: string])[];
+}
+type SentFields = readonly [msg_type: Message["msg_type"], originator: number | null, ttl: number, data: number | null];
+
+interface Failure {
+	readonly reason?: string;
+	readonly line: number | null;
+	readonly isTimeout?: true;
+}
+
+/**
+ * An uncaught exception, or a timeout. Its `stack` gives the user's file and line in the format of
+ * a JavaScript stack trace.
+ */
+class PythonError extends Error {
+	constructor({ reason = "timed out: the code does not end", line, isTimeout }: Failure, file: string) {
+		super(reason);
+		this.name = isTimeout ? "TimeoutError" : "PythonError";
+		this.stack = `${this.message}\n\tat ${file}${line === null ? "" : `:${line}`}`;
+	}
+}
+
+/**
+ * For the statements outside the functions. An import of a large library takes seconds on a phone.
+ */
+export const LOAD_TIMEOUT_MS = 10_000;
+const CALL_TIMEOUT_MS = 1_000;
+const MAX_STORED_PRIMES = 256;
+
+export class Python {
+	/** A call of a function that takes longer throws an error with the name TimeoutError. */
+	timeoutMs = CALL_TIMEOUT_MS;
+	readonly #dependencies: Dependencies;
+	readonly #module: ProgramModule;
+	readonly #timeLimit: TimeLimit;
+	#random: State["random"] = () => 0;
+	#isRunning = false;
+	#folderCount = 0;
+	/** The page loads the same code many times, and it is compiled only once. */
+	#latest:
+		| { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string }
+		| undefined;
+
+	constructor(interpreter: Pyodide, dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+		this.#module = interpreter.pyimport("gimps_node.program") as ProgramModule;
+		this.#module.install(() => this.#random());
+		this.#timeLimit = new TimeLimit(dependencies);
+		interpreter.setInterruptBuffer(this.#timeLimit.interruptBuffer);
+	}
+
+	/**
+	 * A call never returned, because it was terminated from outside or the interpreter crashed. Only
+	 * a new interpreter helps.
+	 */
+	get isBroken(): boolean {
+		return this.#isRunning;
+	}
+
+	/**
+	 * Returns the functions that this source defines. `file` is its name in error messages. Each node
+	 * that calls them has globals of its own, which are new whenever `state.memory` is. This method
+	 * and the functions throw if the Python code raises an exception or runs out of time.
+	 */
+	load(source: string, file: string, folder?: Folder): UserRespond & Pick<Definitions, "emptyFunctions"> {
+		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
+		const nodes = new Map<number, PythonNode>();
+		const nodeOf = ({ id, memory }: State): PythonNode => {
+			const known = nodes.get(id);
+			if (known !== undefined && known.memory === memory) return known;
+			known?.call.destroy();
+			return nodes.set(id, { memory, call: program.new_node(id), primes: new Map() }).get(id)!;
+		};
+		const call = (name: string, state: State, message: Message | null) => {
+			this.#random = state.random;
+			const request = JSON.stringify({ name, state: stateForPython(state, message), message });
+			const answer = this.#run(this.timeoutMs, () => nodeOf(state).call(request));
+			const effects = this.#read(answer, file) as Effects;
+			const { primes } = nodeOf(state);
+			if (message?.msg_type === "PRIME") storePrime(primes, message);
+			return { ...effects, sends: toSends(effects.sent, state, message, primes) };
+		};
+		const respond: Respond = (state, message) => {
+			const { heard, isRemembered, largest, sends, wrongValues } = call("respond", state, message);
+			for (const value of wrongValues) this.#dependencies.onWrongValue?.(value);
+			const actions: Action[] = heard.map((peer) => ({ do: "hear", peer }));
+			if (isRemembered) actions.push({ do: "remember" });
+			if (largest !== null) actions.push({ do: "believe", exponent: largest[0], sender: largest[1] });
+			return [...actions, ...sends];
+		};
+		const routineOf =
+			(name: string): Routine =>
+			(state) => {
+				const { sends, evicted } = call(name, state, null);
+				return [...sends, ...evicted.map((peer) => ({ do: "evict", peer }) as const)];
+			};
+		const routines = ROUTINE_NAMES.filter((name) => functions.includes(name)).map(
+			(name) => [name, routineOf(name)] as const,
+		);
+		return Object.assign(respond, { routines: Object.fromEntries(routines), emptyFunctions });
+	}
+
+	/**
+	 * Prepares the interpreter for another author's code: restores the modules that all files share,
+	 * and returns a new folder in memory with these files, by their paths. Without files there is
+	 * no folder, which makes each import of the code faster.
+	 */
+	startAfresh(files: Readonly<Record<string, string>>): Folder | undefined {
+		this.#latest = undefined;
+		const path = `/submission-${++this.#folderCount}`;
+		this.#run(Infinity, () => {
+			this.#module.restore_modules();
+			this.#module.write_folder(path, JSON.stringify(files));
+		});
+		return Object.keys(files).length === 0 ? undefined : { path, onImport: () => {} };
+	}
+
+	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {
+		let latest = this.#latest;
+		// The modules in a folder may have changed although the source has not.
+		if (latest?.source !== source || latest.file !== file || folder !== undefined) {
+			const program = this.#run(Infinity, () => this.#module.Program(source, file, folder));
+			latest = {
+				source,
+				file,
+				program,
+				answer: this.#run(LOAD_TIMEOUT_MS, () => program.load(this.#dependencies.now() / 1_000)),
+			};
+		}
+		const definitions = this.#read(latest.answer, file) as Definitions;
+		this.#latest = latest;
+		return { program: latest.program, ...definitions };
+	}
+
+	#run<Result>(timeoutMs: number, run: () => Result): Result {
+		if (this.#isRunning) throw new Error("Python has stopped; it starts again when the file is changed");
+		this.#isRunning = true;
+		this.#timeLimit.start(timeoutMs);
+		// No `finally`: the Python side catches every exception, so one that arrives here is a crash.
+		const result = run();
+		this.#isRunning = false;
+		return result;
+	}
+
+	#read(answer: string, file: string): object {
+		const [result, printed] = JSON.parse(answer) as [{ readonly error?: Failure }, string[]];
+		for (const line of printed) this.#dependencies.print(line);
+		if (result.error !== undefined) throw new PythonError(result.error, file);
+		return result;
+	}
+}
+
+function stateForPython(state: State, message: Message | null): object {
+	// Code that calls a respond function itself, such as a user's test, may predate these two fields.
+	const { now = 0, last_heard = {} } = state as Partial<State>;
+	const { biggest_prime, biggest_prime_sender, msg_id } = state;
+	const peers = state.peers.map((peer) => [peer, last_heard[peer] ?? now]);
+	return {
+		now,
+		peers,
+		biggest_prime,
+		biggest_prime_sender,
+		msg_id,
+		hasSeen: message !== null && state.hasSeen(message),
+	};
+}
+
+function storePrime(primes: PythonNode["primes"], message: Message): void {
+	primes.set(`${message.msg_originator} ${message.data}`, message);
+	dropOldest(primes, MAX_STORED_PRIMES);
+}
+
+/** Consecutive sends of the same message become one action with several recipients. */
+function toSends(
+	sent: Effects["sent"],
+	state: State,
+	received: Message | null,
+	primes: PythonNode["primes"],
+): (Action & RoutineAction)[] {
+	const sends: { readonly do: "send"; readonly to: number[]; readonly message: Message }[] = [];
+	for (const [index, [peer, fields]] of sent.entries()) {
+		const last = sends.at(-1);
+		if (last !== undefined && fields === sent[index - 1]![1] && !last.to.includes(peer)) last.to.push(peer);
+		else {
+			sends.push({
+				do: "send",
+				to: [peer],
+				message: toMessage(JSON.parse(fields) as SentFields, state, received, primes),
+			});
+		}
+	}
+	return sends;
+}
+
+/**
+ * A forwarded message keeps its msg_id, and any fields that Python does not see, although
+ * send_message_to of the original exercise overwrites the msg_id.
+ */
+function toMessage(
+	[msg_type, originator, ttl, data]: SentFields,
+	{ id, msg_id }: State,
+	received: Message | null,
+	primes: PythonNode["primes"],
+): Message {
+	const msg_originator = originator ?? id;
+	const isReceived =
+		received?.msg_originator === msg_originator && received.msg_type === msg_type && received.data === data;
+	const original = isReceived
+		? received
+		: msg_originator === id
+			? null
+			: (primes.get(`${msg_originator} ${data}`) ?? received);
+	return { ...(original ?? { msg_id }), msg_type, msg_forwarder: id, msg_originator, ttl, data } as Message;
+}

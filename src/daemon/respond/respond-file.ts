@@ -1,0 +1,207 @@
+// With --respond FILE, users replace the node's routines with functions of their own. This file
+// reloads them whenever their file is saved, and protects the node from them: a call that throws,
+// hangs or returns nonsense has no effect, and the problem is logged, but not its repetitions.
+import { statSync } from "node:fs";
+import { basename, dirname, join, relative, resolve } from "node:path";
+import { pathToFileURL } from "node:url";
+import { types } from "node:util";
+import { ROUTINE_NAMES, type RoutineName, type UserRespond } from "../../protocol/custom-respond.ts";
+import { replaceable } from "../../protocol/user-functions.ts";
+import { formatValue, wrapCalls } from "../../protocol/valid-actions.ts";
+import type { EventRecorder } from "../logging/event-recorder.ts";
+import { isAssignmentNode, reportToCluster } from "./assignment-node.ts";
+import { callWithin, type LoadedRespond, loadRespond } from "./respond-loading.ts";
+import { SourceFiles } from "./respond-sources.ts";
+
+/** `at` is FILE:LINE, or only FILE if the line is unknown. */
+type RespondProblem = Readonly<Record<"reason" | "at", string>>;
+type ProblemListener = (problem: RespondProblem) => void;
+
+/** The file has no usable function. The message is one line for the user. */
+export class RespondFileError extends Error {
+	override readonly name = "RespondFileError";
+	readonly problem: RespondProblem;
+
+	constructor(problem: RespondProblem, options?: ErrorOptions) {
+		super(`--respond: ${problem.at}: ${problem.reason}`, options);
+		this.problem = problem;
+	}
+}
+
+const MAX_LOGGED_PROBLEMS = 64;
+/**
+ * While the function runs, the node does nothing else and does not even react to Ctrl-C. After this
+ * time its peers normally evict it anyway.
+ */
+const RESPOND_TIMEOUT_MS = 10_000;
+/**
+ * The limit for a version that has timed out before. With the full one, every message would stall
+ * the node again.
+ */
+const REPEATED_TIMEOUT_MS = 200;
+const WATCH_INTERVAL_MS = 500;
+
+/**
+ * For the first version of a file, the latest one. A node that restarts with a new key continues
+ * with that.
+ */
+const latestVersions = new WeakMap<UserRespond, LoadedRespond>();
+/** All versions of a file share these. */
+const sourcesOf = new WeakMap<UserRespond, SourceFiles>();
+
+/**
+ * The function that the file exports as its default or as "respond", with its routines. Throws
+ * RespondFileError. A node of an assignment instead starts with a function that does nothing.
+ */
+export async function readRespond(file: string): Promise<LoadedRespond> {
+	const sources = new SourceFiles();
+	try {
+		return await readVersion(file, sources);
+	} catch (error) {
+		if (!(error instanceof RespondFileError) || !isAssignmentNode()) throw error;
+		reportToCluster({ type: "respond", event: "load-failed", ...error.problem });
+		const idle: UserRespond = () => [];
+		sourcesOf.set(idle, sources);
+		return idle;
+	}
+}
+
+async function readVersion(file: string, sources: SourceFiles): Promise<LoadedRespond> {
+	const path = resolve(file);
+	// Checked here because the error of import() would name one of our own files, which confuses
+	// users.
+	sources.add(path);
+	const stats = statSync(path, { throwIfNoEntry: false });
+	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
+	try {
+		const version = await loadRespond(path, sources);
+		sourcesOf.set(version, sources);
+		return version;
+	} catch (error) {
+		throw new RespondFileError(describeError(error, file, sources), { cause: error });
+	}
+}
+
+/**
+ * Returns functions that call the latest version of the user's. If a saved version cannot be
+ * loaded, the previous one stays in use. `givenOptions` has the names of the options that the user set.
+ */
+export function withReloading(
+	first: UserRespond,
+	file: string,
+	recorder: Pick<EventRecorder, "write">,
+	isStopping: () => boolean,
+	givenOptions: ReadonlySet<string> = new Set(),
+): UserRespond {
+	const onProblem = (event: "load-failed" | "call-failed", problem: RespondProblem): void => {
+		recorder.write("respond-failed", problem);
+		reportToCluster({ type: "respond", event, ...problem });
+	};
+	const sources = sourcesOf.get(first)!;
+	let hasHadRoutines = false;
+	const prepare = (version: LoadedRespond): UserRespond => {
+		const safe = guarded(version, file, (problem) => onProblem("call-failed", problem));
+		const whyUnused = unusedRoutines(version, givenOptions);
+		const defined = Object.entries(safe.routines ?? {});
+		const routines = Object.fromEntries(defined.filter(([name]) => !whyUnused.has(name)));
+		const origin = (name: RoutineName): "file" | "node" => (name in routines ? "file" : "node");
+		hasHadRoutines ||= defined.length > 0;
+		if (hasHadRoutines) {
+			recorder.write("routines-chosen", {
+				send_pings_to_everyone: origin("send_pings_to_everyone"),
+				evict_stale_peers: origin("evict_stale_peers"),
+				...(whyUnused.size > 0 && { reason: [...whyUnused.values()].join("; ") }),
+			});
+		}
+		return Object.assign(safe, { routines });
+	};
+	const { respond, replace } = replaceable(prepare(latestVersions.get(first) ?? first));
+	const reload = async (): Promise<void> => {
+		try {
+			const version = await readVersion(file, sources);
+			latestVersions.set(first, version);
+			replace(prepare(version));
+			recorder.write("respond-reloaded", {});
+			reportToCluster({ type: "respond", event: "loaded" });
+		} catch (error) {
+			if (!(error instanceof RespondFileError)) throw error;
+			onProblem("load-failed", error.problem);
+		}
+	};
+	// One load at a time, so that a slow one cannot replace a newer version.
+	let loading = Promise.resolve();
+	const timer = setInterval(() => {
+		if (isStopping()) clearInterval(timer);
+		else if (sources.hasChanged()) loading = loading.then(reload);
+	}, WATCH_INTERVAL_MS).unref();
+	return Object.assign(respond, { isInCharge: isAssignmentNode() });
+}
+
+/** The routines of the file that are empty or would overrule an option, each with that reason. */
+function unusedRoutines(
+	{ routines = {}, emptyFunctions = [] }: LoadedRespond,
+	givenOptions: ReadonlySet<string>,
+): Map<string, string> {
+	const whyUnused = new Map<string, string>();
+	for (const name of ROUTINE_NAMES) {
+		if (emptyFunctions.includes(name)) whyUnused.set(name, `the file's ${name} is empty`);
+	}
+	if ("evict_stale_peers" in routines && givenOptions.has("stale-after")) {
+		whyUnused.set("evict_stale_peers", "--stale-after overrules the file's evict_stale_peers");
+	}
+	return whyUnused;
+}
+
+/**
+ * Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and
+ * is reported to `onProblem`.
+ */
+export function guarded(
+	respond: UserRespond,
+	file: string,
+	onProblem: ProblemListener,
+	timeout = RESPOND_TIMEOUT_MS,
+): UserRespond {
+	const logged = new Set<string>();
+	let timeoutMs = timeout;
+	return wrapCalls(respond, ({ name }, run) => {
+		try {
+			return callWithin(timeoutMs, file, run);
+		} catch (error) {
+			if (isTimeout(error)) timeoutMs = Math.min(timeout, REPEATED_TIMEOUT_MS);
+			const { reason, at } = describeError(error, file, sourcesOf.get(respond));
+			// Numbers and quoted messages are removed, so that repetitions of the same mistake are
+			// recognized.
+			const text = `${name} ${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
+			if (!logged.has(text) && logged.size < MAX_LOGGED_PROBLEMS) {
+				logged.add(text);
+				onProblem({ reason: name === "respond" ? reason : `${name}: ${reason}`, at });
+			}
+			return [];
+		}
+	});
+}
+
+function isTimeout(error: unknown): boolean {
+	if (!types.isNativeError(error)) return false;
+	return error.name === "TimeoutError" || (error as NodeJS.ErrnoException).code === "ERR_SCRIPT_EXECUTION_TIMEOUT";
+}
+
+/** Finds the innermost line of the user's files in the error's stack. */
+function describeError(error: unknown, file: string, sources?: SourceFiles): RespondProblem {
+	if (!types.isNativeError(error)) return { reason: formatValue(error), at: file };
+	const main = resolve(file);
+	// Depending on the loader, the stack has a file's URL, its path, or only the name of the main file.
+	const names = [main, ...(sources?.paths ?? [])].flatMap((path) => [
+		{ path, name: pathToFileURL(path).href },
+		{ path, name: path },
+	]);
+	for (const frame of (error.stack ?? "").split("\n")) {
+		for (const { path, name } of [...names, { path: main, name: ` ${basename(main)}` }]) {
+			const [, line] = /^(?:\?load=\d+)?:(\d+)/.exec(frame.split(name)[1] ?? "") ?? [];
+			const shown = path === main ? file : join(dirname(file), relative(dirname(main), path));
+			if (line !== undefined) return { reason: error.message, at: `${shown}:${line}` };
+		}
+	}
+	return { reason: error.message, at: file };
+}

@@ -1,0 +1,105 @@
+// Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
+// loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
+import { readFileSync } from "node:fs";
+import { basename, dirname, extname, join } from "node:path";
+import { pathToFileURL } from "node:url";
+import { createContext, runInContext, type Context } from "node:vm";
+import { attempt } from "../../common/attempt.ts";
+import { decodeSource } from "../../common/text-encoding.ts";
+import type { UserRespond } from "../../protocol/custom-respond.ts";
+import { functionsOf } from "../../protocol/user-functions.ts";
+import { LOAD_TIMEOUT_MS, Python } from "./python/python-respond.ts";
+import { isAssignmentNode } from "./assignment-node.ts";
+import { startInterpreter } from "./interpreter.ts";
+import { importAfresh } from "./respond-import.ts";
+import { Mounts } from "./respond-mounts.ts";
+import type { SourceFiles } from "./respond-sources.ts";
+
+/** `emptyFunctions` names the functions of a Python file that are not written yet. */
+export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
+type Interpreter = Python & { readonly mounts: Mounts };
+
+/**
+ * Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated,
+ * this much later.
+ */
+const PYTHON_GRACE_MS = 5_000;
+
+let starting: Promise<Interpreter> | undefined;
+let python: Interpreter | undefined;
+let context: Context | undefined;
+
+/** `path` is absolute. Adds the files that it imports to `sources`. Throws whatever they throw. */
+export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
+	if (!isPython(path) && isAssignmentNode()) return loadLikeChecker(path, sources);
+	if (!isPython(path)) {
+		const exported = await importAfresh(path, sources);
+		const main = exported["default"];
+		// `module.exports = { respond }` makes an object the default export.
+		return functionsOf(typeof main === "object" ? { ...exported, default: undefined, ...main } : exported);
+	}
+	const interpreter = await startPython();
+	const folder = {
+		path: interpreter.mounts.pathInPython(dirname(path)),
+		onImport: (module: string) => sources.add(join(dirname(path), module)),
+	};
+	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder);
+	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
+}
+
+/**
+ * Node's own loader refuses much that the checker accepts: an enum, UTF-16, an import without its
+ * extension, or the kind of module that the nearest package.json does not name.
+ */
+async function loadLikeChecker(path: string, sources: SourceFiles): Promise<UserRespond> {
+	const { link, pathsImportedBy } = await import("./link.ts");
+	const fileOf = (name: string): string => (name === "" ? path : join(dirname(path), name));
+	const read = (name: string): string => decodeSource(readFileSync(fileOf(name)));
+	const texts = new Map([["", read("")]]);
+	for (const [importer, text] of texts) {
+		for (const name of pathsImportedBy(text, importer)) {
+			if (texts.has(name) || !/\.[cm]?[jt]s$/i.test(name)) continue;
+			// A file that is still missing is watched, too.
+			sources.add(fileOf(name));
+			attempt(() => texts.set(name, read(name)), undefined);
+		}
+	}
+	const { "": code, ...helpers } = Object.fromEntries(texts);
+	const run = await link(code!, helpers, (name) => pathToFileURL(fileOf(name)).href);
+	return terminateAfter(LOAD_TIMEOUT_MS, run);
+}
+
+/** Calls one of the file's functions, and throws if that takes too long. */
+export function callWithin<Result>(timeoutMs: number, file: string, call: () => Result): Result {
+	if (python === undefined || !isPython(file)) return terminateAfter(timeoutMs, call);
+	python.timeoutMs = timeoutMs;
+	return terminateAfter(timeoutMs + PYTHON_GRACE_MS, call);
+}
+
+function isPython(file: string): boolean {
+	return extname(file).toLowerCase() === ".py";
+}
+
+/**
+ * Node can put a timeout on a script but not on a function call, so the function is called from a
+ * one-line script.
+ */
+function terminateAfter<Result>(timeout: number, call: () => Result): Result {
+	context ??= createContext({});
+	context["call"] = call;
+	return runInContext("call()", context, { timeout, displayErrors: false }) as Result;
+}
+
+async function startPython(): Promise<Interpreter> {
+	if (python?.isBroken === true) python = starting = undefined;
+	starting ??= createPython();
+	python = await starting;
+	return python;
+}
+
+async function createPython(): Promise<Interpreter> {
+	// What the user's code prints goes to stderr, because stdout carries the log.
+	const print = (line: string): void => void process.stderr.write(`${line}\n`);
+	const interpreter = await startInterpreter(print);
+	return Object.assign(new Python(interpreter, { now: Date.now, print }), { mounts: new Mounts(interpreter.FS) });
+}

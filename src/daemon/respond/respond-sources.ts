@@ -1,0 +1,45 @@
+// The files that make up the code of --respond: the given one, and those of the user's that it
+// imports. Their changes are found by polling, which also notices editors that replace a file.
+import { statSync } from "node:fs";
+import { createRequire } from "node:module";
+import { sep } from "node:path";
+import { attempt } from "../../common/attempt.ts";
+
+/** Node's cache of the modules that were loaded with require(), by their paths. */
+export const requireCache = createRequire(import.meta.url).cache;
+
+export class SourceFiles {
+	readonly #stamps = new Map<string, string | undefined>();
+
+	get paths(): string[] {
+		return [...this.#stamps.keys()];
+	}
+
+	/** Call it before the file is read, so that no change is missed. Installed packages are ignored. */
+	addImport(path: string): void {
+		if (!path.includes(`${sep}node_modules${sep}`)) this.add(path);
+	}
+
+	add(path: string): void {
+		if (!this.#stamps.has(path)) this.#stamps.set(path, stampOf(path));
+	}
+
+	/** Whether a file was saved since the last call. A missing one may be about to be replaced. */
+	hasChanged(): boolean {
+		let hasChanged = false;
+		for (const [path, before] of this.#stamps) {
+			// A function may call require() long after its file was loaded.
+			for (const { filename } of requireCache[path]?.children ?? []) this.addImport(filename);
+			const stamp = stampOf(path) ?? before;
+			hasChanged ||= stamp !== before;
+			this.#stamps.set(path, stamp);
+		}
+		return hasChanged;
+	}
+}
+
+/** Changes whenever the file does. Undefined if it is missing. */
+function stampOf(path: string): string | undefined {
+	const stats = attempt(() => statSync(path), undefined);
+	return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;
+}

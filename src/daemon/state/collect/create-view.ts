@@ -1,0 +1,119 @@
+// Reads a daemon's state and counters from its parts. ../node-state.ts defines the fields.
+import type { NodeConfig } from "../../config/options.ts";
+import type { TestingState } from "../../logging/observations.ts";
+import type { LinkState, NodeState } from "../node-state.ts";
+import type { NodeView } from "../node-view.ts";
+import type { CoreStatus } from "../../../search/core/core.ts";
+import type { LinkStatus } from "../../../protocol/status.ts";
+import type { Sources } from "./sources.ts";
+import { unixSeconds } from "../../../peer/system-clock.ts";
+import type { LogLosses } from "../../logging/event-log.ts";
+import type { RecentEvents } from "../../logging/recent-events.ts";
+import type { Club } from "./club.ts";
+import { findersOf } from "./finders.ts";
+import { huntState } from "./hunt-state.ts";
+import type { Members } from "./members.ts";
+import { createSearchReport, toThreeDigits } from "./search-state.ts";
+
+type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
+
+export function createView(
+	config: NodeConfig,
+	daemon: Sources & { readonly club: Club; readonly members: Members; readonly recent: RecentEvents },
+	identity: Identity,
+	{ linesLost, linesWithheld }: LogLosses,
+	pauseReason: () => string | null,
+): NodeView {
+	const { club, core, tests, transport, engines, clock, workDone } = daemon;
+	const { messageLog, searchRate } = daemon.recorder;
+	const { workers, from, to } = config;
+	const startedAt = clock.now();
+	/**
+	 * A check repeats a test of another node. To the engine it is an ordinary test of the search, so
+	 * we have to ask the core.
+	 */
+	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.isCheck(exponent);
+	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });
+	const stateOf = (status: CoreStatus): NodeState => ({
+		...identity,
+		peers: Object.fromEntries(status.peers.map((peer) => [peer.id, unixSeconds(peer.lastSeenAt)])),
+		biggest_prime: status.largest.exponent,
+		biggest_prime_sender: status.largest.finder,
+		msg_id: status.messageId,
+		awake: status.awake,
+		biggest_prime_digits: mersenneDigits(status.largest.exponent),
+		started: unixSeconds(startedAt),
+		reset: messageLog.resetAt, // The time of the last POST /reset.
+		links: status.links.map(linkState),
+		search: {
+			...readSearch(),
+			workers,
+			above: status.searchedAbove,
+			// When the pause ends.
+			next_look: workers > 0 && status.pauseEndsAt !== null ? unixSeconds(status.pauseEndsAt) : null,
+			testing: tests.running().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
+			proof_checks: daemon.proofs.running(),
+			tests_done: tests.testsDone,
+			squarings_done: workDone().squarings,
+			checks_done: status.checksDone,
+			share_done_twice: tests.testsDone === 0 ? 0 : toThreeDigits(status.checksDone / tests.testsDone),
+		},
+		members: daemon.members.list(status.links),
+		unverified: status.unverified,
+		discoveries: messageLog.acceptedPrimes,
+		confirmations: messageLog.confirmedPrimes,
+		stale_after: config["stale-after"] / 1_000,
+		acquaintances: messageLog.peers.list, // Statistics about present and former peers.
+	});
+	return {
+		state: () => {
+			const state = stateOf(core.status());
+			const observed = club.observe();
+			const { ofLargest, ...claims } = findersOf(daemon, state, observed?.machines ?? []);
+			const hunt = huntState(config, daemon, state, pauseReason(), observed === null ? [] : club.warnings(observed));
+			return {
+				...state,
+				finder_label: ofLargest,
+				hunt: { ...hunt, ...claims },
+				club: observed && club.state(observed, state.search.testing),
+			};
+		},
+		finds: (after) => messageLog.finds(after),
+		messageLog: () => messageLog.entries,
+		lastEntryId: () => messageLog.lastEntryId,
+		counters: () => {
+			const { bytesReceived, bytesSent, relayed } = transport.stats();
+			return {
+				...messageLog.counts,
+				log_lines_dropped: { "too many of a kind": linesWithheld(), unread: linesLost() },
+				bytes_received: bytesReceived,
+				bytes_sent: bytesSent,
+				pairs_relayed: relayed.pairs,
+				bytes_relayed: relayed.bytes,
+				checks_done: core.status().checksDone,
+				tests_done: tests.testsDone,
+				squarings: workDone().squarings,
+				compute_seconds: engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0),
+			};
+		},
+		onEntry: (listener) => messageLog.onEntry(listener),
+	};
+}
+
+function linkState(link: LinkStatus): LinkState {
+	return {
+		peer: link.peer,
+		direction: link.direction,
+		way: link.path,
+		address: link.address,
+		key: link.provedKey,
+		round_trip: link.roundTripMs,
+		since: unixSeconds(link.openedAt),
+		name: link.name,
+	};
+}
+
+/** The number of decimal digits of 2^exponent - 1. */
+export function mersenneDigits(exponent: number): number {
+	return Math.floor(exponent * Math.LOG10E * Math.LN2) + 1;
+}

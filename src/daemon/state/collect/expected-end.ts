@@ -1,0 +1,59 @@
+// Estimates how long a club needs for the rest of its range. Its pace is that of its latest results,
+// which allows for nights, checks and exponents that end with a factor. Until there are enough of
+// them, it is the pace of the running tests. Pure.
+import type { ResultBatch } from "../../../search/journal-summaries.ts";
+
+/** The time of a test grows approximately with this power of the exponent. */
+const TEST_TIME_POWER = 2.1;
+/** The pace is measured over this many batches for each working machine. */
+const BATCHES_PER_MACHINE = 16;
+const MIN_BATCHES = 3;
+const MIN_TESTS = 8;
+
+export interface Progress {
+	/** Unix seconds. */
+	readonly now: number;
+	/** How many exponents are left near each of these. */
+	readonly left: readonly { readonly exponent: number; readonly count: number }[];
+	/** The batches with results in the range, oldest first. */
+	readonly batches: readonly ResultBatch[];
+	readonly workingMachines: number;
+	/**
+	 * The begun tests. `seconds` is the time of the whole test, pauses included; not a positive number
+	 * if it is unknown.
+	 */
+	readonly running: readonly { readonly exponent: number; readonly done: number; readonly seconds: number }[];
+}
+
+/** Null if no pace is known. */
+export function timeLeft(progress: Progress): { readonly seconds: number; readonly isFirstGuess: boolean } | null {
+	const { left } = progress;
+	const running = withAllTimes(progress.running);
+	const measured = paceOfResults(progress);
+	const pace = measured ?? sum(running.map(({ exponent, seconds }) => workOf(exponent) / seconds));
+	if (pace === 0) return null;
+	const open = sum(left.map(({ exponent, count }) => count * workOf(exponent)));
+	const begun = sum(running.map(({ exponent, done }) => done * workOf(exponent)));
+	// The last tests cannot be shared.
+	const slowest = running.reduce((most, { done, seconds }) => Math.max(most, (1 - done) * seconds), 0);
+	return { seconds: Math.max(slowest, (open - begun) / pace), isFirstGuess: measured === null };
+}
+
+/** A test that has not reported its progress yet is taken to be as slow as the others. */
+function withAllTimes(running: Progress["running"]): Progress["running"] {
+	const isKnown = ({ seconds }: Progress["running"][number]): boolean => seconds > 0 && Number.isFinite(seconds);
+	const known = running.filter(isKnown);
+	if (known.length === 0) return [];
+	const average = sum(known.map(({ seconds }) => seconds)) / known.length;
+	return running.map((test) => (isKnown(test) ? test : { ...test, seconds: average }));
+}
+
+function paceOfResults({ now, batches, workingMachines }: Progress): number | null {
+	const [oldest, ...later] = batches.slice(-BATCHES_PER_MACHINE * Math.max(1, workingMachines));
+	if (oldest === undefined || later.length < MIN_BATCHES || now <= oldest.time) return null;
+	if (sum(later.map(({ tested }) => tested.length)) < MIN_TESTS) return null;
+	return sum(later.flatMap(({ tested, factored }) => [...tested, ...factored]).map(workOf)) / (now - oldest.time);
+}
+
+const workOf = (exponent: number): number => exponent ** TEST_TIME_POWER;
+const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);

@@ -1,0 +1,48 @@
+// Names the finders of primes for the node's state. The core decides who they are.
+import { MAX_READABLE_ID, memberLabel, memberNames, nodeLabel } from "../../../common/member-names.ts";
+import type { Candidate } from "../../../protocol/credit.ts";
+import type { PrimeClaim } from "../../../search/shared/prime-claims.ts";
+import type { HuntState, NodeState } from "../node-state.ts";
+import type { Machine } from "./roster.ts";
+import type { Sources } from "./sources.ts";
+
+const MAX_CLAIMS = 16;
+
+type Finders = Pick<HuntState, "claims" | "claims_omitted"> & { readonly ofLargest: string | null };
+
+export function findersOf({ core, database }: Sources, state: NodeState, machines: readonly Machine[]): Finders {
+	const claims = core.primeClaims().sort((a, b) => rankOf(b) - rankOf(a) || b.exponent - a.exponent);
+	if (claims.length === 0 && state.biggest_prime === 2) return { claims: [], claims_omitted: 0, ofLargest: null };
+	// All members count, since a name that two of them use has to be told apart.
+	const nameOf = memberNames(database.summaries.names());
+	const describe = (finder: Candidate | undefined) => {
+		if (finder === undefined) return { finder: null, finder_label: null, is_own: false };
+		// A PRIME loses its signature on the way through a node without a key.
+		const machine = machines.find(({ key, id }) => (finder.key === null ? id === finder.id : key === finder.key));
+		const key = finder.key ?? machine?.key;
+		// Without a PRIME, the id is only derived from the key.
+		const id = finder.id > MAX_READABLE_ID ? (machine?.id ?? finder.id) : finder.id;
+		const isOwn = key === undefined ? id === state.id : key === state.key;
+		const name = key === undefined ? String(id) : nameOf(key);
+		const label = key === undefined ? name : memberLabel(key, id, name);
+		return { finder: name, finder_label: isOwn ? nodeLabel(id, machine?.name ?? state.name) : label, is_own: isOwn };
+	};
+	const { biggest_prime: exponent, biggest_prime_sender: sender } = state;
+	const largest = claims.find((claim) => claim.exponent === exponent) ?? { exponent, testers: [] };
+	return {
+		claims: claims.slice(0, MAX_CLAIMS).map((claim) => ({
+			exponent: claim.exponent,
+			...describe(core.finderOf(claim)),
+			is_new: claim.isNew,
+			is_verified: claim.isVerifiedHere,
+			is_contradicted: claim.isContradicted,
+		})),
+		claims_omitted: Math.max(0, claims.length - MAX_CLAIMS),
+		ofLargest: exponent === 2 ? null : describe(core.finderOf(largest) ?? { id: sender, key: null }).finder_label,
+	};
+}
+
+/** False claims must not push a verified discovery out of the list. */
+function rankOf({ isNew, isVerifiedHere, isContradicted }: PrimeClaim): number {
+	return 4 * Number(isNew) + 2 * Number(isVerifiedHere) + Number(!isContradicted);
+}

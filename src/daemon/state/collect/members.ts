@@ -1,0 +1,114 @@
+// The members of a shared search: their list for the node's state, and the events about them.
+import type { NodeConfig } from "../../config/options.ts";
+import type { MemberState } from "../node-state.ts";
+import { memberLabel, memberNames } from "../../../common/member-names.ts";
+import type { LinkStatus } from "../../../protocol/status.ts";
+import type { KeyStatus, SharedStatus } from "../../../search/shared/status.ts";
+import type { Sources } from "./sources.ts";
+import { shortKey } from "../../logging/log-lines.ts";
+import type { Club } from "./club.ts";
+import type { Machine } from "./roster.ts";
+import { STANDINGS } from "./search-state.ts";
+
+export const MEMBERS_INTERVAL_MS = 2_000;
+const MAX_MEMBERS = 64;
+/** Anybody can make untrusted keys, which must not crowd out the others. */
+const ORDER: readonly KeyStatus["trust"][] = ["own", "trusted", "untrusted", "rejected", "forked"];
+/** A search without an end is taken to reach at least this exponent soon. */
+const SOON_REACHED = 500_000;
+
+type Range = Pick<NodeConfig, "from" | "to">;
+
+export class Members {
+	readonly #node: Sources;
+	readonly #config: NodeConfig;
+	readonly #club: Club;
+	/** By key, as of the last update. `peer` is the id of the key's node, if it is known. */
+	#members = new Map<
+		string,
+		{ readonly state: Omit<MemberState, "is_connected">; readonly peer: number | null; readonly label: string }
+	>();
+	#hasWarned = false;
+	/** Whether onTimer() has left an update to list(). */
+	#isStale = false;
+	#linkChanges = 0;
+
+	constructor(node: Sources, config: NodeConfig, club: Club) {
+		this.#node = node;
+		this.#config = config;
+		this.#club = club;
+	}
+
+	/** The counts are those of the last update. A connection that has ended since is not reported. */
+	list(links: readonly LinkStatus[]): MemberState[] {
+		if (this.#isStale) this.update();
+		const connected = new Set(links.map(({ provedKey }) => provedKey));
+		return Array.from(this.#members, ([key, { state }]) => ({ ...state, is_connected: connected.has(key) }));
+	}
+
+	/** Only peers cause the events about members, so a lone node updates its list when that is read. */
+	onTimer(): void {
+		const { links_opened: opened, links_closed: closed } = this.#node.recorder.messageLog.counts;
+		const isAlone = this.#node.transport.stats().links === 0 && opened + closed === this.#linkChanges;
+		this.#linkChanges = opened + closed;
+		if (isAlone) this.#isStale = true;
+		else this.update();
+	}
+
+	update(): void {
+		this.#isStale = false;
+		const observed = this.#club.observe();
+		if (observed === null) return;
+		const { machines, shared } = observed;
+		this.#updateList(machines);
+		this.#club.report(observed);
+		const distant = this.#hasWarned || this.#config.workers === 0 ? null : distantWork(shared, this.#config);
+		if (distant === null) return;
+		this.#hasWarned = true;
+		const hint = "to search together, all need the same --from and --to, or the same invitation";
+		this.#node.recorder.write("range-apart", { from: this.#config.from, others: distant, hint });
+	}
+
+	#updateList(machines: readonly Machine[]): void {
+		const { recorder } = this.#node;
+		const previous = this.#members;
+		this.#members = new Map();
+		const listed = ORDER.flatMap((wanted) => machines.filter(({ trust }) => trust === wanted)).slice(0, MAX_MEMBERS);
+		const nameOf = memberNames(listed);
+		for (const { key, id: peer, trust, name, tests, factors, checks, lastContact } of listed) {
+			const old = previous.get(key);
+			const state = {
+				key: shortKey(key),
+				name,
+				label: memberLabel(key, peer, nameOf(key)),
+				id: peer,
+				state: STANDINGS[trust],
+				tests,
+				factors,
+				checks,
+				last_contact: lastContact,
+			};
+			const label = nameOf(key);
+			this.#members.set(key, { state, peer, label });
+			const isChanged = label !== old?.label || peer !== old.peer;
+			if (trust !== "own" && name !== "" && isChanged) recorder.write("member-named", { key, peer, member: label });
+		}
+	}
+}
+
+/**
+ * If all other keys work below half of this node's range or above twice it, returns one of their
+ * exponents. Leases and reservations show that for nodes of all releases.
+ */
+export function distantWork(
+	{ keys, leases, reservations, frontier }: Pick<SharedStatus, "keys" | "leases" | "reservations" | "frontier">,
+	{ from, to }: Range,
+): number | null {
+	const ownKey = keys.find(({ trust }) => trust === "own")?.key;
+	const exponents = [
+		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks)),
+		...reservations.flatMap(({ key, exponent }) => (key === ownKey ? [] : [exponent])),
+	];
+	const end = to ?? Math.max(frontier ?? from, SOON_REACHED);
+	return exponents.every((exponent) => exponent < from / 2 || exponent > 2 * end) ? (exponents[0] ?? null) : null;
+}

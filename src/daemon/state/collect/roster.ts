@@ -1,0 +1,158 @@
+// What each member of a club is doing, as far as this node can tell, and the rows in which the
+// overview lists them. Pure.
+import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
+import { JOB_NAME, memberLabel, memberNames } from "../../../common/member-names.ts";
+import { blockOf } from "../../../search/blocks.ts";
+import type { MemberStatus } from "../../../search/member-status.ts";
+import type { KeyStatus } from "../../../search/shared/status.ts";
+
+/** A member of an earlier release may be between two leases, or have just started. */
+const IDLE_AFTER_SECONDS = 60;
+/** With fewer exponents left, there may be no work for everybody. */
+const PLENTY_OF_EXPONENTS = 100;
+/** The jobs of a hunt share a row too. */
+const ALL_JOBS = "job-*";
+
+export type Range = Pick<MemberStatus, "from" | "to">;
+
+/** One key of the club. Times are Unix seconds. */
+export interface Machine {
+	readonly key: string;
+	/** The id of its node, if that is known. */
+	readonly id: number | null;
+	readonly trust: KeyStatus["trust"];
+	readonly name: string;
+	/** Undefined if it has published none, as with earlier releases. */
+	readonly status: MemberStatus | undefined;
+	readonly tests: number;
+	readonly factors: number;
+	readonly checks: number;
+	readonly isConnected: boolean;
+	/** Whether it is connected, or renews its lease through other nodes. */
+	readonly isPresent: boolean;
+	readonly leasedBlocks: readonly number[];
+	readonly hasReservation: boolean;
+	/** Whether it searches where no lease is needed, or pauses between two searches. */
+	readonly searchesUnleased: boolean;
+	/** For how long it has been connected without a lease. */
+	readonly idleSeconds: number;
+	readonly lastContact: number | null;
+}
+
+/** This node's range. `left` is null if it has no end. */
+export interface OwnRange extends Range {
+	readonly left: number | null;
+}
+
+export function activityOf(machine: Machine, own: OwnRange): Activity {
+	const { status, isPresent, hasReservation } = machine;
+	if (isRejected(machine)) return "rejected";
+	const isRangeDone = own.left === 0 && otherRangeOf(machine, own) === null;
+	if (!isPresent) {
+		if (status?.activity === "leaving" && !hasReservation) return "left";
+		return status?.role === "job" && isRangeDone ? "finished" : "silent";
+	}
+	if (status?.activity === "leaving" || status?.activity === "paused") return status.activity;
+	if (status?.role === "relay") return "relaying";
+	if (status?.activity === "finished" && !hasReservation) return "finished";
+	if (machine.leasedBlocks.length > 0 || hasReservation) return "working";
+	if (isRangeDone) return "finished";
+	return machine.searchesUnleased ? "working" : "idle";
+}
+
+function isRejected({ trust }: Machine): boolean {
+	return trust === "rejected" || trust === "forked";
+}
+
+function otherRangeOf({ status }: Machine, own: Range): Range | null {
+	if (status === undefined || (status.from === own.from && status.to === own.to)) return null;
+	return { from: status.from, to: status.to };
+}
+
+/** Returns the function that names a machine. Those of one name are called alike. */
+export function machineNames(machines: readonly Machine[]): (machine: Machine) => string {
+	const firstByName = new Map(machines.toReversed().map((machine) => [machine.name, machine]));
+	const nameOf = memberNames([...firstByName.values()]);
+	return ({ key, name }) => nameOf(name === "" ? key : firstByName.get(name)!.key);
+}
+
+/** The same with the port or id of each machine, for people. */
+export function machineLabels(machines: readonly Machine[]): (machine: Machine) => string {
+	const nameOf = machineNames(machines);
+	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine));
+}
+
+/** One row for the machines of each name and range: this node's first, then the most active. */
+export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMember[] {
+	const nameOf = machineNames(machines);
+	const labelOf = machineLabels(machines);
+	const rangeOf = (machine: Machine): Range | null => (machine.isPresent ? otherRangeOf(machine, own) : null);
+	const groupOf = (machine: Machine): string => (JOB_NAME.test(machine.name) ? ALL_JOBS : nameOf(machine));
+	const groups = Map.groupBy(machines, (each) => JSON.stringify([groupOf(each), rangeOf(each), isRejected(each)]));
+	const rows = Array.from(groups.values(), (group): ClubMember => {
+		const activities = Map.groupBy(group, (machine) => activityOf(machine, own));
+		const sum = (field: "tests" | "factors" | "checks"): number => group.reduce((all, each) => all + each[field], 0);
+		return {
+			name: (group.length === 1 ? nameOf : groupOf)(group[0]!),
+			label: (group.length === 1 ? labelOf : groupOf)(group[0]!),
+			is_own: group.some(({ trust }) => trust === "own"),
+			machines: ACTIVITIES.flatMap((activity) => {
+				const count = activities.get(activity)?.length ?? 0;
+				return count === 0 ? [] : { activity, count };
+			}),
+			other_range: rangeOf(group[0]!),
+			tests: sum("tests"),
+			factors: sum("factors"),
+			checks: sum("checks"),
+			is_connected: group.some(({ isConnected }) => isConnected),
+			last_contact: group.reduce((latest, { lastContact }) => Math.max(latest, lastContact ?? 0), 0) || null,
+		};
+	});
+	const rankOf = (row: ClubMember): number => (row.is_own ? -1 : ACTIVITIES.indexOf(row.machines[0]!.activity));
+	return rows.sort((a, b) => rankOf(a) - rankOf(b) || b.tests - a.tests || a.name.localeCompare(b.name));
+}
+
+/** A machine that has another range than this node. `range` says what is known about it. */
+export interface Elsewhere {
+	readonly machine: Machine;
+	readonly range: string;
+}
+
+/** If this node's range is done: the machines that have moved on, or never shared it. */
+export function searchingElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
+	if (own.left !== 0) return [];
+	const isOutside = (from: number, to: number | null): boolean => from < own.from || (to ?? Infinity) > own.to!;
+	return othersPresent(machines).flatMap((machine) => {
+		const { status, leasedBlocks } = machine;
+		if (status === undefined) {
+			const block = leasedBlocks.find((start) => start > own.to! || blockOf(start).end <= own.from);
+			return block === undefined ? [] : { machine, range: `near ${block}` };
+		}
+		const isSearching = status.activity === "working" || status.activity === "paused";
+		return isSearching && isOutside(status.from, status.to) ? { machine, range: describeRange(status) } : [];
+	});
+}
+
+/** If this node's range has work left: the machines that are idle, since they have another one. */
+export function idleElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
+	if (own.left === 0) return [];
+	const hasPlenty = (own.left ?? Infinity) >= PLENTY_OF_EXPONENTS;
+	return othersPresent(machines).flatMap((machine) => {
+		const { status, tests, idleSeconds, hasReservation } = machine;
+		if (status === undefined) {
+			const isIdle =
+				hasPlenty && tests > 0 && !hasReservation && !machine.searchesUnleased && idleSeconds >= IDLE_AFTER_SECONDS;
+			return isIdle ? { machine, range: "" } : [];
+		}
+		const isIdle = status.activity === "finished" && otherRangeOf(machine, own) !== null;
+		return isIdle ? { machine, range: describeRange(status) } : [];
+	});
+}
+
+function othersPresent(machines: readonly Machine[]): Machine[] {
+	return machines.filter((machine) => machine.trust !== "own" && machine.isPresent && !isRejected(machine));
+}
+
+function describeRange({ from, to }: Range): string {
+	return `from ${from} ${to === null ? "upwards" : `to ${to}`}`;
+}

@@ -1,0 +1,316 @@
+// The whole node as one state machine without I/O (sans-I/O). It connects two smaller ones, the
+// protocol (`node`) and the search for primes: it routes each input to one or both of them, passes
+// outputs that are meant for the other one across, and returns the remaining outputs to the caller.
+// events.ts lists the inputs and outputs, and peer/driver.ts performs the outputs.
+import { type Candidate, compareCandidates } from "../../protocol/credit.ts";
+import type { NodeInput } from "../../protocol/events.ts";
+import { idOfKey } from "../../protocol/links/key-proof.ts";
+import type { Node } from "../../protocol/node.ts";
+import type { ProtocolStatus } from "../../protocol/status.ts";
+import type { SoloInput, SoloOutput, SoloSearch } from "../alone.ts";
+import { recordsOf } from "../batch.ts";
+import { isPrimeEntry } from "../knowledge/evaluation.ts";
+import type { Column } from "../knowledge/exponent-states.ts";
+import { isByProof } from "../knowledge/table.ts";
+import { MIN_SHARED_EXPONENT } from "../limits.ts";
+import type { ResultRecord } from "../record.ts";
+import type { SharedInput, SharedOutput } from "../shared/events.ts";
+import { type ExponentStatus, exponentStatus } from "../shared/exponent-status.ts";
+import { type PrimeClaim, primeClaims } from "../shared/prime-claims.ts";
+import type { SharedSearch } from "../shared/shared-search.ts";
+import { type SharedStatus, sharedStatus } from "../shared/status.ts";
+import { OWN } from "../shared/checks/trust.ts";
+import type { Input, Output, RestoredCore } from "./events.ts";
+
+export interface CoreStatus extends ProtocolStatus {
+	/** The search looks for the next prime above this exponent; null while it is not running. */
+	readonly searchedAbove: number | null;
+	/** Finished tests that repeated a test of another node. */
+	readonly checksDone: number;
+}
+
+/** At most one search is set. Without any, the node only verifies and forwards what others find. */
+export interface CoreParts {
+	readonly node: Node;
+	readonly alone?: SoloSearch;
+	readonly shared?: SharedSearch;
+}
+
+export class Core {
+	readonly #node: Node;
+	readonly #alone: SoloSearch | null;
+	readonly #shared: SharedSearch | null;
+	#outputs: Output[] = [];
+	/** The outputs of the search that are being routed, one list for each input. */
+	readonly #fromSearch: (readonly (SharedOutput | SoloOutput)[])[] = [];
+	/** Batches for a partner wait during Sleep, because the search counts them as sent. */
+	#heldRead: SharedInput | null = null;
+
+	/** create-core.ts builds the parts of a node that searches. */
+	constructor({ node, alone, shared }: CoreParts) {
+		this.#node = node;
+		this.#alone = alone ?? null;
+		this.#shared = shared ?? null;
+	}
+
+	handle(now: number, input: Input): Output[] {
+		this.#outputs = [];
+		this.#dispatch(now, input);
+		if (this.#heldRead !== null && this.#node.base.awake) {
+			this.#toSearch(now, this.#heldRead);
+			this.#heldRead = null;
+		}
+		return this.#outputs;
+	}
+
+	/** When the caller must send the next "timer" input. */
+	timerAt(): number {
+		return this.#node.base.awake ? Math.min(this.#node.timerAt(), this.#shared?.timerAt() ?? Infinity) : Infinity;
+	}
+
+	status(): CoreStatus {
+		const frontier = this.#shared?.isSearching === true ? this.#shared.evidence.knowledge.frontier : null;
+		const searchedAbove = this.#alone?.above ?? (frontier === null ? null : frontier - 1);
+		return { ...this.#node.status(), searchedAbove, checksDone: this.#shared?.tests.checksDone ?? 0 };
+	}
+
+	/** The highest exponent that a search alone has left behind; null for any other search. */
+	get passedUpTo(): number | null {
+		return this.#alone?.passedUpTo ?? null;
+	}
+
+	/** Null unless the search is shared. It takes time in proportion to the number of keys. */
+	sharedStatus(now: number): SharedStatus | null {
+		return this.#shared && sharedStatus(this.#shared, now);
+	}
+
+	/**
+	 * For each interval between these ascending bounds: how many of its exponents the shared search
+	 * has in each state.
+	 */
+	countStates(bounds: readonly number[]): Column[] {
+		return this.#shared?.evidence.knowledge.states.strip(bounds) ?? [];
+	}
+
+	/** Null unless the search is shared. */
+	exponentStatus(now: number, exponent: number): ExponentStatus | null {
+		return this.#shared && exponentStatus(this.#shared, now, exponent);
+	}
+
+	/** The protocol may have tested a prime without the search. Empty unless the search is shared. */
+	primeClaims(): PrimeClaim[] {
+		const { primes } = this.#node.base;
+		return (this.#shared === null ? [] : primeClaims(this.#shared)).map((claim) =>
+			primes.isTested(claim.exponent) ? { ...claim, isVerifiedHere: true } : claim,
+		);
+	}
+
+	/**
+	 * Who is credited with a prime; undefined if nobody is known. The protocol keeps that up to date for
+	 * the largest one. For the others this node may lack the finder's PRIME, so the journals supply
+	 * candidates too.
+	 */
+	finderOf({ exponent, testers }: Pick<PrimeClaim, "exponent" | "testers">): Candidate | undefined {
+		const { primes } = this.#node.base;
+		const announced = this.#node.announcedFinder(exponent);
+		if (announced !== undefined && exponent === primes.largest.exponent) return announced;
+		const evidenceFor = (key: string): number => this.#shared?.finders.scoreOf(exponent, key) ?? 0;
+		let candidates: Candidate[] = testers.map((key) => ({ key, id: idOfKey(key) }));
+		if (announced !== undefined && (primes.isVerified(exponent) || testers.includes(announced.key ?? ""))) {
+			// A key without evidence may only have repeated the test of the announced prime.
+			candidates = [announced, ...candidates.filter(({ key }) => key !== announced.key && evidenceFor(key!) > 0)];
+		}
+		return candidates.sort((a, b) => compareCandidates(a, b, evidenceFor))[0];
+	}
+
+	/** By peer id, also of the peers to which there is no link. */
+	get peerKeys(): ReadonlyMap<number, string> {
+		return this.#node.peerKeys;
+	}
+
+	isFetchingProof(exponent: number): boolean {
+		return this.#shared?.isFetchingProof(exponent) === true;
+	}
+
+	/** The last batch of this node's journal that a peer has received in this run; 0 if none. */
+	get deliveredSeq(): number {
+		return this.#shared?.journals.deliveredSeq ?? 0;
+	}
+
+	/** Whether the node only finishes its begun tests. Once it has, `isDone` becomes true. */
+	get isLeaving(): boolean {
+		return this.#shared?.isLeaving === true;
+	}
+
+	/** The addresses that help to find peers after a restart. */
+	addressesToStore(): RestoredCore["node"]["peers"] {
+		return this.#node.links.addressBook.addressesToStore();
+	}
+
+	/**
+	 * Whether the node can no longer sign with its key, and has to be started again with a new one.
+	 */
+	get needsNewKey(): boolean {
+		return this.#shared?.needsNewKey === true;
+	}
+
+	/** Whether a peer has this node's key too, and keeps it. */
+	get hasTwin(): boolean {
+		return this.#node.links.hasTwin;
+	}
+
+	/** Whether the node has stopped searching, because it has computed too many wrong results. */
+	get hasGivenUp(): boolean {
+		return this.#shared?.mistakes.hasGivenUp === true;
+	}
+
+	/** The length of this node's journal. */
+	get ownBatchCount(): number {
+		return this.#shared?.journals.table.own.seq ?? 0;
+	}
+
+	/** The records that wait to be signed; null unless the search is shared. */
+	get unpublishedRecords(): number | null {
+		return this.#shared?.journals.writer.pendingCount ?? null;
+	}
+
+	/** The results among them. */
+	get unpublishedResults(): ResultRecord[] {
+		return recordsOf({ records: this.#shared?.journals.writer.pending ?? [] });
+	}
+
+	/** Whether further imported factors may be published now. False unless the search is shared. */
+	get hasRoomForListedFactors(): boolean {
+		return this.#shared?.hasRoomForListedFactors === true;
+	}
+
+	/** Whether the shared search has a result of this node that shows the number to be composite. */
+	isCompositeHere(exponent: number): boolean {
+		const results = this.#shared?.evidence.knowledge.table.of(exponent) ?? [];
+		return results.some((entry) => entry.key === OWN && !isByProof(entry) && !isPrimeEntry(entry));
+	}
+
+	/** Whether the running test of this exponent repeats one of another node. */
+	isCheck(exponent: number): boolean {
+		return this.#shared?.tests.isCheck(exponent) === true;
+	}
+
+	/**
+	 * Whether the save files of this exponent will not be used again. A check continues although its
+	 * exponent is resolved.
+	 */
+	isSuperseded(exponent: number): boolean {
+		return this.isResolved(exponent) && this.#shared?.scheduler.begun.has(exponent) !== true;
+	}
+
+	/**
+	 * Whether the search range is finished and the node may exit. In a shared search it first waits a
+	 * while for its peers to receive its results.
+	 */
+	get isDone(): boolean {
+		return this.#shared?.isDone ?? this.#alone?.isDone ?? false;
+	}
+
+	/**
+	 * Whether the exponent is known to need no further test. A node that searches alone knows this
+	 * only while its search is running.
+	 */
+	isResolved(exponent: number): boolean {
+		return this.#shared?.evidence.isResolved(exponent) ?? this.#alone?.hasPassed(exponent) === true;
+	}
+
+	#dispatch(now: number, input: Input): void {
+		switch (input.type) {
+			case "start":
+				this.#toNode(now, { type: "start", restored: input.restored.node });
+				if (input.restored.search !== null) this.#toSearch(now, { type: "start", restored: input.restored.search });
+				if (this.#outputs.some(({ type }) => type === "dial")) this.#toSearch(now, { type: "peers-expected" });
+				return;
+			case "timer":
+				this.#toNode(now, input);
+				return this.#node.base.awake ? this.#toSearch(now, input) : undefined;
+			case "opened":
+			case "received":
+			case "closed":
+			case "dial-failed":
+			case "addresses-found":
+			case "address-changed":
+			case "verified":
+			case "rumour":
+			case "sleep":
+			case "wake-up":
+			case "reset":
+				return this.#toNode(now, input);
+			case "batches-read":
+				this.#heldRead = input;
+				return;
+			case "verdict":
+				this.#toNode(now, input);
+				return this.#toSearch(now, { type: "claim-tested", exponent: input.exponent, outcome: input.outcome });
+			default:
+				return this.#toSearch(now, input);
+		}
+	}
+
+	#toNode(now: number, input: NodeInput): void {
+		for (const output of this.#node.handle(now, input)) {
+			switch (output.type) {
+				case "search":
+				case "stop-search":
+				case "linked":
+				case "unlinked":
+				case "shared-message":
+					this.#toSearch(now, output);
+					break;
+				case "check":
+					this.#outputs.push(output);
+					this.#toSearch(now, { type: "claim-test-started", exponent: output.exponent });
+					break;
+				default:
+					// The search needs to know which primes were announced, to work out who found them.
+					if (output.type === "message-received" && output.message.msg_type === "PRIME") {
+						this.#toSearch(now, { type: "prime-claimed", exponent: output.message.data });
+					}
+					this.#outputs.push(output);
+			}
+		}
+	}
+
+	/**
+	 * An output may lead to another input. The outputs of that one wait for the earlier ones, so that
+	 * writes keep their order.
+	 */
+	#toSearch(now: number, input: SharedInput | SoloInput): void {
+		this.#fromSearch.push(this.#shared?.handle(now, input) ?? this.#alone?.handle(input) ?? []);
+		if (this.#fromSearch.length > 1) return;
+		for (const outputs of this.#fromSearch) for (const output of outputs) this.#onSearchOutput(now, output);
+		this.#fromSearch.length = 0;
+	}
+
+	#onSearchOutput(now: number, output: SharedOutput | SoloOutput): void {
+		switch (output.type) {
+			case "found": {
+				// As in the base protocol, a prime is announced at once, and the node normally pauses
+				// before it searches again.
+				const isOutOfOrder = this.#shared !== null && output.exponent >= MIN_SHARED_EXPONENT;
+				this.#toNode(now, { ...output, isOutOfOrder });
+				if (!this.#node.base.primes.isSearching) this.#toSearch(now, { type: "pause" });
+				// A shared search pauses by itself after a small prime, and resumes here if the find was
+				// outdated.
+				else if (this.#shared !== null && !isOutOfOrder) this.#toSearch(now, { type: "search" });
+				break;
+			}
+			case "confirmed":
+			case "search-ended":
+			case "bad-signature":
+				this.#toNode(now, output);
+				break;
+			case "send":
+				// A node that is asleep sends nothing.
+				if (this.#node.base.awake) this.#toNode(now, output);
+				break;
+			default:
+				this.#outputs.push(output);
+		}
+	}
+}

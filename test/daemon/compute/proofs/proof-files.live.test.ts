@@ -1,0 +1,266 @@
+// Proof files on a real disk: they are sent and received in pieces, and accepted only after a
+// check.
+import { createHash } from "node:crypto";
+import { mkdtemp, readdir, readFile, rm, symlink, utimes, writeFile } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, onTestFinished, test } from "vitest";
+import type { Input } from "../../../../src/search/core/events.ts";
+import { ProofFiles } from "../../../../src/daemon/compute/proofs/proof-files.ts";
+import { EngineError, type ProofVerdict } from "../../../../src/engine/engine.ts";
+import { encodeHeader } from "../../../../src/engine/proof/proof-file.ts";
+import { PROOF_PIECE_BYTES } from "../../../../src/search/limits.ts";
+import { diskSkipReason, SmallDisk } from "../../../end-to-end/small-disk.ts";
+import { until } from "../../../end-to-end/until.ts";
+
+const skipReason = diskSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: proofs on a full disk, because ${skipReason}\n`);
+
+/** An exponent whose proof has more than one piece. */
+const EXPONENT = 100_003;
+const proofOf = (power: number, number: string): Buffer =>
+	Buffer.concat([
+		Buffer.from(encodeHeader(power, number)),
+		Buffer.alloc((power + 1) * Math.ceil(EXPONENT / 8), "residues"),
+	]);
+const CONTENT = proofOf(1, `M${EXPONENT}`);
+const HASH = createHash("sha256").update(CONTENT).digest("base64url");
+const SUMMARY = { version: 2, power: 1, hashSize: 64, md5: "" };
+const VERDICT: ProofVerdict = {
+	number: `M${EXPONENT}`,
+	exponent: EXPONENT,
+	base: 3,
+	proof: { ...SUMMARY, file: "" },
+	multiplicity: 1,
+	refusal: null,
+	prime: false,
+	res64: "0123456789ABCDEF",
+	residueType: 1,
+	squarings: 1,
+	seconds: 1,
+};
+
+let folder = "";
+let inputs: Input[] = [];
+let failures: string[] = [];
+
+beforeEach(async () => {
+	folder = await mkdtemp(join(tmpdir(), "proofs-"));
+	[inputs, failures] = [[], []];
+});
+afterEach(() => rm(folder, { recursive: true }));
+
+function open(verdict: Partial<ProofVerdict> | Error = {}, maxBytes = 1e9): ProofFiles {
+	const verifyProof = (): Promise<ProofVerdict> =>
+		verdict instanceof Error ? Promise.reject(verdict) : Promise.resolve({ ...VERDICT, ...verdict });
+	const feed = (input: Input): void => void inputs.push(input);
+	return new ProofFiles({
+		folder,
+		maxBytes,
+		engine: { verifyProof },
+		feed,
+		onFailure: ({ message }) => failures.push(message),
+	});
+}
+
+async function addOwnProof(files: ProofFiles, content = CONTENT): Promise<string> {
+	const file = join(folder, `M${EXPONENT}-1.new`);
+	await writeFile(file, content);
+	const proof = await files.addOwn({ ...SUMMARY, file });
+	await files.removeNew(() => true);
+	return proof!.hash;
+}
+
+const nextInput = (): Promise<Input> => until("the next input is fed", () => inputs.shift());
+
+test("an own proof is published although another proof vanishes during the clean-up", async () => {
+	await symlink(join(folder, "nothing"), join(folder, "vanished.proof"));
+	expect(await addOwnProof(open())).toBe(HASH);
+});
+
+test.skipIf(skipReason !== undefined)("a disk that has just become full costs no unexported proof", async () => {
+	const mountPoint = folder;
+	const disk = await SmallDisk.open(mountPoint, 128);
+	onTestFinished(() => disk.close());
+	folder = disk.folderFromOutside;
+	const files = open();
+	try {
+		for (const power of [1, 2, 3]) await addOwnProof(files, proofOf(power, `M${EXPONENT}`));
+		expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toHaveLength(3);
+	} finally {
+		files.close();
+		folder = mountPoint;
+	}
+});
+
+test("the node's own proof is read in pieces; a missing one is empty", async () => {
+	const files = open();
+	expect(await addOwnProof(files)).toBe(HASH);
+	files.readPiece(1, HASH, 0);
+	expect(await nextInput()).toEqual({
+		type: "piece-read",
+		id: 1,
+		bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
+	});
+	files.readPiece(2, HASH, PROOF_PIECE_BYTES);
+	expect(await nextInput()).toEqual({
+		type: "piece-read",
+		id: 2,
+		bytes: CONTENT.toString("base64url", PROOF_PIECE_BYTES),
+	});
+	files.readPiece(3, "x".repeat(43), 0);
+	expect(await nextInput()).toEqual({ type: "piece-read", id: 3, bytes: "" });
+	expect(await files.unsent(), "a proof that was only read may not have arrived").toEqual([EXPONENT]);
+	files.markDelivered(HASH);
+	expect(await files.unsent()).toEqual([]);
+	files.drop(HASH);
+	await until("the proof is deleted", async () => (await readdir(folder)).length === 0);
+});
+
+test.each<[object, Partial<ProofVerdict> | Error]>([
+	[{ type: "holds", res64: VERDICT.res64 }, {}],
+	[{ type: "false" }, { refusal: "it does not hold" }],
+	[{ type: "false" }, { base: 5 }],
+	[{ type: "failed" }, new EngineError("the machine is tired")],
+])("a received proof has the result %j", async (verdict, engineResult) => {
+	const files = open(engineResult);
+	for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES) {
+		files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+	}
+	files.check(EXPONENT, HASH);
+	expect(await nextInput()).toEqual({ type: "proof-checked", exponent: EXPONENT, verdict });
+	expect(failures).toEqual(engineResult instanceof Error ? [engineResult.message] : []);
+});
+
+test("a valid received proof is sent to others, and stays if a later download with its hash is refused", async () => {
+	for (const refusal of [null, "it does not hold"]) {
+		const files = open({ refusal });
+		for (let at = 0; at < CONTENT.length; at += PROOF_PIECE_BYTES) {
+			files.storePiece(HASH, at, CONTENT.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+		}
+		files.check(EXPONENT, HASH);
+		await nextInput();
+		// A proof that was valid before stays, even if a peer claims its hash for another exponent.
+		if (refusal !== null) files.drop(HASH);
+		await until("the download is gone", async () => !(await readdir(folder)).includes(`${HASH}.part`));
+		files.readPiece(1, HASH, 0);
+		expect(await nextInput()).toEqual({
+			type: "piece-read",
+			id: 1,
+			bytes: CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES),
+		});
+	}
+});
+
+test.each([
+	["a proof of another number", proofOf(1, "M100019")],
+	["a proof of a larger number, whose check would take longer,", proofOf(1, "M200003")],
+	[
+		"a file with several proofs",
+		Buffer.concat([
+			Buffer.from(CONTENT.toString("latin1").replace("POWER=1", "POWER=1x2"), "latin1"),
+			CONTENT.subarray(-25_002),
+		]),
+	],
+	["a file that is not a proof", Buffer.from("no proof")],
+])("%s is refused before the expensive check", async (_name, content) => {
+	const files = open(new Error("it was checked"));
+	const hash = createHash("sha256").update(content).digest("base64url");
+	for (let at = 0; at < content.length; at += PROOF_PIECE_BYTES) {
+		files.storePiece(hash, at, content.subarray(at, at + PROOF_PIECE_BYTES).toString("base64url"));
+	}
+	files.check(EXPONENT, hash);
+	expect(await nextInput()).toMatchObject({ verdict: { type: "false" } });
+});
+
+test("a file with an unexpected hash is refused, even if it is valid; it can be fetched again", async () => {
+	const files = open();
+	files.storePiece(HASH, 0, "AAAA");
+	files.check(EXPONENT, HASH);
+	expect(await nextInput()).toMatchObject({ verdict: { type: "wrong-file" } });
+	files.storePiece(HASH, 0, CONTENT.toString("base64url", 0, PROOF_PIECE_BYTES));
+	files.storePiece(HASH, PROOF_PIECE_BYTES, CONTENT.toString("base64url", PROOF_PIECE_BYTES));
+	files.check(EXPONENT, HASH);
+	expect(await nextInput()).toMatchObject({ verdict: { type: "holds" } });
+});
+
+test("if there is no space, the proofs of others are deleted first, then the oldest, but never the copy of a prime's", async () => {
+	const files = open({}, 2.5 * CONTENT.length);
+	const file = join(folder, "M1-1.new");
+	const hashes: string[] = [];
+	await writeFile(join(folder, "newer and checked.proof"), CONTENT);
+	for (const byte of [1, 2, 3]) {
+		await writeFile(file, Buffer.from(CONTENT).fill(byte));
+		hashes.push((await files.addOwn({ ...SUMMARY, file }, byte === 1 ? EXPONENT : undefined))!.hash);
+		await files.removeNew(() => true);
+		await utimes(join(folder, `${hashes.at(-1)}.proof`), byte, byte);
+	}
+	const kept = hashes.slice(1).flatMap((hash) => [`${hash}.proof`, `${hash}.own`]);
+	expect((await readdir(folder, { recursive: true })).toSorted()).toEqual(
+		[...kept, "primes", join("primes", `M${EXPONENT}.proof`)].toSorted(),
+	);
+});
+
+test("the unfinished downloads of an earlier run are listed, and can be dropped", async () => {
+	await writeFile(join(folder, "x.part"), "abc");
+	const files = open();
+	expect(files.interrupted).toEqual([{ hash: "x", bytes: 3 }]);
+	files.drop("x");
+	await expect.poll(() => readdir(folder), { timeout: 30_000 }).toEqual([]);
+});
+
+test("a proof also stays where a continued test looks for it, until that test is over", async () => {
+	const name = `M${EXPONENT}-1.new`;
+	const files = open();
+	await writeFile(join(folder, name), CONTENT);
+	// The second time stands for a test that continues after a crash.
+	for (let time = 0; time < 2; time++) {
+		expect(await files.addOwn({ ...SUMMARY, file: join(folder, name) })).toMatchObject({ hash: HASH });
+	}
+	await files.removeNew((exponent) => exponent !== EXPONENT);
+	expect(CONTENT.equals(await readFile(join(folder, name)))).toBe(true);
+	await files.removeNew((exponent) => exponent === EXPONENT);
+	expect([(await readdir(folder)).toSorted(), failures]).toEqual([[`${HASH}.own`, `${HASH}.proof`], []]);
+	expect(CONTENT.equals(await readFile(join(folder, `${HASH}.proof`)))).toBe(true);
+});
+
+test("a file that is only passed on needs the right hash, and no engine", async () => {
+	const otherHash = "x".repeat(43);
+	const files = open(new EngineError("the engine was asked"));
+	for (const [index, hash] of [HASH, otherHash].entries()) {
+		files.storePiece(hash, 0, CONTENT.toString("base64url"));
+		files.keep(EXPONENT, hash);
+		await expect.poll(() => inputs.length).toBe(index + 1);
+	}
+	expect(inputs).toMatchObject([{ outcome: "kept" }, { outcome: "wrong-file" }]);
+	expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toEqual([`${HASH}.proof`]);
+});
+
+test("a check shows its progress until it ends", async () => {
+	const verdict = Promise.withResolvers<ProofVerdict>();
+	const progress = { exponent: EXPONENT, iteration: 100, iterations: 400, msPerIteration: 20 };
+	const files = new ProofFiles({
+		folder,
+		maxBytes: 1e9,
+		engine: {
+			verifyProof: (_file, options) => {
+				options?.onProgress?.({
+					...progress,
+					kind: "verify",
+					roundOff: 0,
+					transformLength: 0,
+					errors: 0,
+					resumedAt: 0,
+				});
+				return verdict.promise;
+			},
+		},
+		feed: () => {},
+		onFailure: () => {},
+	});
+	files.storePiece(HASH, 0, CONTENT.toString("base64url"));
+	files.check(EXPONENT, HASH);
+	await expect.poll(() => files.running()).toEqual([{ exponent: EXPONENT, done: 0.25, to_go: 6 }]);
+	verdict.reject(new EngineError("the process has died"));
+	await expect.poll(() => files.running()).toEqual([]);
+});

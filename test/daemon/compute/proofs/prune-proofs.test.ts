@@ -1,0 +1,46 @@
+import { mkdtempSync, readdirSync, rmSync, utimesSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, it, onTestFinished } from "vitest";
+import { BY_PROGRAM, pruneProofs } from "../../../../src/daemon/compute/proofs/prune-proofs.ts";
+
+const CHECKED = 13;
+/** By exponent, oldest first. Each proof has 100 bytes. */
+const MARKERS = {
+	11: { own: BY_PROGRAM },
+	[CHECKED]: { own: BY_PROGRAM },
+	17: { own: "" },
+	19: { own: BY_PROGRAM },
+	23: { own: BY_PROGRAM, exported: "" },
+	29: {},
+	31: { exported: "", verified: "00000000000000AB" },
+};
+
+it.each([
+	{ maxBytes: 600, free: 1e6, kept: [11, 13, 17, 19, 23, 29], logged: [] },
+	{ maxBytes: 500, free: 1e6, kept: [11, 13, 17, 19, 23], logged: [29] },
+	{ maxBytes: 400, free: 1e6, kept: [11, 13, 17, 19], logged: [29] },
+	{ maxBytes: 100, free: 1e6, kept: [11, 19], logged: [17, 13, 29, "proofs-over-limit"] },
+	{ maxBytes: 300, free: 0, kept: [13, 17, 19], logged: [11, 29] },
+	{ maxBytes: 300, free: 0, isBrief: true, kept: [11, 13, 17, 19], logged: [29, "proofs-over-limit"] },
+	{ maxBytes: 700, free: -500, isBrief: true, kept: [11, 13, 17, 19, 29], logged: [] },
+])("keeps $kept with a limit of $maxBytes and $free bytes free", async ({ maxBytes, free, isBrief, kept, logged }) => {
+	const folder = mkdtempSync(join(tmpdir(), "gimps-prune-"));
+	onTestFinished(() => rmSync(folder, { recursive: true }));
+	for (const [exponent, markers] of Object.entries(MARKERS)) {
+		const proof = `PRP PROOF\nPOWER=1\nNUMBER=M${exponent}\n`.padEnd(100);
+		for (const [extension, text] of Object.entries({ proof, ...markers })) {
+			writeFileSync(join(folder, `${exponent}.${extension}`), text);
+		}
+		utimesSync(join(folder, `${exponent}.proof`), Number(exponent), Number(exponent));
+	}
+	const events: unknown[] = [];
+	const emit = (name: string, fields: object): void => void events.push("exponent" in fields ? fields.exponent : name);
+	const isChecked = (exponent: number): boolean => exponent === CHECKED;
+	await pruneProofs(
+		{ folder, maxBytes, workers: 1, isChecked, isShortageLasting: () => isBrief !== true, emit },
+		async () => free,
+	);
+	expect(new Set(readdirSync(folder).map((name) => Number.parseInt(name)))).toEqual(new Set(kept));
+	expect(events).toEqual(logged);
+});

@@ -1,0 +1,84 @@
+// Each warning of `status` and the page: where it holds, and where it would be false.
+import { expect, it } from "vitest";
+import { EventBus } from "../../../../src/daemon/logging/events.ts";
+import { RecentEvents } from "../../../../src/daemon/logging/recent-events.ts";
+import { type Observations, warningsOf } from "../../../../src/daemon/state/collect/warnings.ts";
+
+const HOUR_MS = 3_600_000;
+
+function observe(usual: Partial<Observations> = {}) {
+	const events = new EventBus(1);
+	const healthy = {
+		recent: new RecentEvents(events),
+		isIsolated: false,
+		join: null,
+		isStorageFailing: false,
+		hasGivenUp: false,
+		paused: null,
+		testing: [{}],
+		distantWork: null,
+		ofClub: [],
+		listedTests: [],
+		ofPrograms: [],
+		proofsOverLimit: 0,
+	};
+	const warnings = (changes: Partial<Observations> = {}): string =>
+		warningsOf({ ...healthy, now: performance.now(), ...usual, ...changes }).join("\n");
+	return { write: events.emit, warnings };
+}
+
+it.each([
+	[{ isStorageFailing: true }, /^Results cannot be stored: disk full$/],
+	[{ hasGivenUp: true }, /^The search has stopped.*$/],
+	[{ distantWork: 9_000 }, /^The other nodes search far away, near 9000.*$/],
+	[{ proofsOverLimit: 2 }, /^When the last proof was stored.*--export.*$/],
+	[{ listedTests: [11] }, /^An imported list has a result for M11.*$/],
+	[{ isIsolated: true }, /^No peer is connected: the DHT does not answer.*$/],
+])("warns of %j only while it lasts", (problem, text) => {
+	const { write, warnings } = observe();
+	write("keeping-failed", { reason: "disk full" });
+	write("table-missed", { join: "club" });
+	expect(warnings(problem)).toMatch(text);
+	expect(warnings()).toBe("");
+});
+
+it("gives the latest cause for having no peer", () => {
+	const { write, warnings } = observe({ isIsolated: true });
+	expect(warnings()).toContain("waiting for one");
+	write("table-missed", { join: "club" });
+	write("table-reached", { join: "club" });
+	expect(warnings({ join: "club" })).toContain('looking for others in the network "club"');
+	write("dial-failed", { address: "lab1:5001", reason: "ECONNREFUSED" });
+	expect(warnings()).toContain("could not reach lab1:5001 (the connection was refused");
+	write("link-closed", { peer: 1, reason: "silent" } as never);
+	expect(warnings()).toContain("the last connection ended (silent)");
+	write("outsider-refused", { host: "lab2", reason: "another network key" });
+	expect(warnings()).toContain("refused lab2 (another network key)");
+});
+
+it("shows failures for an hour, and takes no other report of the engine for one", () => {
+	const { write, warnings } = observe();
+	write("engine", { engine: "M11: continues from its save" });
+	expect(warnings()).toBe("");
+	write("search-failed", { err: new Error("out of memory") });
+	write("engine", { engine: "M11: cannot save: disk full", kind: "save-failed" });
+	write("proof-failed", { reason: "no room" });
+	expect(warnings()).toMatch(/^A test failed.*out of memory\nA save failed.*disk full\nA proof.*no room$/);
+	expect(warnings({ now: 2 * HOUR_MS })).toBe("");
+});
+
+it("takes neither a pause nor an outside program for a stalled test", () => {
+	const { write, warnings } = observe();
+	const progress = { above: 2, exponent: 11, tests_running: 1, tests_done: 0, squarings: 0 };
+	write("searching", { ...progress, seconds_idle: 3_600 });
+	expect(warnings()).toContain("Nothing was computed");
+	expect([{ paused: "until 22:00" }, { testing: [] }, { testing: [{ program: "PRPLL" }] }].map(warnings)).toEqual([
+		"",
+		"",
+		"",
+	]);
+	write("resumed", {});
+	expect(warnings()).toBe("");
+	write("searching", progress);
+	expect(warnings({ now: HOUR_MS })).toBe("");
+});
