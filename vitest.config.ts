@@ -10,13 +10,13 @@ const root = import.meta.dirname;
 /** These files use processes, sockets, browsers or real time (test/setup/kinds.test.ts). */
 const LIVE = ["test/**/*.live.test.ts"];
 /** The live tests of `npm test`. They need no root, browser or system package. */
-const SMOKE = ["test/end-to-end/{readme,proofs,kills}.live.test.ts", "test/net/{lines,transport}.live.test.ts"];
+const SMOKE = ["test/end-to-end/*/{readme,proofs,kills}.live.test.ts", "test/net/{lines,transport}.live.test.ts"];
 /** The judge checks deadlines in these files, so they do not run beside tests that compute. */
 const JUDGED = ["test/teaching/judge/{own-daemon,endings,foreign-nodes,network,smallest-node}.live.test.ts"];
 /** These files start Chromium, Firefox and WebKit, each of which keeps a processor busy. */
 const BROWSERS = ["test/web/engines/*.live.test.ts"];
 /** These files run alone: one is sensitive to load, and the other starts fifteen programs. */
-const ALONE = ["test/end-to-end/attacks.live.test.ts", "test/events/events.live.test.ts"];
+const ALONE = ["test/end-to-end/attacks/attacks.live.test.ts", "test/events/events.live.test.ts"];
 /** All tests in these files are long, so `npm test` need not load them. */
 const LONG = globSync("test/**/*.test.ts", { cwd: root })
 	.filter((file) => readFileSync(join(root, file), "utf8").startsWith("/** @module-tag long */"))
@@ -73,7 +73,7 @@ export default defineConfig({
 		],
 		tags: [
 			{ name: "long", description: "in npm run test:long, not in npm test" },
-			{ name: "rounds", description: "in both, with more rounds in npm run test:long (test/long.ts)" },
+			{ name: "rounds", description: "in both, with more rounds in npm run test:long (test/helpers/long.ts)" },
 		],
 		coverage: { provider: "v8", include: ["src/**/*.ts"], exclude: ["src/web/**"], reporter: ["text", "html"] },
 		projects: [

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { describe, expect, it } from "vitest";
 import { STEPS } from "../src/build/steps.ts";
-import { type Import, readImports, typeScriptFiles } from "./import-graph.ts";
+import { type Import, readImports, typeScriptFiles } from "./helpers/import-graph.ts";
 
 const src = fileURLToPath(new URL("../src/", import.meta.url));
 
@@ -291,8 +291,8 @@ describe("the peer", () => {
 
 	it("is what the daemon runs, and only simulations and browsers have another driver", () => {
 		expect(files.filter((file) => /new Driver\(/.test(read(file))).toSorted()).toEqual([
-			"search/core/create-driver.ts",
 			"peer/peer.ts",
+			"search/core/create-driver.ts",
 		]);
 		expect(importsOf("daemon/create-node.ts").map(({ target }) => target)).toContain("peer/peer.ts");
 	});

@@ -6,7 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import type { WireRecord } from "../../src/search/record.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { JournalMaker } from "../storage/journal-maker.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 

@@ -6,8 +6,8 @@ import { parseInvitation } from "../../src/cli/club/invitation.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { readPublicKey } from "../../src/storage/identity.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { type RunningNode, TestBed } from "../end-to-end/test-bed.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { type RunningNode, TestBed } from "../helpers/test-bed.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
 const bed = new TestBed();

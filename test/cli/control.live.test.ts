@@ -5,7 +5,7 @@ import { afterEach, expect, it, onTestFinished } from "vitest";
 import { startNodeHttp } from "../../src/daemon/http/serve.ts";
 import { type NodeOptions, type StartedNode, startNode } from "../../src/library/node.ts";
 import { processStat } from "../../src/platform/process-stat.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { FakeNode } from "../daemon/http/fake-node.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../web/browser.ts";
 import { runGimpsNode } from "./gimps-node.ts";

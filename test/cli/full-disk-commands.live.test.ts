@@ -6,10 +6,10 @@ import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "no
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
-import { CLI, type ProcessOptions } from "../end-to-end/daemon-process.ts";
-import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { CLI, type ProcessOptions } from "../helpers/daemon-process.ts";
+import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 
 const skipReason = diskSkipReason();
 if (skipReason !== undefined) process.stderr.write(`skipped: commands on a full disk, because ${skipReason}\n`);

@@ -1,6 +1,6 @@
 // Runs a command of gimps-node until it ends, or interrupts it.
 import { spawn } from "node:child_process";
-import { CLI } from "../end-to-end/daemon-process.ts";
+import { CLI } from "../helpers/daemon-process.ts";
 
 /**
  * Makes stderr look like a wide terminal, because progress is shown there at once, and elsewhere

@@ -3,11 +3,11 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import type { DaemonProcess, ProcessOptions } from "../end-to-end/daemon-process.ts";
-import { suspend } from "../end-to-end/process-tree.ts";
-import { SharedDisk, sharedDiskSkipReason } from "../end-to-end/shared-disk.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import type { DaemonProcess, ProcessOptions } from "../helpers/daemon-process.ts";
+import { suspend } from "../helpers/process-tree.ts";
+import { SharedDisk, sharedDiskSkipReason } from "../helpers/shared-disk.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 
 const skipReason = sharedDiskSkipReason();
 if (skipReason !== undefined) process.stderr.write(`skipped: the view from a login host, because ${skipReason}\n`);

@@ -7,7 +7,7 @@ import { expect, it } from "vitest";
 import type { TestingState } from "../../src/daemon/logging/observations.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/daemon/http/serve.ts";
 import { IDLE, FakeNode } from "../daemon/http/fake-node.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { freePorts } from "../helpers/ports.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
 const test = {

@@ -9,8 +9,8 @@ import { createEngine } from "../../src/engine/create-engine.ts";
 import type { Input } from "../../src/search/core/events.ts";
 import { event } from "../../src/search/shared/events.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -2,7 +2,7 @@
 import { afterEach, expect, it, onTestFinished } from "vitest";
 import { PauseGate } from "../../src/daemon/control/handlers/pause-gate.ts";
 import { createEngine } from "../../src/engine/create-engine.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

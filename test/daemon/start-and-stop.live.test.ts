@@ -11,7 +11,7 @@ import { readRespond, withReloading } from "../../src/daemon/respond/respond-fil
 import { KnownStore } from "../../src/gimps/known/known-store.ts";
 import { startNode } from "../../src/library/node.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { freePorts } from "../helpers/ports.ts";
 
 const ignore = (): void => {};
 function temporaryFolder(): string {

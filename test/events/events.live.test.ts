@@ -1,7 +1,7 @@
 // A few seeds of the test of ordinary events (run-seed.ts). Their events are chosen, so that each kind
 // of trouble occurs in a short run. `npm run verify:events` draws them at random.
 import { describe, test } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";
 
 const skipReason = eventsSkipReason();

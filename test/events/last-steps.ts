@@ -6,9 +6,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../src/common/attempt.ts";
-import { DaemonProcess, type ProcessOptions } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { DaemonProcess, type ProcessOptions } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 import { hasProof, isCorrect, type ResultLine } from "./arithmetic.ts";
 import { jsonLines } from "./machine.ts";
 

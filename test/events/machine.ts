@@ -8,9 +8,9 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { attempt } from "../../src/common/attempt.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
-import { DaemonProcess, type LogLine } from "../end-to-end/daemon-process.ts";
-import { descendants } from "../end-to-end/process-tree.ts";
-import { FAKETIME } from "../end-to-end/shared-disk.ts";
+import { DaemonProcess, type LogLine } from "../helpers/daemon-process.ts";
+import { descendants } from "../helpers/process-tree.ts";
+import { FAKETIME } from "../helpers/shared-disk.ts";
 import type { Site } from "./site.ts";
 
 export type Role = "searcher" | "relay" | "work";

@@ -5,12 +5,12 @@ import { closeSync, cpSync, existsSync, mkdtempSync, readFileSync, rmSync, symli
 import { connect } from "node:net";
 import { join } from "node:path";
 import { afterAll, describe, test } from "vitest";
-import { CLI } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { suspend } from "../end-to-end/process-tree.ts";
-import { SharedDisk, sharedDiskSkipReason } from "../end-to-end/shared-disk.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { CLI } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { suspend } from "../helpers/process-tree.ts";
+import { SharedDisk, sharedDiskSkipReason } from "../helpers/shared-disk.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 import { openTerminal } from "./outputs.ts";
 import { eventsSkipReason } from "./run-seed.ts";
 

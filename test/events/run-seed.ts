@@ -6,9 +6,9 @@ import { spawnSync } from "node:child_process";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { labSkipReason } from "../end-to-end/network-lab.ts";
-import { FAKETIME } from "../end-to-end/shared-disk.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { labSkipReason } from "../helpers/network-lab.ts";
+import { FAKETIME } from "../helpers/shared-disk.ts";
 import { isCorrect, type ResultLine } from "./arithmetic.ts";
 import type { Mode } from "./site.ts";
 

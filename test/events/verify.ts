@@ -3,7 +3,7 @@
 // The exit code is 0 if all hold, 1 if one does not, and 2 if they cannot run.
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
-import { ROOT } from "../end-to-end/daemon-process.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";
 import { EVENT_NAMES } from "./schedule.ts";
 import { MODES } from "./site.ts";

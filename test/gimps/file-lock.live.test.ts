@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { withFileLock } from "../../src/gimps/file-lock.ts";
-import { until } from "../end-to-end/until.ts";
+import { until } from "../helpers/until.ts";
 
 describe("the lock of a file", () => {
 	let folder = "";

@@ -5,8 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { expect, it } from "vitest";
-import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
-import { until } from "../end-to-end/until.ts";
+import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
+import { until } from "../helpers/until.ts";
 
 const RECORDER = fileURLToPath(new URL("full-disk-recorder.ts", import.meta.url));
 

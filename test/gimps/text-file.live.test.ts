@@ -17,7 +17,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { diskSkipReason } from "../end-to-end/small-disk.ts";
+import { diskSkipReason } from "../helpers/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
 import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
 

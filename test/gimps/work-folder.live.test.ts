@@ -8,10 +8,10 @@ import { fileURLToPath } from "node:url";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { ignoredListsWarning } from "../../src/gimps/folder-checks.ts";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
-import { diskSkipReason } from "../end-to-end/small-disk.ts";
-import { until } from "../end-to-end/until.ts";
-import { SEED } from "../seed.ts";
-import { isLong } from "../long.ts";
+import { diskSkipReason } from "../helpers/small-disk.ts";
+import { until } from "../helpers/until.ts";
+import { SEED } from "../helpers/seed.ts";
+import { isLong } from "../helpers/long.ts";
 import { seeded } from "../engine/reference.ts";
 
 const skipReason = diskSkipReason();

@@ -8,7 +8,7 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import type { ResidueResult } from "../../src/engine/engine.ts";
 import { Workers } from "../../src/gimps/workers.ts";
-import { until } from "../end-to-end/until.ts";
+import { until } from "../helpers/until.ts";
 import { FakeEngine } from "../engine/fake-engine.ts";
 import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";

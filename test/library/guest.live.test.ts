@@ -7,9 +7,9 @@ import { createInterface } from "node:readline";
 import { runInNewContext } from "node:vm";
 import { build } from "rolldown";
 import { afterEach, expect, it, onTestFinished } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
-import { isAlive } from "../end-to-end/process-tree.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
+import { isAlive } from "../helpers/process-tree.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

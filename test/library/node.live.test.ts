@@ -9,7 +9,7 @@ import { afterEach, expect, it, onTestFinished } from "vitest";
 import { NODE_OPTIONS } from "../../src/daemon/config/options.ts";
 import { readProperties, toCamelCase } from "../../src/daemon/config/properties.ts";
 import { type NodeOptions, NodeStoppedError, type StartedNode, startNode, UsageError } from "../../src/library/node.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { anyValue } from "./arbitrary-values.ts";
 
 const bed = new TestBed();

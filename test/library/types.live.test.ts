@@ -3,8 +3,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -7,8 +7,8 @@ import type { RawStream, SecretStream } from "hyperdht";
 import { afterAll, expect, test } from "vitest";
 import { loadDht } from "../../src/net/swarm/dht.ts";
 import { Relay, RELAY_TOPIC } from "../../src/net/swarm/relay.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 
 declare module "hyperdht" {
 	interface RawStream {

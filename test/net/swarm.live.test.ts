@@ -11,8 +11,8 @@ import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { topicOf } from "../../src/net/swarm/rendezvous.ts";
 import { Swarm } from "../../src/net/swarm/swarm.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 
 /** Null if the optional packages are not installed. */
 const Dht = await loadDht().catch(() => null);

@@ -2,7 +2,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { TwinCheck } from "../../src/net/swarm/twin-check.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { freePorts } from "../helpers/ports.ts";
 
 test("of the processes with one key, all but the last find a twin, so a restart finds none", async ({ skip }) => {
 	const Dht = await loadDht().catch((error: Error) => skip(error.message));

@@ -4,8 +4,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { WebSocket } from "ws";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
 
 const PING = { msg_type: "PING", msg_id: 1, msg_forwarder: 70_001, msg_originator: 70_001, ttl: 0, data: null };
 let folder: string;

@@ -2,8 +2,8 @@
 // left them.
 import { realpathSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { OldFolder, parseResults } from "./old-folder.ts";
 
 const bed = new TestBed();

@@ -6,9 +6,9 @@ import { afterEach, expect, it } from "vitest";
 import type { ClusterState } from "../../src/daemon/http/contract.ts";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { preloadArgs } from "../cli/gimps-node.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
 import { parseResults } from "./old-folder.ts";
 

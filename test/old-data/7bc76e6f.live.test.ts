@@ -1,8 +1,8 @@
 // The folders of a club's member, of `work`, of `verify` and of a class, as release 1.1.0 left them.
 import { afterEach, expect, it } from "vitest";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { OldFolder, parseResults } from "./old-folder.ts";
 
 const bed = new TestBed();

@@ -4,9 +4,9 @@ import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
 import type { ClusterState } from "../../src/daemon/http/contract.ts";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 import { ScriptedStudent } from "../teaching/classroom/scripted-student.ts";
 
 const bed = new TestBed();

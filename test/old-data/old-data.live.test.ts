@@ -9,8 +9,8 @@ import type { Engine } from "../../src/engine/engine.ts";
 import { readPublicKey } from "../../src/storage/identity.ts";
 import { DatabaseReader } from "../../src/storage/reader.ts";
 import { recordsOf } from "../../src/search/batch.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { freePorts } from "../helpers/ports.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());

@@ -2,8 +2,8 @@
 import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect } from "vitest";
-import type { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import type { TestBed } from "../end-to-end/test-bed.ts";
+import type { DaemonProcess } from "../helpers/daemon-process.ts";
+import type { TestBed } from "../helpers/test-bed.ts";
 
 export class OldFolder {
 	readonly path: string;

@@ -3,9 +3,9 @@ import { execFileSync, spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

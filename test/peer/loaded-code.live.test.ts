@@ -4,9 +4,9 @@ import { existsSync, readFileSync } from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { CLI, ROOT } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { CLI, ROOT } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());

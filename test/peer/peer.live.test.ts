@@ -6,8 +6,8 @@ import { SystemClock } from "../../src/peer/system-clock.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { NodeInput, NodeOutput } from "../../src/protocol/events.ts";
 import { Node } from "../../src/protocol/node.ts";
-import { PlainPeer } from "../end-to-end/plain-peer.ts";
-import { until } from "../end-to-end/until.ts";
+import { PlainPeer } from "../helpers/plain-peer.ts";
+import { until } from "../helpers/until.ts";
 
 async function startPeer(id: number, peers: readonly string[]) {
 	const core = new Node(

@@ -4,7 +4,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { lineWriter } from "../../src/platform/line-file.ts";
-import { diskSkipReason, SmallDisk } from "../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 
 test("lines that do not fit are dropped and counted, no line is written in part, and the program continues", async ({
 	skip,

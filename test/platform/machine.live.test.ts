@@ -2,8 +2,8 @@ import { readFileSync } from "node:fs";
 import { afterEach, expect, it } from "vitest";
 import { needsOwnSession } from "../../src/platform/priority.ts";
 import { preloadArgs, runGimpsNode } from "../cli/gimps-node.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

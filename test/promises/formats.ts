@@ -3,8 +3,8 @@
 //   node src/build/setup.js node test/promises/formats.ts > test/promises/formats.json
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 /** Each kind of work, with each of its outcomes. */
 const WORKTODO = `Test=0123456789ABCDEF0123456789ABCDEF,9697

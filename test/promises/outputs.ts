@@ -4,10 +4,10 @@
 //   node src/build/setup.js node test/promises/outputs.ts [CLONE]
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
-import { type DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
-import { until } from "../end-to-end/until.ts";
+import { type DaemonProcess, ROOT } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
 
 /** For example "verify false.proof": ["exit code 1", "no output"]. */
 export type Outputs = Record<string, string[]>;

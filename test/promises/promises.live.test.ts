@@ -3,7 +3,7 @@
 // result was corrected, and the commit must say why.
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterAll, describe, expect, it } from "vitest";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import releasedDeclarations from "./declarations.json" with { type: "json" };
 import { breakingChanges, declarations } from "./declarations.ts";
 import releasedFormats from "./formats.json" with { type: "json" };

@@ -1,14 +1,14 @@
 // The command lines in the manuals of earlier releases still work. All are parsed; those that need
-// no other host also run. end-to-end/package.live.test.ts compiles and runs the library samples.
+// no other host also run. end-to-end/install/package.live.test.ts compiles and runs the library samples.
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";
 import { readConfig } from "../../src/daemon/config/reading.ts";
-import { ROOT } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 const folder = bed.folder();

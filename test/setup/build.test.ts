@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { builtFoldersUsedBy } from "../import-graph.ts";
+import { builtFoldersUsedBy } from "../helpers/import-graph.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 

@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { relative } from "node:path";
 import type { TestProject } from "vitest/node";
-import { builtFoldersUsedBy } from "../import-graph.ts";
+import { builtFoldersUsedBy } from "../helpers/import-graph.ts";
 
 export function setup(project: TestProject): void {
 	const { root, watch } = project.vitest.config;

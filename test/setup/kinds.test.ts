@@ -3,7 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { readImports, typeScriptFiles } from "../import-graph.ts";
+import { readImports, typeScriptFiles } from "../helpers/import-graph.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
@@ -42,8 +42,8 @@ test("only live tests use processes, sockets, browsers and timers", () => {
 });
 
 test("the rule follows helpers, and names modules that exist", () => {
-	expect(liveImportsOf("test/end-to-end/chain.live.test.ts").join()).toContain(
-		"node:child_process in test/end-to-end/daemon-process.ts",
+	expect(liveImportsOf("test/end-to-end/network/chain.live.test.ts").join()).toContain(
+		"node:child_process in test/helpers/daemon-process.ts",
 	);
 	expect(LIVE_SOURCES.filter((file) => !existsSync(root + file))).toEqual([]);
 });

@@ -3,7 +3,7 @@
 // always means that this machine cannot run a test.
 import { configureGlobal } from "fast-check";
 import { type RunnerTask, type RunnerTestFile, TestRunner, type VitestTestRunner } from "vitest";
-import { SEED } from "../seed.ts";
+import { SEED } from "../helpers/seed.ts";
 
 configureGlobal({ seed: SEED });
 

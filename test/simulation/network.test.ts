@@ -8,7 +8,7 @@ import { seedsOf } from "./seeds.ts";
 import { commandOf, failureOf, planOf } from "./storm.ts";
 import { failedStorms } from "./storm-runner.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 
 const seeds = seedsOf(10, 50);
 

@@ -1,6 +1,6 @@
 // The seeds that a simulation test runs. GIMPS_SEED=17 runs only that one, and GIMPS_SEEDS=5000
 // that many. Otherwise `npm test` runs few, and `npm run test:all` more.
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 
 const { GIMPS_SEED, GIMPS_SEEDS } = process.env;
 

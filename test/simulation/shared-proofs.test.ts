@@ -7,7 +7,7 @@ import type { SimulatedDaemon } from "./simulated-daemon.ts";
 import { LIES } from "./simulated-engine.ts";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { primesBetween } from "../search/primes.ts";
 
 const seeds = seedsOf(1, 2);

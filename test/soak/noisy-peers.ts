@@ -2,7 +2,7 @@
 // false claims, short connections, and a link that never reads. They reconnect whenever they are
 // disconnected, until close().
 import { setTimeout as sleep } from "node:timers/promises";
-import { PlainPeer } from "../end-to-end/plain-peer.ts";
+import { PlainPeer } from "../helpers/plain-peer.ts";
 
 /** The first id of these peers. */
 const FIRST_ID = 45_900;

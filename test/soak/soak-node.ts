@@ -5,8 +5,8 @@ import { join } from "node:path";
 import { fileURLToPath } from "node:url";
 import type { SeenFinds } from "../../src/daemon/logging/observations.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
-import { DaemonProcess, ROOT } from "../end-to-end/daemon-process.ts";
-import { descendants } from "../end-to-end/process-tree.ts";
+import { DaemonProcess, ROOT } from "../helpers/daemon-process.ts";
+import { descendants } from "../helpers/process-tree.ts";
 import type { ProbeReport } from "./probe.ts";
 
 const PROBE = fileURLToPath(new URL("probe.ts", import.meta.url));

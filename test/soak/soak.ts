@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
-import { freePorts } from "../end-to-end/ports.ts";
+import { freePorts } from "../helpers/ports.ts";
 import { excessOf, trendOf } from "./flatness.ts";
 import { NoisyPeers } from "./noisy-peers.ts";
 import { SoakNode } from "./soak-node.ts";

@@ -11,9 +11,9 @@ import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-data
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { seeded } from "../engine/reference.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { JournalMaker, leaseOf, batchesOf } from "./journal-maker.ts";
-import { SEED } from "../seed.ts";
+import { SEED } from "../helpers/seed.ts";
 
 const ROUNDS = isLong ? 40 : 8;
 

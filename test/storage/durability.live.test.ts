@@ -9,10 +9,10 @@ import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { batchText } from "../../src/search/batch.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { seeded } from "../engine/reference.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
-import { SEED } from "../seed.ts";
+import { SEED } from "../helpers/seed.ts";
 
 const KILLS = isLong ? 20 : 2;
 const MAX_KILL_DELAY_MS = 300;

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { lockFolder } from "../../src/storage/data-folder.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 
 describe("the lock of a data folder", () => {

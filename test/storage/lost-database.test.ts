@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, it } from "vitest";
 import { restoreCore } from "../../src/daemon/restore.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { JournalMaker } from "./journal-maker.ts";
 
 let folder = "";

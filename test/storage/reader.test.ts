@@ -7,7 +7,7 @@ import { DatabaseSync } from "node:sqlite";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { DatabaseReader } from "../../src/storage/reader.ts";
-import { isLong } from "../long.ts";
+import { isLong } from "../helpers/long.ts";
 import { JournalMaker, residue } from "./journal-maker.ts";
 
 describe("a reader of a node database", () => {

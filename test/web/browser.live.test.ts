@@ -8,9 +8,9 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import type { LogEntry, MessageEntry } from "../../src/daemon/logging/observations.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import type { Find } from "../../src/daemon/logging/merge-finds.ts";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
 
 /** The browser needs the processors too. At the lowest priority the nodes would find nothing. */

@@ -11,9 +11,9 @@ import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { sendMessage } from "../../src/teaching/classroom/lines.ts";
 import { PORT_OFFSET } from "../../src/teaching/classroom/programs.ts";
 import { solutionOf, startOf } from "../../src/teaching/exercise/functions.ts";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("a class in browsers", () => {

@@ -6,7 +6,7 @@ import { dirname, join } from "node:path";
 import { runInNewContext } from "node:vm";
 import { gunzipSync } from "node:zlib";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { ROOT } from "../end-to-end/daemon-process.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
 import { tooNewInScript, tooNewInSources, tooNewInStyles } from "./too-new.ts";
 
 const read = (path: string): string => readFileSync(`${ROOT}${path}`, "utf8");

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/daemon/http/serve.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));

@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder } from "../teaching/grading/handed-in.ts";
 import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
 

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import type { Browser, BrowserContext, Page } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const PHONE = { viewport: { width: 390, height: 800 } };

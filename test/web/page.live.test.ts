@@ -6,7 +6,7 @@ import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { readPageFile } from "../../src/daemon/http/page-files.ts";
 import { startClusterHttp, startNodeHttp } from "../../src/daemon/http/serve.ts";
-import { freePorts } from "../end-to-end/ports.ts";
+import { freePorts } from "../helpers/ports.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { startFakeNetwork, type FakeNetwork } from "../daemon/http/fake-network.ts";
 import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../daemon/http/fake-node.ts";

@@ -7,7 +7,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, Page } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
-import { TestBed } from "../end-to-end/test-bed.ts";
+import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-standalone-"));

@@ -7,9 +7,9 @@ import { expect, test } from "vitest";
 import { resultWithChecksum } from "../../src/engine/checksums.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { isPrime } from "../../src/search/exponents.ts";
-import { DaemonProcess } from "../end-to-end/daemon-process.ts";
-import { freePorts } from "../end-to-end/ports.ts";
-import { until } from "../end-to-end/until.ts";
+import { DaemonProcess } from "../helpers/daemon-process.ts";
+import { freePorts } from "../helpers/ports.ts";
+import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
 import { serveTampered } from "./tampered-page.ts";
 

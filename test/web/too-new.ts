@@ -11,7 +11,7 @@ import { type ESTree, parseSync, Visitor } from "rolldown/utils";
 import { isPropertyAccessExpression, type Node, type PropertyAccessExpression } from "typescript/ast";
 import { API } from "typescript/sync";
 import { OLDEST_BROWSERS } from "../../src/web/compatibility/oldest-browsers.ts";
-import { ROOT } from "../end-to-end/daemon-process.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
 
 const { api, css, javascript, webassembly } = createRequire(import.meta.url)("@mdn/browser-compat-data") as CompatData;
 const BROWSERS = { ...OLDEST_BROWSERS, safari_ios: OLDEST_BROWSERS.safari, chrome_android: OLDEST_BROWSERS.chrome };

@@ -2,7 +2,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { restartAfterCrashes } from "../../../src/cli/service/restarts.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -1,9 +1,9 @@
 // --service and remove-service with a real systemd, and all commands of docs/hunting/club.md.
 import { readFileSync } from "node:fs";
 import { beforeEach, expect, test } from "vitest";
-import { ROOT } from "../../end-to-end/daemon-process.ts";
+import { ROOT } from "../../helpers/daemon-process.ts";
 import { TUNED } from "../../daemon/compute/cards/tuned.ts";
-import { SystemdMachine, systemdSkipReason } from "../../end-to-end/systemd-machine.ts";
+import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine.ts";
 
 /** The whole range. Its test takes long, and no factor ends it, since the number is prime. */
 const EXPONENT = "6972593";
@@ -70,7 +70,7 @@ test("an ordinary user follows the club's guide, hunts after a boot, and stays a
 	expect(await outputOf("member", "find .config gimps-data -name '*.service' -o -name '*.pem'")).toBe(
 		"gimps-data/node-5001/identity.pem\n",
 	);
-	// end-to-end/club-life.live.test.ts covers the commands that need other members.
+	// end-to-end/search/club-life.live.test.ts covers the commands that need other members.
 	expect(commands.filter((command) => !/--network-key|--take-over/.test(command))).toEqual([]);
 });
 

@@ -7,11 +7,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { expect, it } from "vitest";
-import { CLI } from "../../end-to-end/daemon-process.ts";
-import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 
 /**
  * Lines that search for factors before their test name a Mersenne prime, so that no factor ends the

@@ -6,9 +6,9 @@ import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, it } from "vitest";
-import { CLI } from "../../end-to-end/daemon-process.ts";
-import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
-import { until } from "../../end-to-end/until.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
+import { until } from "../../helpers/until.ts";
 import { preloadArgs } from "../gimps-node.ts";
 
 /**

@@ -3,8 +3,8 @@ import { execFile } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
-import { CLI } from "../../end-to-end/daemon-process.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { preloadArgs } from "../gimps-node.ts";
 
 const LINES = "Test=127,99,1\nTest=521,99,1\n";

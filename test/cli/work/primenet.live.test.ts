@@ -9,11 +9,11 @@ import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { attempt } from "../../../src/common/attempt.ts";
 import { VERSION } from "../../../src/platform/version.ts";
-import { CLI } from "../../end-to-end/daemon-process.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
-import { descendants, HAS_PROC } from "../../end-to-end/process-tree.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { descendants, HAS_PROC } from "../../helpers/process-tree.ts";
 import { runGimpsNode } from "../gimps-node.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
 

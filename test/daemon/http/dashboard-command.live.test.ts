@@ -1,8 +1,8 @@
 // The command `gimps-node dashboard`, as a real process.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../../src/daemon/http/serve.ts";
-import { DaemonProcess, ROOT } from "../../end-to-end/daemon-process.ts";
-import { until } from "../../end-to-end/until.ts";
+import { DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
+import { until } from "../../helpers/until.ts";
 import { FakeNode } from "./fake-node.ts";
 
 describe("gimps-node dashboard", () => {

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { Find } from "../../../src/daemon/logging/merge-finds.ts";
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../../src/daemon/http/serve.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
+import { freePorts } from "../../helpers/ports.ts";
 import { request, eventsUntil } from "./http.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { pingEntry, FakeNode } from "./fake-node.ts";

@@ -6,7 +6,7 @@ import type { Duplex } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../../src/daemon/http/serve.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { request, eventsUntil } from "./http.ts";
 import { IDLE, pingEntry, FakeNode } from "./fake-node.ts";
 

@@ -8,9 +8,9 @@ import { join } from "node:path";
 import pino from "pino";
 import { afterEach, expect, it } from "vitest";
 import { preloadArgs } from "../../cli/gimps-node.ts";
-import { CLI, ROOT } from "../../end-to-end/daemon-process.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { CLI, ROOT } from "../../helpers/daemon-process.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -6,9 +6,9 @@ import { randomBytes } from "node:crypto";
 import { chmodSync, chownSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../src/common/attempt.ts";
-import { DaemonProcess, ROOT } from "../daemon-process.ts";
-import { labSkipReason, NetworkLab } from "../network-lab.ts";
-import { descendants } from "../process-tree.ts";
+import { DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
+import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
+import { descendants } from "../../helpers/process-tree.ts";
 
 const COMPUTE_HOSTS = ["n1", "n2", "n3"];
 const USER_ID = 27_000;

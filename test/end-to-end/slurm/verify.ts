@@ -13,7 +13,7 @@ import { lastStoredIteration } from "../../../src/engine/proof/residue-store.ts"
 import { savedShares } from "../../../src/engine/saved-work.ts";
 import { VERIFICATION_PREFIX } from "../../../src/engine/saves/saves.ts";
 import { openFrom } from "../../search/core/scripted-peers.ts";
-import type { LogLine } from "../daemon-process.ts";
+import type { LogLine } from "../../helpers/daemon-process.ts";
 import { SlurmCluster, slurmSkipReason } from "./cluster.ts";
 
 const JOBS = [1, 2, 3, 4];

@@ -5,8 +5,8 @@ import { once } from "node:events";
 import { copyFileSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { descendants } from "../process-tree.ts";
-import { until } from "../until.ts";
+import { descendants } from "../../helpers/process-tree.ts";
+import { until } from "../../helpers/until.ts";
 
 const HOME = "users/Jörg Müller";
 /** On a busy machine a program can take a minute to start under Wine. */

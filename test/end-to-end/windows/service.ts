@@ -2,7 +2,7 @@
 // task's command line in its place.
 import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
-import { until } from "../until.ts";
+import { until } from "../../helpers/until.ts";
 import type { WindowsMachine } from "./machine.ts";
 
 export async function verifyService(machine: WindowsMachine, program: string): Promise<void> {

@@ -9,8 +9,8 @@ import { basename, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { KERNEL_CHOICES } from "../../../src/engine/limits.ts";
-import { freePorts } from "../ports.ts";
-import { until } from "../until.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { until } from "../../helpers/until.ts";
 import { type Console, type RunResult, WindowsMachine } from "./machine.ts";
 import { verifyService } from "./service.ts";
 

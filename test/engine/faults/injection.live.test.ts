@@ -4,7 +4,7 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 import { PROTECTIONS } from "./protections.ts";
 
 const RUNS = 420;

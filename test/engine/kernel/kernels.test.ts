@@ -19,9 +19,9 @@ import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
-import { isLong } from "../../long.ts";
+import { isLong } from "../../helpers/long.ts";
 import { randomBelow, residueBytes, seeded } from "../reference.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 
 setFlagsFromString(REVECTORIZE_FLAG);
 

@@ -17,7 +17,7 @@ import { fieldValues, layOut } from "../../../src/engine/transform/layout.ts";
 import { createMemory } from "../../../src/engine/transform/memory.ts";
 import { rowAngles } from "../../../src/engine/transform/row-order.ts";
 import { type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 import { seeded } from "../reference.ts";
 import { Interpreter } from "./interpreter.ts";
 

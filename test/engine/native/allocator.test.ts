@@ -17,7 +17,7 @@ import { compileModule } from "../../../src/engine/native/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { seeded } from "../reference.ts";
 import { MOVES, type RandomCode, randomCode } from "./random-code.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 
 const POINTERS = ["input", "table", "flags", "out"] as const;
 const SETS = [

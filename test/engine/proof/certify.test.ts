@@ -7,7 +7,7 @@ import { certify } from "../../../src/engine/proof/certify.ts";
 import { powerResidue, randomBelow, seeded } from "../reference.ts";
 import { certificateHash, littleEndian } from "./reference-proof.ts";
 import { squarers } from "./verify-in-process.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 
 let dataDir = "";
 beforeEach(async () => void (dataDir = await mkdtemp(join(tmpdir(), "certify-"))));

@@ -13,7 +13,7 @@ import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { bigIntToBytes } from "../../../src/engine/integers/residue-bytes.ts";
 import { proofPoints, ResidueStore } from "../../../src/engine/proof/residue-store.ts";
 import { ExponentTest } from "../../../src/engine/task/exponent-test.ts";
-import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { referenceAccepts, encodeProof, referenceProof } from "./reference-proof.ts";
 import { squarers, verifyFile } from "./verify-in-process.ts";
 import { powerResidue } from "../reference.ts";

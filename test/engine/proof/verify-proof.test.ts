@@ -7,7 +7,7 @@ import { afterAll, beforeAll, describe, expect, it } from "vitest";
 import { seeded } from "../reference.ts";
 import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./reference-proof.ts";
 import { verifyBytes, verifyFile } from "./verify-in-process.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 
 const F14 = fileURLToPath(new URL("../vectors/F14.proof", import.meta.url));
 let folder = "";

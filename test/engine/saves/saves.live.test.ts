@@ -9,7 +9,7 @@ import { decodeSave, encodeSave, type Save, InvalidSaveError, summaryOf } from "
 import { removeFinishedSaves, removeOldFiles, removeSuperseded } from "../../../src/engine/saves/remove-saves.ts";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { savedBounds, SaveStore } from "../../../src/engine/saves/saves.ts";
-import { diskSkipReason, SmallDisk } from "../../end-to-end/small-disk.ts";
+import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
 
 const EXPONENT = 521;

@@ -5,7 +5,7 @@ import { isPrime, LARGEST_EXPONENT, failsQuickCheck } from "../../../src/search/
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
 import type { PackedRecords } from "../../../src/search/knowledge/table.ts";
 import { packRecord, type ResultRecord } from "../../../src/search/record.ts";
-import { isLong } from "../../long.ts";
+import { isLong } from "../../helpers/long.ts";
 import { primesBetween } from "../primes.ts";
 import { Oracle, numbersIn } from "./oracle.ts";
 import { packedRecords } from "./records.ts";

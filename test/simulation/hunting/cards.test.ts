@@ -1,7 +1,7 @@
 // Graphics cards in a search near 160 million, where a test takes a core a month.
 import { expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";
-import { SEED } from "../../seed.ts";
+import { SEED } from "../../helpers/seed.ts";
 import { CardMachine } from "./card-machine.ts";
 import type { Machine } from "./machine.ts";
 import { HOUR_MS, Volunteers } from "./volunteers.ts";

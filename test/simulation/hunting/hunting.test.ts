@@ -5,7 +5,7 @@ import { describe, expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";
 import { reservationToWire } from "../../../src/search/notices.ts";
 import type { TestOutcome } from "../../../src/search/shared/events.ts";
-import { isLong } from "../../long.ts";
+import { isLong } from "../../helpers/long.ts";
 import { prpResidueOf } from "../residues.ts";
 import type { Machine, MachineOptions } from "./machine.ts";
 import { HOUR_MS, runScenario, SCENARIOS, Volunteers } from "./volunteers.ts";

@@ -15,9 +15,9 @@ import { sendMessage } from "../../../src/teaching/classroom/lines.ts";
 import type { StudentMessage } from "../../../src/teaching/classroom/messages.ts";
 import type { Program } from "../../../src/teaching/classroom/programs.ts";
 import { Relay } from "../../../src/teaching/classroom/relay.ts";
-import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
-import { until } from "../../end-to-end/until.ts";
+import { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "./scripted-student.ts";
 
 let folder: string;

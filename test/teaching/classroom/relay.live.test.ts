@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { Relay } from "../../../src/teaching/classroom/relay.ts";
 import type { LinkEvent } from "../../../src/teaching/classroom/messages.ts";
 import { AddressTranslator } from "../../../src/teaching/classroom/address-translator.ts";
-import { PlainPeer } from "../../end-to-end/plain-peer.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
-import { until } from "../../end-to-end/until.ts";
+import { PlainPeer } from "../../helpers/plain-peer.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { until } from "../../helpers/until.ts";
 
 const prime = (originator: number, fields: object = {}): string =>
 	JSON.stringify({

@@ -11,7 +11,7 @@ import {
 } from "../../../src/teaching/classroom/messages.ts";
 import { PING_INTERVAL_MS } from "../../../src/protocol/base/limits.ts";
 import type { Message } from "../../../src/protocol/base/messages.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 
 export class ScriptedStudent {
 	readonly socket: Socket;

@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
 import { waitForExit } from "../../../src/teaching/cluster/node-process.ts";
 import { startProgram } from "../../../src/teaching/classroom/program-process.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());

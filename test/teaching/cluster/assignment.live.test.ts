@@ -6,7 +6,7 @@ import type { AssignmentState, ClusterState } from "../../../src/daemon/http/con
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { createPortAllocator } from "../../../src/platform/free-ports.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());

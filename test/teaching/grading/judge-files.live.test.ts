@@ -4,7 +4,7 @@ import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
 import { AT_THE_LIMITS, EXPECTED, gradesIn, HANDED_IN, writeFolder } from "./handed-in.ts";

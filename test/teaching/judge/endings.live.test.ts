@@ -3,9 +3,9 @@
 import { readdirSync, readFileSync } from "node:fs";
 import { afterAll, describe, expect, test } from "vitest";
 import { TRIALS } from "../../../src/teaching/judge/checks.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
-import { descendants, HAS_PROC, isAlive } from "../../end-to-end/process-tree.ts";
-import { until } from "../../end-to-end/until.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
+import { until } from "../../helpers/until.ts";
 import { failures, localPath, runJudge, QUICK_PERIODS } from "./run-judge.ts";
 
 const bed = new TestBed();

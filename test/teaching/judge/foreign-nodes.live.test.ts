@@ -3,7 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { failures, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;

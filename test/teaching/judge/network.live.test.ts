@@ -2,7 +2,7 @@
 // flood do not.
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { DaemonProcess } from "../../end-to-end/daemon-process.ts";
+import { DaemonProcess } from "../../helpers/daemon-process.ts";
 
 const localPath = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
 

@@ -2,8 +2,8 @@
 // five with the shared search.
 import { afterAll, expect, test } from "vitest";
 import { CHECKS } from "../../../src/teaching/judge/checks.ts";
-import { CLI } from "../../end-to-end/daemon-process.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { failures, localPath, runJudge } from "./run-judge.ts";
 
 const bed = new TestBed();

@@ -1,7 +1,7 @@
 // Runs the judge as a process, with shorter periods than the default ones, and returns its report.
 import { fileURLToPath } from "node:url";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
-import type { TestBed } from "../../end-to-end/test-bed.ts";
+import type { TestBed } from "../../helpers/test-bed.ts";
 
 /**
  * The node's periods in seconds. The judge and the nodes that it starts read them from the

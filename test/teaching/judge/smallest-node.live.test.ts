@@ -1,6 +1,6 @@
 // The base protocol with a few dozen lines for sockets is a complete node.
 import { afterAll, expect, test } from "vitest";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { failures, localPath, runJudge } from "./run-judge.ts";
 
 const bed = new TestBed();

@@ -6,8 +6,8 @@ import { once } from "node:events";
 import { existsSync, writeFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { WebSocket } from "ws";
-import { descendants } from "../../end-to-end/process-tree.ts";
-import { TIMEOUT_MS, until } from "../../end-to-end/until.ts";
+import { descendants } from "../../helpers/process-tree.ts";
+import { TIMEOUT_MS, until } from "../../helpers/until.ts";
 import { CHROMIUM, launch } from "../browser.ts";
 
 export interface Driver {

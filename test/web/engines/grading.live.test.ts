@@ -3,7 +3,7 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { cannotRun, Room } from "./room.ts";
 
 const FILES = { "a.js": solutionOf("js"), "b.js": "export default () => [];", "c.py": solutionOf("py") };

@@ -1,6 +1,6 @@
 // The main path of a cluster's live view, in each browser engine.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { cannotRun, ENGINES, Room } from "./room.ts";
 
 for (const engine of ENGINES) {

@@ -2,7 +2,7 @@
 // it.
 import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 

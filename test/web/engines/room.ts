@@ -6,10 +6,10 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";
-import { CLI, type DaemonProcess, type ProcessOptions } from "../../end-to-end/daemon-process.ts";
-import { labSkipReason, NetworkLab } from "../../end-to-end/network-lab.ts";
-import { freePorts } from "../../end-to-end/ports.ts";
-import { TestBed } from "../../end-to-end/test-bed.ts";
+import { CLI, type DaemonProcess, type ProcessOptions } from "../../helpers/daemon-process.ts";
+import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
+import { freePorts } from "../../helpers/ports.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { DRIVERS, type Engine, missingProgram } from "./drivers.ts";
 import { Tab } from "./tab.ts";
 

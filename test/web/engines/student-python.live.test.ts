@@ -2,7 +2,7 @@
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 

@@ -2,7 +2,7 @@
 // selector and, optionally, by text that they contain. Every action first waits until such an
 // element is rendered; if none appears, the error quotes the page.
 import { writeFileSync } from "node:fs";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import type { Driver } from "./drivers.ts";
 
 type Text = string | RegExp;

@@ -1,7 +1,7 @@
 // The main path of a visitor in each browser engine, from another address and over plain HTTP.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
-import { until } from "../../end-to-end/until.ts";
+import { until } from "../../helpers/until.ts";
 import { importScript, VISITOR_ID } from "../../old-data/browser-profile.ts";
 import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
 

@@ -8,7 +8,7 @@ import type { Task } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { createPython, loadCode } from "../../../src/teaching/exercise/load-code.ts";
 import type { LoadedFunction } from "../../../src/teaching/exercise/loaded-function.ts";
-import { isLong } from "../../long.ts";
+import { isLong } from "../../helpers/long.ts";
 
 /** Python takes many times as long. */
 export const LANGUAGES: readonly Language[] = isLong ? ["js", "py"] : ["js"];

@@ -8,9 +8,9 @@ import { recognise } from "../../../../src/daemon/compute/cards/recognise.ts";
 import type { SearchEngine, SearchOptions } from "../../../../src/daemon/compute/search-engine.ts";
 import type { OverallProgress } from "../../../../src/engine/engine.ts";
 import { programFolder } from "../../../../src/engine/proof-space.ts";
-import { HAS_PROC, isAlive } from "../../../end-to-end/process-tree.ts";
-import { TestBed } from "../../../end-to-end/test-bed.ts";
-import { until } from "../../../end-to-end/until.ts";
+import { HAS_PROC, isAlive } from "../../../helpers/process-tree.ts";
+import { TestBed } from "../../../helpers/test-bed.ts";
+import { until } from "../../../helpers/until.ts";
 import { type Imitated, StandIn } from "./stand-in.ts";
 
 const PRIME = 4_423;

@@ -4,7 +4,7 @@ import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../../src/common/attempt.ts";
 import { writeAtomicallySync } from "../../../../src/platform/atomic-file.ts";
-import { until } from "../../../end-to-end/until.ts";
+import { until } from "../../../helpers/until.ts";
 import { TUNED } from "./tuned.ts";
 
 export type Imitated = "PRPLL" | "PrMers" | "mprime";

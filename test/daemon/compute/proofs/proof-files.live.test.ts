@@ -10,8 +10,8 @@ import { ProofFiles } from "../../../../src/daemon/compute/proofs/proof-files.ts
 import { EngineError, type ProofVerdict } from "../../../../src/engine/engine.ts";
 import { encodeHeader } from "../../../../src/engine/proof/proof-file.ts";
 import { PROOF_PIECE_BYTES } from "../../../../src/search/limits.ts";
-import { diskSkipReason, SmallDisk } from "../../../end-to-end/small-disk.ts";
-import { until } from "../../../end-to-end/until.ts";
+import { diskSkipReason, SmallDisk } from "../../../helpers/small-disk.ts";
+import { until } from "../../../helpers/until.ts";
 
 const skipReason = diskSkipReason();
 if (skipReason !== undefined) process.stderr.write(`skipped: proofs on a full disk, because ${skipReason}\n`);

@@ -1,15 +1,15 @@
 // The warnings of `status` and the page, each provoked by its real cause in a real node. Others are
-// tested where their causes are: a full disk (end-to-end/full-disk), the DHT (end-to-end/swarm),
-// programs (end-to-end/cards), and imported lists (cli/control).
+// tested where their causes are: a full disk (end-to-end/storage), the DHT (end-to-end/internet),
+// programs (end-to-end/search), and imported lists (cli/control).
 import { mkdirSync, readdirSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, it, vi } from "vitest";
 import { formatNetworkKey } from "../../../../src/net/network-key.ts";
-import { freePorts } from "../../../end-to-end/ports.ts";
-import { descendants, HAS_PROC } from "../../../end-to-end/process-tree.ts";
-import { FAKETIME } from "../../../end-to-end/shared-disk.ts";
-import { type RunningNode, TestBed } from "../../../end-to-end/test-bed.ts";
-import { until } from "../../../end-to-end/until.ts";
+import { freePorts } from "../../../helpers/ports.ts";
+import { descendants, HAS_PROC } from "../../../helpers/process-tree.ts";
+import { FAKETIME } from "../../../helpers/shared-disk.ts";
+import { type RunningNode, TestBed } from "../../../helpers/test-bed.ts";
+import { until } from "../../../helpers/until.ts";
 
 vi.setConfig({ testTimeout: 240_000 });
 

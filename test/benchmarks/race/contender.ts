@@ -1,0 +1,126 @@
+// A program in a race. It runs only during its turns, and has a clock that counts only those.
+import { type ChildProcess, spawn } from "node:child_process";
+import { readdirSync, readFileSync } from "node:fs";
+import { createInterface } from "node:readline";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../../../src/common/attempt.ts";
+import { descendants } from "../../helpers/process-tree.ts";
+import type { Work } from "./work.ts";
+
+/** A shared machine's speed drifts within a second. Turns of 500 ms give ten times the error. */
+export const TURN_MS = 30;
+/** Both programs use slower methods for the first few dozen squarings of a test. */
+const SLOW_ITERATIONS = 60;
+
+/** The completed share of a worker's work, or of stage 1 of P-1, at a time of the contender's clock. */
+interface Sample {
+	readonly at: number;
+	readonly done: number;
+}
+
+export class Contender {
+	/** When it finished its work or exited. */
+	endedAt: number | undefined;
+	readonly #work: Work;
+	readonly #child: ChildProcess;
+	readonly #samplesByWorker: Sample[][];
+	readonly #usesProcessorTime: boolean;
+	#processes: number[] = [];
+	#secondsOfTurns = 0;
+	#turnBeganAt: number | undefined;
+	readonly #warmWorkers = new Set<number>();
+	readonly #secondsByThread = new Map<string, number>();
+
+	constructor([program, ...args]: readonly string[], work: Work, usesProcessorTime: boolean) {
+		this.#work = work;
+		this.#usesProcessorTime = usesProcessorTime;
+		this.#samplesByWorker = work.exponents.map(() => []);
+		this.#child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
+		createInterface({ input: this.#child.stdout! }).on("line", (line) => this.#onLine(line));
+		this.#child.on("close", () => (this.endedAt ??= this.clock()));
+	}
+
+	/** Lets it run alone until all its workers are at full speed. */
+	async warmUp(): Promise<void> {
+		while (this.#warmWorkers.size < this.#work.exponents.length && this.endedAt === undefined) await sleep(TURN_MS);
+		this.#findProcesses();
+		this.#send("SIGSTOP");
+	}
+
+	async takeTurn(): Promise<void> {
+		if (this.endedAt !== undefined) return;
+		this.#send("SIGCONT");
+		this.#turnBeganAt = performance.now();
+		await sleep(TURN_MS);
+		this.#send("SIGSTOP");
+		this.#secondsOfTurns = this.#wallSeconds();
+		this.#turnBeganAt = undefined;
+	}
+
+	kill(): void {
+		this.#findProcesses();
+		this.#send("SIGKILL");
+	}
+
+	clock(): number {
+		return this.#usesProcessorTime ? this.#processorSeconds() : this.#wallSeconds();
+	}
+
+	/** The times between which the progress of all workers is known. */
+	get reported(): { readonly from: number; readonly to: number } {
+		return {
+			from: Math.max(...this.#samplesByWorker.map((samples) => samples[0]?.at ?? Infinity)),
+			to: Math.min(...this.#samplesByWorker.map((samples) => samples.at(-1)?.at ?? -Infinity)),
+		};
+	}
+
+	/** The sum over all workers, interpolated at a time within `reported`. */
+	doneAt(time: number): number {
+		return this.#samplesByWorker.reduce((sum, samples) => {
+			const index = Math.max(
+				1,
+				samples.findIndex(({ at }) => at >= time),
+			);
+			const [before, after] = [samples[index - 1]!, samples[index]!];
+			return sum + before.done + ((after.done - before.done) * (time - before.at)) / (after.at - before.at);
+		}, 0);
+	}
+
+	#onLine(line: string): void {
+		if (/stage 2 GCD complete|No work to do/i.test(line)) this.endedAt ??= this.clock();
+		const [, percent] = /([\d.]+)%(?: complete|\])/.exec(line) ?? [];
+		if (percent === undefined || line.includes("stage 2")) return;
+		const worker = Number(/^\[Worker #(\d+)/.exec(line)?.[1] ?? 1) - 1;
+		const exponent = this.#work.exponents[worker]!;
+		// At record size, mprime's percentage is too coarse for single iterations.
+		const [, iteration] = /Iteration: (\d+)/.exec(line) ?? [];
+		const done = iteration === undefined ? Number(percent) / 100 : Number(iteration) / exponent;
+		if (this.#work.search !== undefined || done * exponent >= SLOW_ITERATIONS) this.#warmWorkers.add(worker);
+		if (this.#secondsOfTurns > 0) this.#samplesByWorker[worker]!.push({ at: this.clock(), done });
+	}
+
+	#wallSeconds(): number {
+		const inThisTurn = this.#turnBeganAt === undefined ? 0 : performance.now() - this.#turnBeganAt;
+		return this.#secondsOfTurns + inThisTurn / 1_000;
+	}
+
+	/** The first field of a thread's schedstat is its processor time in nanoseconds. */
+	#processorSeconds(): number {
+		for (const pid of this.#processes) {
+			for (const thread of attempt(() => readdirSync(`/proc/${pid}/task`), [])) {
+				const text = attempt(() => readFileSync(`/proc/${pid}/task/${thread}/schedstat`, "utf8"), "");
+				if (text !== "") this.#secondsByThread.set(thread, Number.parseInt(text, 10) / 1e9);
+			}
+		}
+		return this.#secondsByThread.values().reduce((sum, seconds) => sum + seconds, 0);
+	}
+
+	#findProcesses(): void {
+		const { pid, exitCode, signalCode } = this.#child;
+		this.#processes = (exitCode ?? signalCode) === null ? [pid!, ...descendants(pid!)] : [];
+	}
+
+	#send(signal: NodeJS.Signals): void {
+		for (const pid of this.#processes) attempt(() => process.kill(pid, signal), false);
+	}
+}

@@ -1,0 +1,20 @@
+import { afterEach, expect, test } from "vitest";
+import { ROOT } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { withInterval } from "./interval.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+test("a race against a clone prints a ratio with its interval", async ({ skip }) => {
+	skip(process.platform !== "linux", "it needs Linux's /proc and taskset");
+	const args = "--only prp --exponents 20000003 --untuned --seconds 0.5 --rounds 2".split(" ");
+	const race = bed.run([ROOT, ...args], { program: [process.execPath, `${import.meta.dirname}/main.ts`] });
+	expect((await race.ended).code, race.stderr).toBe(0);
+	expect(race.stdout).toMatch(/^\| PRP, M20000003 \| [\d,]+ \| [\d,]+ \| [\d.]+ ± [\d.]+ \|$/m);
+});
+
+test("the interval is that of Student's t", () => {
+	// The standard deviation is 0.01, and t is 4.30 for two degrees of freedom.
+	expect(withInterval([0.99, 1, 1.01])).toBe("1.000 ± 0.025");
+});

@@ -1,0 +1,15 @@
+// Keeps `npm run bench:proof` working, with a small exponent.
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { HAS_PROC } from "../../helpers/process-tree.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+test.skipIf(!HAS_PROC)("a proof of made-up residues is built, sent and refused", { tags: "long" }, async () => {
+	const program = [process.execPath, join(import.meta.dirname, "main.ts")] as const;
+	const bench = bed.run(["--exponent", "2976221", "--power", "5", "--middles", "3", "--squarings", "100"], { program });
+	expect((await bench.ended).code, bench.stderr).toBe(0);
+	expect(bench.stdout).toMatch(/^building .*^receiving: .*extrapolated.*^the proof is refused/ms);
+});

@@ -1,0 +1,198 @@
+// The npm package: it is packed, installed in another folder from npm's cache, and used there.
+import { execFile, spawnSync } from "node:child_process";
+import { createHash } from "node:crypto";
+import { existsSync, globSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { afterAll, expect, test } from "vitest";
+import { ROOT } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { freePorts } from "../../helpers/ports.ts";
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+interface Lock {
+	readonly packages: Readonly<
+		Record<string, { readonly dev?: true; readonly version: string; readonly dependencies?: object }>
+	>;
+}
+
+const app = bed.folder();
+const skipReason = existsSync(`${ROOT}dist/cli/main.js`) ? (pack() ?? install()) : "the command line is not built";
+if (skipReason !== undefined) process.stderr.write(`skipped: the package installed elsewhere, because ${skipReason}\n`);
+
+const installedAt = join(app, "node_modules", "gimps-node");
+const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
+
+test.skipIf(skipReason !== undefined)("runs a cluster with its page", async () => {
+	const args = [
+		"cluster",
+		"--nodes",
+		"2",
+		"--base-port",
+		String(await freePorts(2)),
+		"--http",
+		"0",
+		"--data-dir",
+		bed.folder(),
+	];
+	const cluster = bed.run([...args, "--nice", "0"], { program, tied: false });
+	await cluster.logged("prime found");
+	const url = /dashboard: (\S+)/.exec(cluster.stderr)?.[1];
+	const page = await (await fetch(`${url}/`)).text();
+	const script = /src="([^"]+\.js)"/.exec(page)?.[1];
+	expect((await fetch(new URL(script!, url))).status).toBe(200);
+	expect(await cluster.end("SIGTERM")).toEqual({ code: 0, signal: null });
+});
+
+test.skipIf(skipReason !== undefined)("tests an exponent with its kernels", async () => {
+	const command = bed.run(["test", "9689", "--json", "--data-dir", bed.folder()], { program, tied: false });
+	expect(await command.ended).toEqual({ code: 0, signal: null });
+	expect(JSON.parse(command.stdout)).toMatchObject({ status: "P", exponent: 9_689 });
+});
+
+test.skipIf(skipReason !== undefined)("contains the types for a --respond function", () => {
+	const { exports } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8")) as {
+		exports: { "./respond": { types: string } };
+	};
+	expect(readFileSync(join(installedAt, exports["./respond"].types), "utf8")).toContain("export type Respond");
+});
+
+test.skipIf(skipReason !== undefined)("prints its own version in every folder", async () => {
+	const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { version: string };
+	const called = spawnSync(program[0], [program[1], "--version"], { cwd: app, encoding: "utf8" });
+	expect([called.status, called.stdout.trim()]).toEqual([0, version]);
+});
+
+/**
+ * The code samples of the docs, and those of every release. A line that prints ends with a comment
+ * that shows its output.
+ */
+const pages = [
+	"README.md",
+	"docs/reference/library.md",
+	...globSync("test/promises/releases/*/library.md", { cwd: ROOT }),
+];
+const samplesOf = (page: string): string[] =>
+	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!);
+const examples = [...new Set(pages.flatMap(samplesOf))];
+
+test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index, code.split("\n")[0]]))(
+	"runs example %i: %s",
+	async (index) => {
+		const first = await freePorts(2);
+		const code = examples[index]!.replaceAll(/\b500([12])\b/g, (_, n) => String(first + Number(n) - 1));
+		const file = join(app, `run-${index}.mts`);
+		writeFileSync(file, code);
+		const { stdout } = await promisify(execFile)(process.execPath, [file], { cwd: bed.folder(), timeout: 200_000 });
+		expect(stdout).toBe(
+			[...code.matchAll(/^console\.log.*; \/\/ (.*)$/gm)].map(([, output]) => `${output}\n`).join(""),
+		);
+	},
+);
+
+test.skipIf(skipReason !== undefined)("has declarations with which the examples pass the type checker", () => {
+	const files = examples.map(
+		(code, index) => (writeFileSync(join(app, `check-${index}.mts`), code), `check-${index}.mts`),
+	);
+	const types = ["--types", "node", "--typeRoots", `${ROOT}node_modules/@types`];
+	const args = [
+		`${ROOT}node_modules/typescript/bin/tsc`,
+		"--noEmit",
+		"--strict",
+		"--module",
+		"nodenext",
+		"--target",
+		"esnext",
+		...types,
+		...files,
+	];
+	expect(spawnSync(process.execPath, args, { cwd: app, encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
+});
+
+test.skipIf(skipReason !== undefined)("has no build tools and no install script", () => {
+	expect(readdirSync(join(installedAt, "bin")).filter((name) => /setup|bundle|check|archives/.test(name))).toEqual([]);
+	const { scripts } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8"));
+	expect(Object.keys(scripts).filter((name) => name.endsWith("install"))).toEqual([]);
+});
+
+/** The Node of the login shell, if it is too old. */
+const shell = spawnSync("bash", ["-lc", "node -p '[process.versions.node, process.execPath].join()'"], {
+	encoding: "utf8",
+	env: { HOME: process.env["HOME"] ?? "/", PATH: "/usr/local/bin:/usr/bin:/bin" },
+});
+const [oldVersion = "", oldNode = ""] = (shell.stdout ?? "").trim().split(",");
+const isOld = Number.parseInt(oldVersion, 10) < 24;
+if (!isOld) process.stderr.write("skipped: the package on an old Node, because a login shell finds none here\n");
+
+test.skipIf(skipReason !== undefined || !isOld)(
+	"on an old Node fetches a newer one, and explains what to do if npm cannot",
+	async () => {
+		const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
+		const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
+		expect(await command.ended).toEqual({ code: 1, signal: null });
+		expect(command.stderr).toMatch(
+			/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
+		);
+		expect(command.stderr).toMatch(
+			/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/,
+		);
+	},
+);
+
+test.skipIf(skipReason !== undefined || !isOld).for([
+	["gimps-node", /^Error: gimps-node needs Node 24/m],
+	["gimps-node/engine", /^Error: gimps-node needs Node 24/m],
+	["gimps-node/protocol", /^$/],
+	["gimps-node/simulation", /^$/],
+] as const)("on an old Node, %s loads or says which Node it needs", ([name, message]) => {
+	const args = ["--input-type=module", "--eval", `import "${name}"`];
+	expect(spawnSync(oldNode, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
+});
+
+test.skipIf(skipReason !== undefined || !isOld).for([
+	["the README", examples[0]!],
+	["the simulation", examples.find((code) => code.includes("createNetwork"))!],
+] as const)("on an old Node, the example of %s runs or says which Node it needs", ([, code]) => {
+	const { stderr } = spawnSync(oldNode, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
+	expect(stderr).toMatch(/^$|\nError: gimps-node\S* needs Node 24/);
+});
+
+/** Returns the error message if npm fails, like pack() and install(). */
+function npm(args: readonly string[], cwd: string): string | undefined {
+	const { status, stderr, error } = spawnSync("npm", args, {
+		cwd,
+		encoding: "utf8",
+		shell: process.platform === "win32",
+	});
+	if (status === 0) return undefined;
+	return error?.message ?? `npm ${args[0]} failed: ${stderr.split("\n").slice(0, 2).join(" ")}`;
+}
+
+function pack(): string | undefined {
+	return npm(["pack", "--ignore-scripts", "--pack-destination", app], ROOT);
+}
+
+/** Uses the versions of this project's lock file, so that npm has all packages in its cache. */
+function install(): string | undefined {
+	const lock: Lock = JSON.parse(readFileSync(`${ROOT}package-lock.json`, "utf8"));
+	const { version, dependencies } = lock.packages[""]!;
+	const file = `gimps-node-${version}.tgz`;
+	const integrity = `sha512-${createHash("sha512")
+		.update(readFileSync(join(app, file)))
+		.digest("base64")}`;
+	const used = Object.entries(lock.packages).filter(([name, { dev }]) => name !== "" && dev !== true);
+	const root = { name: "elsewhere", version: "9.9.9", dependencies: { "gimps-node": `file:${file}` } };
+	const packages = {
+		"": root,
+		...Object.fromEntries(used),
+		"node_modules/gimps-node": { version, resolved: `file:${file}`, integrity, dependencies },
+	};
+	writeFileSync(join(app, "package.json"), JSON.stringify({ ...root, private: true }));
+	writeFileSync(
+		join(app, "package-lock.json"),
+		JSON.stringify({ ...root, lockfileVersion: 3, requires: true, packages }),
+	);
+	return npm(["ci", "--offline", "--ignore-scripts", "--no-audit", "--no-fund"], app);
+}

@@ -1,0 +1,66 @@
+// Real daemons whose tests have proofs, which other nodes check instead of repeating the test.
+// test/simulation tests false proofs.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, expect, test } from "vitest";
+import { runGimpsNode } from "../../cli/gimps-node.ts";
+import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { freePorts } from "../../helpers/ports.ts";
+
+const RANGE = ["--from", "10000", "--to", "10500"] as const;
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+function start(folder: string, port: number, more: readonly string[]): DaemonProcess {
+	const common = [
+		"--data-dir",
+		folder,
+		"--generate-every",
+		"0",
+		"--prove-above",
+		"0",
+		"--kind",
+		"prp",
+		"--double-check",
+		"0",
+	];
+	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more]);
+}
+
+test("a proof that another node has checked counts as a second test, and both nodes can send it to others", async () => {
+	const port = await freePorts(2);
+	const folder = bed.folder();
+	const one = start(folder, port, []);
+	await one.logged("range settled");
+	const two = start(folder, port + 1, ["--peers", String(port), "--exit-when-done"]);
+	expect((await two.ended).code).toBe(0);
+	expect((await one.end("SIGTERM")).code).toBe(0);
+	for (const node of [one, two]) {
+		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
+	}
+	const { out } = await runGimpsNode(["results", "--data-dir", folder, "--port", String(port)], { dataDir: folder });
+	const results = out
+		.trimEnd()
+		.split("\n")
+		.map((line) => JSON.parse(line) as Record<string, unknown>);
+	// One node may find a factor while the other runs a test. Then the exponent needs no proof.
+	const factored = new Set(results.flatMap(({ status, exponent }) => (status === "F" ? [exponent] : [])));
+	const proved = results.filter(({ worktype, exponent }) => worktype === "PRP-3" && !factored.has(exponent));
+	const exponents = new Set(proved.map(({ exponent }) => exponent));
+	expect(exponents.size).toBeGreaterThan(5);
+	// Each exponent was tested by one node and checked by the other, which may have started a test
+	// itself before the first signed batch arrived.
+	for (const exponent of exponents) {
+		const ofExponent = proved.filter((result) => result["exponent"] === exponent);
+		expect(new Set(ofExponent.map(({ key }) => key)).size, String(exponent)).toBe(2);
+		expect(new Set(ofExponent.map(({ res64 }) => res64)).size, String(exponent)).toBe(1);
+	}
+	expect(proved.filter(({ verified }) => verified === true).length).toBeGreaterThan(exponents.size / 2);
+	for (const node of [port, port + 1]) {
+		const files = readdirSync(join(folder, `node-${node}`, "proofs"));
+		expect(files.filter((name) => !/\.(proof|own|verified|sent)$/.test(name))).toEqual([]);
+		expect(files.filter((name) => name.endsWith(".proof")).length).toBeGreaterThan(exponents.size / 2);
+	}
+});

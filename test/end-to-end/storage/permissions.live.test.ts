@@ -1,0 +1,109 @@
+// Files and folders that the user may not read or write. The node does not start, names them in one
+// line, and does not change them.
+import { spawnSync } from "node:child_process";
+import { chmodSync, chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, describe, expect, test } from "vitest";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { freePorts } from "../../helpers/ports.ts";
+
+/** An unused user id, because root may read and write everything. */
+const USER = 61_234;
+const AS_USER = ["setpriv", "--reuid", `${USER}`, "--regid", `${USER}`, "--clear-groups"] as const;
+
+function findSkipReason(): string | undefined {
+	if (process.getuid?.() !== 0) return "only root may run it as another user";
+	const [file, ...args] = AS_USER;
+	const tried = spawnSync(file, [...args, process.execPath, "-e", `fs.accessSync(${JSON.stringify(CLI)})`]);
+	if (tried.error !== undefined) return "there is no setpriv here (util-linux)";
+	return tried.status === 0 ? undefined : "other users may not read this folder";
+}
+
+const skipReason = findSkipReason();
+if (skipReason !== undefined) process.stderr.write(`skipped: a node without permissions, because ${skipReason}\n`);
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+describe.skipIf(skipReason !== undefined)("a node", () => {
+	test("obeys its owner and root, and no other user", async () => {
+		const folder = bed.folder();
+		chownSync(folder, USER, USER);
+		chmodSync(folder, 0o755);
+		await bed.node(["--data-dir", folder], { tied: false, program: [...AS_USER, process.execPath, CLI] });
+		const run = async (user: number, command: string): Promise<string> => {
+			const asUser = AS_USER.map((word) => word.replace(`${USER}`, `${user}`));
+			const program = ["sh", "-c", 'umask 077; exec "$@"', "sh", ...asUser, process.execPath, CLI] as const;
+			const started = bed.run([command, "--data-dir", folder], { tied: false, program });
+			return `${(await started.ended).code} ${started.stderr}`;
+		};
+		expect(await run(USER, "pause")).toMatch(/^0 the node has paused/);
+		expect(await run(USER + 1, "resume")).toMatch(/^1 .*belongs to another user/);
+		chmodSync(folder, 0o700);
+		expect(await run(USER + 1, "status")).toMatch(/^1 .*belongs to another user/);
+		expect(await run(0, "resume")).toBe("0 the node continues\n");
+	});
+
+	test("that may not use one of its files names it, and starts when the permissions are correct", async () => {
+		const [port, folder] = [await freePorts(), bed.folder()];
+		const home = join(folder, `node-${port}`);
+		const run = (): ReturnType<TestBed["run"]> =>
+			bed.run(["--port", `${port}`, "--data-dir", folder, "--workers", "0"], {
+				tied: false,
+				program: [...AS_USER, process.execPath, CLI],
+			});
+		chownSync(folder, USER, USER);
+		await (await run().listening()).end("SIGTERM");
+		const files = readdirSync(home);
+		for (const [name, mode, normal] of [
+			["identity.pem", 0o000, 0o600],
+			["ledger.sqlite", 0o000, 0o644],
+			["", 0o555, 0o755],
+		] as const) {
+			const path = join(home, name);
+			chmodSync(path, mode);
+			const refused = run();
+			expect(await refused.ended).toMatchObject({ code: 1 });
+			expect(refused.stderr.trim().split("\n")).toEqual([expect.stringContaining(path)]);
+			chmodSync(path, normal);
+		}
+		const again = await run().listening();
+		expect(again.log.filter(({ level }) => level === "error")).toEqual([]);
+		expect(readdirSync(home)).toEqual(expect.arrayContaining(files));
+	});
+});
+
+test.skipIf(skipReason !== undefined).each([
+	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
+	["saves", "gimps-data", /permission denied.*gimps-data.*sudo chown/],
+])(
+	"work reports before its first test that its %s belong to root, for example after a run with sudo",
+	async (_, owned, message) => {
+		const folder = bed.folder();
+		writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
+		if (owned === "gimps-data") mkdirSync(join(folder, owned));
+		else writeFileSync(join(folder, owned), "{}\n");
+		for (const path of [folder, join(folder, "worktodo.txt")]) chownSync(path, USER, USER);
+		const work = bed.run(["work", "--exit-when-done", "--dir", folder], {
+			tied: false,
+			program: [...AS_USER, process.execPath, CLI],
+		});
+		expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
+		expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(message)]);
+		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
+	},
+);
+
+test.skipIf(skipReason !== undefined)("results names the folder of a job that it may not read", async () => {
+	const folder = bed.folder();
+	chownSync(folder, USER, USER);
+	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;
+	await (await bed.node(["--data-dir", folder], options)).end("SIGTERM");
+	mkdirSync(join(folder, "node-1"), { mode: 0o700 });
+	for (const args of [[], ["--export", "for-gimps"]]) {
+		const results = bed.run(["results", "--data-dir", folder, "--all", ...args], options);
+		expect((await results.ended).code).toBe(1);
+		expect(results.stderr).toMatch(/is left out: .*node-1\b/);
+	}
+});
