@@ -109,7 +109,8 @@ describe("proofs on the command line", () => {
 		{ tags: "long" },
 		async () => {
 			const good = await gimpsNode("verify", F14, "--json");
-			expect([good.code, good.stderr]).toEqual([0, ""]);
+			expect(good.code).toBe(0);
+			expect(good.stderr).toBe("");
 			expect(JSON.parse(good.out)).toMatchObject({
 				exponent: 16384,
 				verified: true,
@@ -119,7 +120,8 @@ describe("proofs on the command line", () => {
 			const path = join(dataDir, "strange.proof");
 			await writeFile(path, "PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=60\nNUMBER=M9999999999\n");
 			const bad = await gimpsNode("verify", path);
-			expect([bad.code, bad.out]).toEqual([1, ""]);
+			expect(bad.code).toBe(1);
+			expect(bad.out).toBe("");
 			expect(bad.stderr).toBe(`gimps-node: ${path}: its POWER is not between 1 and 16\n`);
 		},
 	);
@@ -146,7 +148,8 @@ describe("proofs on the command line", () => {
 			aid: "AB".repeat(16),
 		});
 		const none = await gimpsNode("certify", "1279", "--squarings", "500", "--start", join(dataDir, "none"));
-		expect([none.code, none.out]).toEqual([1, ""]);
+		expect(none.code).toBe(1);
+		expect(none.out).toBe("");
 		expect(none.stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
 
@@ -159,7 +162,8 @@ describe("proofs on the command line", () => {
 		[["certify", "1279", "--squarings", "0", "--start", "x"], "from 1 to"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const { code, out, stderr } = await gimpsNode(...args);
-		expect([code, out]).toEqual([2, ""]);
+		expect(code).toBe(2);
+		expect(out).toBe("");
 		expect(stderr).toContain(line);
 		expect(stderr.trimEnd().split("\n")).toHaveLength(1);
 	});

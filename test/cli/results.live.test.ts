@@ -212,15 +212,11 @@ describe("gimps-node results", () => {
 		writeFileSync(join(out, "results_sent.txt"), written);
 		rmSync(join(out, "proof", "10007-1.proof"));
 		expect((await results("--data-dir", folder, "--export", out)).stderr).toContain("added 0 results and 0 proofs");
-		expect([readFileSync(join(out, "results.json.txt"), "utf8"), readdirSync(join(out, "proof"))]).toEqual([
-			written,
-			[],
-		]);
+		expect(readFileSync(join(out, "results.json.txt"), "utf8")).toEqual(written);
+		expect(readdirSync(join(out, "proof"))).toEqual([]);
 		const refused = await results("--data-dir", folder, "--export", join(out, "results.json.txt"));
-		expect([(await refused.ended).code, refused.stderr]).toEqual([
-			1,
-			expect.stringMatching(/^gimps-node: --export: [^\n]*\n$/),
-		]);
+		expect((await refused.ended).code).toBe(1);
+		expect(refused.stderr).toMatch(/^gimps-node: --export: [^\n]*\n$/);
 	});
 
 	it("prints one line that explains why there are no results", async () => {

@@ -52,7 +52,8 @@ describe("the commands test and factor", () => {
 		["True", /^$/],
 	])("understands --json=%s", async (answer, expected) => {
 		const { code, stderr } = await gimpsNode(["test", "61", `--json=${answer}`]);
-		expect([code, stderr]).toEqual([0, expect.stringMatching(expected)]);
+		expect(code).toBe(0);
+		expect(stderr).toMatch(expected);
 	});
 
 	it.each([
@@ -65,7 +66,8 @@ describe("the commands test and factor", () => {
 		[["factor", "1009", "--b1", "100", "--bits", "20"], "give only one of them"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const { code, out, stderr } = await gimpsNode(args);
-		expect([code, out]).toEqual([2, ""]);
+		expect(code).toBe(2);
+		expect(out).toBe("");
 		expect(stderr).toContain(line);
 		expect(stderr.trimEnd().split("\n")).toHaveLength(1);
 	});
@@ -73,7 +75,8 @@ describe("the commands test and factor", () => {
 	it("saves a test when interrupted, exits with 130, and continues with the same command", async () => {
 		const exponent = "1257787";
 		const first = await gimpsNode(["test", exponent], /iteration \d/);
-		expect([first.code, first.out]).toEqual([130, ""]);
+		expect(first.code).toBe(130);
+		expect(first.out).toBe("");
 		expect(first.stderr).toContain("the same command continues");
 		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
@@ -121,10 +124,8 @@ describe("the commands test and factor", () => {
 			["test", "1000000007", "--type", "prp"],
 		]) {
 			const refused = await gimpsNode(args);
-			expect([refused.code, refused.stderr]).toEqual([
-				2,
-				expect.stringMatching(/^gimps-node: .* exponents up to 280000000; .*\n$/),
-			]);
+			expect(refused.code).toBe(2);
+			expect(refused.stderr).toMatch(/^gimps-node: .* exponents up to 280000000; .*\n$/);
 		}
 	});
 
@@ -145,13 +146,15 @@ describe("the commands test and factor", () => {
 		const both = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "2677"]);
 		expect(JSON.parse(both.out)).toMatchObject({ status: "F", b1: 30, b2: 2677, factors: ["193707721"] });
 		const wrong = await gimpsNode(["factor", "67", "--b1", "30", "--b2", "20"]);
-		expect([wrong.code, wrong.stderr]).toEqual([2, expect.stringContaining("B2 must be above B1")]);
+		expect(wrong.code).toBe(2);
+		expect(wrong.stderr).toContain("B2 must be above B1");
 	});
 
 	it("saves P-1 when interrupted, exits with 130, and continues with the same command", async () => {
 		const args = ["factor", "1257787", "--b1", "60000"];
 		const first = await gimpsNode(args, /iteration \d/);
-		expect([first.code, first.out]).toEqual([130, ""]);
+		expect(first.code).toBe(130);
+		expect(first.out).toBe("");
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-60000.save");
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
@@ -161,7 +164,8 @@ describe("the commands test and factor", () => {
 	it("saves stage 2 of P-1 when interrupted, and continues it", { tags: "long" }, async () => {
 		const args = ["factor", "1257787", "--b1", "100", "--b2", "3000000", "--memory", "64"];
 		const first = await gimpsNode(args, /P-1 stage 2.*iteration [1-9]/);
-		expect([first.code, first.out]).toEqual([130, ""]);
+		expect(first.code).toBe(130);
+		expect(first.out).toBe("");
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-100-3000000.save");
 		const reached = Number(/.*iteration (\d+)/s.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);

@@ -31,7 +31,8 @@ it("torture prints what it has tested, and that there was no error", async () =>
 
 it("torture refuses an invalid time", async () => {
 	const { code, stderr } = await runGimpsNode(["torture", "--minutes", "long"], { dataDir: tmpdir() });
-	expect([code, stderr]).toEqual([2, expect.stringContaining("a number of minutes")]);
+	expect(code).toBe(2);
+	expect(stderr).toContain("a number of minutes");
 });
 
 it("torture adds up the results of a long run on many cores", () => {

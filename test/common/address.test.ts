@@ -112,7 +112,8 @@ describe("the host of an address", () => {
 		"%s is this machine",
 		(text) => {
 			const host = parseHost(text)!;
-			expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([true, true]);
+			expect(isLoopback(host)).toBe(true);
+			expect(isAllowedFrom("loopback", host)).toBe(true);
 		},
 	);
 
@@ -131,14 +132,16 @@ describe("the host of an address", () => {
 		"2002::1",
 	])("%s is not accepted from any peer", (text) => {
 		const host = parseHost(text)!;
-		expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([false, false]);
+		expect(isLoopback(host)).toBe(false);
+		expect(isAllowedFrom("loopback", host)).toBe(false);
 	});
 
 	it.each(["10.0.0.1", "128.0.0.1", "127::1", "node1", "ff02.example", "fe80.example", "2001:db8::1", "notlocalhost"])(
 		"%s is another machine",
 		(text) => {
 			const host = parseHost(text)!;
-			expect([isLoopback(host), isAllowedFrom("loopback", host)]).toEqual([false, true]);
+			expect(isLoopback(host)).toBe(false);
+			expect(isAllowedFrom("loopback", host)).toBe(true);
 		},
 	);
 

@@ -5,7 +5,8 @@ import { printableName, sanitize } from "../../src/common/printable-name.ts";
 it.each(["\u0dc1\u0dca\u200d\u0dbb\u0dd3", "\u0639\u0644\u06cc\u200c\u0631\u0636\u0627"])(
 	"keeps the joiner in %s",
 	(name) => {
-		expect([printableName(name, 64), sanitize(name)]).toEqual([name, name]);
+		expect(printableName(name, 64)).toEqual(name);
+		expect(sanitize(name)).toEqual(name);
 	},
 );
 

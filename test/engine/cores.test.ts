@@ -118,7 +118,8 @@ describe("the division of cores into workers and threads", () => {
 				proof: NO_PROOF,
 				onMeasure: () => measurements++,
 			});
-			expect([measurements, workers * threads]).toEqual([1, 2]);
+			expect(measurements).toBe(1);
+			expect(workers * threads).toBe(2);
 			expect(readFileSync(join(dataDir, "cores.json"), "utf8").includes(`"threads": ${threads}`), reason).toBe(
 				!reason.includes("busy"),
 			);

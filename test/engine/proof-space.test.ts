@@ -84,7 +84,8 @@ describe.for(["node-N", "work-N/gimps-data"])("jobs in the folders %s", (pattern
 	});
 
 	it("do not count the plan of a test that has ended, or a damaged one", async () => {
-		expect([await start(0, 12 * GB), await start(1, 12 * GB)]).toEqual([9, 5]);
+		expect(await start(0, 12 * GB)).toBe(9);
+		expect(await start(1, 12 * GB)).toBe(5);
 		utimesSync(join(folderOf(0), "disk-plans.json"), 0, 0);
 		writeFileSync(join(folderOf(1), "disk-plans.json"), "[null, {");
 		expect(await start(2, 12 * GB)).toBe(9);

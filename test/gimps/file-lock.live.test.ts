@@ -51,7 +51,8 @@ describe("the lock of a file", () => {
 			}
 			expect(await readdir(folder)).toEqual(["worktodo.txt.lck"]);
 			await rm(lock());
-			expect([await waiting, logged.length]).toEqual([true, 2]);
+			expect(await waiting).toBe(true);
+			expect(logged).toHaveLength(2);
 		} finally {
 			vi.useRealTimers();
 		}

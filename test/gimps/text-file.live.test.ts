@@ -70,10 +70,8 @@ describe("a text file that others change too", () => {
 		await chmod(path("elsewhere/list.txt"), 0o640);
 		await symlink("elsewhere/list.txt", path("a"));
 		replaceText(path("a"), "two\n", path("redo-log"));
-		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual([
-			"elsewhere/list.txt",
-			"two\n",
-		]);
+		expect(await readlink(path("a"))).toBe("elsewhere/list.txt");
+		expect(await readFile(path("elsewhere/list.txt"), "utf8")).toBe("two\n");
 		expect((await stat(path("a"))).mode & 0o777).toBe(0o640);
 		await link(path("elsewhere/list.txt"), path("b"));
 		replaceText(path("a"), "3\n", path("redo-log"));
@@ -85,10 +83,8 @@ describe("a text file that others change too", () => {
 		await mkdir(path("elsewhere"));
 		await symlink("elsewhere/list.txt", path("a"));
 		replaceText(path("a"), "one\n", path("redo-log"));
-		expect([await readlink(path("a")), await readFile(path("elsewhere/list.txt"), "utf8")]).toEqual([
-			"elsewhere/list.txt",
-			"one\n",
-		]);
+		expect(await readlink(path("a"))).toBe("elsewhere/list.txt");
+		expect(await readFile(path("elsewhere/list.txt"), "utf8")).toBe("one\n");
 	});
 
 	const [before, after] = ["Test=61\nTest=89\n", "Test=89\n"];

@@ -174,7 +174,8 @@ describe("a folder with work", () => {
 			const mount = 'mount --bind worktodo.add worktodo.add && exec "$@"';
 			const args = ["--mount", "sh", "-ec", mount, "sh", process.execPath, RECORDER, folder];
 			expect(spawnSync("unshare", args, { cwd: folder, encoding: "utf8" })).toMatchObject({ status: 0, stderr: "" });
-			expect([await text("worktodo.add"), await text("worktodo.txt")]).toEqual(["", ""]);
+			expect(await text("worktodo.add")).toBe("");
+			expect(await text("worktodo.txt")).toBe("");
 			expect(await text("results.json.txt")).toMatch(/^.*"exponent":61.*\n.*"exponent":89.*\n$/);
 		},
 	);
@@ -237,7 +238,8 @@ describe("a folder with work", () => {
 		await writeFile(join(folder, name), bytes);
 		const work = open();
 		const { assignments, refused } = await work.read();
-		expect([assignments.map(({ exponent }) => exponent), refused]).toEqual([[61, 89, 107], []]);
+		expect(assignments.map(({ exponent }) => exponent)).toEqual([61, 89, 107]);
+		expect(refused).toEqual([]);
 		await work.record(assignments[1]!, { exponent: 89 });
 		expect(await exponents()).toEqual([61, 107]);
 		await work.record(assignments[0]!, { exponent: 61 });
@@ -279,7 +281,8 @@ describe("a folder with work", () => {
 		await put("results.json.txt", '{"exponent":61}\n');
 		await put("gimps-data/recording.json", `${JSON.stringify(recording)}\n`);
 		await open().recover();
-		expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual(["Test=89\n", '{"exponent":61}\n']);
+		expect(await text("worktodo.txt")).toBe("Test=89\n");
+		expect(await text("results.json.txt")).toBe('{"exponent":61}\n');
 		expect(await readdir(join(folder, "gimps-data"))).toEqual(["reserve"]);
 	});
 
@@ -360,13 +363,12 @@ describe("a folder with work", () => {
 			);
 			stop.abort(new Error("enough"));
 			await expect(recorded).rejects.toThrow("enough");
-			expect([(await readdir(folder)).includes("results.json.txt"), await text("worktodo.txt")]).toEqual([
-				false,
-				"Test=61\n",
-			]);
+			expect((await readdir(folder)).includes("results.json.txt")).toBe(false);
+			expect(await text("worktodo.txt")).toBe("Test=61\n");
 			await rm(join(folder, `${name}.lck`));
 			await open().recover();
-			expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual(["", '{"exponent":61}\n']);
+			expect(await text("worktodo.txt")).toBe("");
+			expect(await text("results.json.txt")).toBe('{"exponent":61}\n');
 		},
 	);
 
@@ -388,7 +390,8 @@ describe("a folder with work", () => {
 		const log = (line: string): void => void logged.push(line);
 		await new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), ...dependencies, log }).recover();
 		expect(logged).toEqual([expect.stringContaining("recordings.json has a damaged result")]);
-		expect([await text("worktodo.txt"), deletedSaves]).toEqual(["Test=61\n", []]);
+		expect(await text("worktodo.txt")).toBe("Test=61\n");
+		expect(deletedSaves).toEqual([]);
 		expect(await readdir(folder)).not.toContain("results.json.txt");
 		expect(await readdir(join(folder, "gimps-data"))).toEqual(["reserve"]);
 	});
@@ -413,7 +416,8 @@ describe("a folder with work", () => {
 			await rm(join(folder, "results.json.txt.lck"));
 			await put("worktodo.txt", meanwhile);
 			await open().recover();
-			expect([await text("worktodo.txt"), await text("results.json.txt")]).toEqual([after, '{"exponent":61}\n']);
+			expect(await text("worktodo.txt")).toEqual(after);
+			expect(await text("results.json.txt")).toBe('{"exponent":61}\n');
 		},
 	);
 

@@ -179,7 +179,8 @@ describe("the workers of a folder", () => {
 		expect(await worktodo()).toBe(`PRP=${ids[1]},1,2,17,-1\n; mine\nDoubleCheck=${ids[2]},13\n`);
 		expect(queue()).toBe("2: 17,3: 13 of 3");
 		for (const exponent of [17, 13]) engine.finish(exponent);
-		expect([await ended, await worktodo()]).toEqual([true, "; mine\n"]);
+		expect(await ended).toBe(true);
+		expect(await worktodo()).toBe("; mine\n");
 		const found = (await results()).map(({ exponent, aid }) => `${String(exponent)} ${String(aid)}`);
 		expect(found).toEqual([`13 ${ids[0]}`, `17 ${ids[1]}`, `13 ${ids[2]}`]);
 	});
@@ -246,7 +247,8 @@ describe("the workers of a folder", () => {
 		engine.finish(61);
 		await until("it is confirmed", () => logged.includes("M61 is prime, confirmed by a second run"));
 		await untilRunning(61);
-		expect([await worktodo(), (await results()).length]).toEqual(["DoubleCheck=61\n", 1]);
+		expect(await worktodo()).toBe("DoubleCheck=61\n");
+		expect(await results()).toHaveLength(1);
 		// If the first run was wrong, the correct result follows.
 		engine.finish(61, first);
 		await until("the line is gone", async () => (await worktodo()) === "");
@@ -309,7 +311,8 @@ describe("the workers of a folder", () => {
 		expect(await ended).toBe(true);
 		const sha3 = certificateHash(littleEndian(powerResidue(13, 5, 3n), 2));
 		expect((await results()).at(-1)).toMatchObject({ exponent: 13, worktype: "Cert", "sha3-hash": sha3, aid: AID });
-		expect([existsSync(file), await worktodo()]).toEqual([false, ""]);
+		expect(existsSync(file)).toBe(false);
+		expect(await worktodo()).toBe("");
 	});
 
 	it("interrupt a test for a certificate, which expires soon, and continue it afterwards", async () => {
@@ -358,7 +361,8 @@ describe("the workers of a folder", () => {
 		engine.finish(13);
 		await untilRunning(19);
 		engine.finish(19);
-		expect([await ended, await worktodo()]).toEqual([true, ""]);
+		expect(await ended).toBe(true);
+		expect(await worktodo()).toBe("");
 		expect((await results()).map(({ exponent }) => exponent)).toEqual([13, 19]);
 	});
 });

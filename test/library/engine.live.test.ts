@@ -29,7 +29,9 @@ function expectRefusal(error: unknown): undefined {
 
 function expectProperFactor(exponent: number, factor: string): void {
 	const [number, divisor] = [2n ** BigInt(exponent) - 1n, BigInt(factor)];
-	expect([divisor > 1n, divisor < number, number % divisor]).toEqual([true, true, 0n]);
+	expect(divisor).toBeGreaterThan(1n);
+	expect(divisor).toBeLessThan(number);
+	expect(number % divisor).toBe(0n);
 }
 
 async function expectUnharmed(): Promise<void> {

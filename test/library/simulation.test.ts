@@ -8,7 +8,8 @@ import { CLEAR_MESSAGE, mostly, someOf } from "./arbitrary-values.ts";
 it.each([0, 20, 500, 1_500])("a broadcast on a ring with delays up to %i ms is counted to its end", (maxDelayMs) => {
 	const network = createNetwork({ nodes: 60, links: 2, maxDelayMs });
 	const { reached, messages, duplicates } = network.broadcast(0);
-	expect([reached, messages - duplicates]).toEqual([60, 59]);
+	expect(reached).toBe(60);
+	expect(messages - duplicates).toBe(59);
 	const neighbours = network.neighbours(0).length;
 	expect(network.broadcast(0, { ttl: 0 })).toMatchObject({
 		reached: neighbours + 1,

@@ -77,7 +77,8 @@ test("two nodes with the same key exchange lines, which a proxy between them can
 	await one.until(() => one.lines.length === 1);
 	one.transport.send([one.opened[0]!.link], JSON.parse(SECRET));
 	await two.until(() => two.lines.length === 1);
-	expect([one.lines[0]?.line, two.lines[0]?.line]).toEqual([SECRET, SECRET]);
+	expect(one.lines[0]?.line).toEqual(SECRET);
+	expect(two.lines[0]?.line).toEqual(SECRET);
 	const seen = Buffer.concat(proxy.seen);
 	expect(seen.length).toBeGreaterThan(2 * SECRET.length);
 	expect(seen.includes("forty-four")).toBe(false);
@@ -186,7 +187,8 @@ test("128 members on one host connect at once, and all stay", async () => {
 	const host = await endpoints.listening({ dialTimeoutMs: 60_000 }, KEY);
 	for (let job = 0; job < 128; job++) host.transport.dial(keeper.address);
 	await keeper.until(() => keeper.opened.length + keeper.refused.length === 128);
-	expect([keeper.refused, keeper.closed]).toEqual([[], []]);
+	expect(keeper.refused).toEqual([]);
+	expect(keeper.closed).toEqual([]);
 	expect(keeper.opened.every(({ isMember }) => isMember)).toBe(true);
 });
 
@@ -196,7 +198,9 @@ test("1,000 members of one subnet all get a link", async () => {
 		keeper.connected(`10.77.0.${1 + (job % 8)}`);
 		keeper.transport.trust(keeper.opened.at(-1).link);
 	}
-	expect([keeper.transport.stats().links, keeper.refused, keeper.closed]).toEqual([1_000, [], []]);
+	expect(keeper.transport.stats().links).toBe(1_000);
+	expect(keeper.refused).toEqual([]);
+	expect(keeper.closed).toEqual([]);
 });
 
 test("a host without the key gets only a stranger's rate of attempts", async () => {

@@ -37,7 +37,8 @@ describe("a transport", () => {
 			},
 		]);
 		const { bytesReceived, bytesSent } = endpoint.transport.stats();
-		expect([bytesReceived, bytesSent]).toEqual([JSON.stringify(PING).length + 1, JSON.stringify(PONG).length + 1]);
+		expect(bytesReceived).toEqual(JSON.stringify(PING).length + 1);
+		expect(bytesSent).toEqual(JSON.stringify(PONG).length + 1);
 		peer.socket.end();
 		await endpoint.until(() => endpoint.closed.length === 1);
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "closed by the peer" }]);
@@ -77,7 +78,8 @@ describe("a transport", () => {
 			return endpoint.transport.stats().queuedBytes;
 		};
 		endpoint.transport.send([1], { text: "x".repeat(200_000) });
-		expect([await drained(), await drained()]).toEqual([0, 0]);
+		expect(await drained()).toBe(0);
+		expect(await drained()).toBe(0);
 		await peer.until(() => peer.received.length === 1);
 		endpoint.transport.drained(1, () => {
 			endpoint.transport.send([1], { last: "words" });

@@ -11,7 +11,10 @@ test("of the processes with one key, all but the last find a twin, so a restart 
 	const dht = new Dht({ host: address.host, bootstrap: [address], ephemeral: true });
 	onTestFinished(() => dht.destroy({ force: true }));
 	const checks = [new TwinCheck(), new TwinCheck(), new TwinCheck()];
-	for (const check of checks) expect([await check.hasTwin(dht), await check.hasTwin(dht)]).toEqual([false, false]);
+	for (const check of checks) {
+		expect(await check.hasTwin(dht)).toBe(false);
+		expect(await check.hasTwin(dht)).toBe(false);
+	}
 	expect(await Promise.all(checks.map((check) => check.hasTwin(dht)))).toEqual([true, true, false]);
 	await dht.destroy({ force: true });
 	expect(await checks[0]!.hasTwin(dht)).toBe(false);

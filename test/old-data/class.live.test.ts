@@ -47,7 +47,8 @@ test("a class of 0928ff9b keeps its students and results, and recognises them by
 	});
 	// Ada joined with 8f66c220, whose key was the name.
 	const ada = await ScriptedStudent.join(port, { name: "ada", key: "new 2", formerKey: "unknown" });
-	expect([ada.id, ben.id]).toEqual([basePort + 3, basePort + 4]);
+	expect(ada.id).toEqual(basePort + 3);
+	expect(ben.id).toEqual(basePort + 4);
 	await teacher.end("SIGTERM");
 	// Two columns have been added since.
 	const table = readFileSync(join(folder, "results.csv"), "utf8");

@@ -66,13 +66,15 @@ it("writes run one at a time; reads and messages that depend on them wait, and n
 		{ type: "test" },
 	];
 	expect(emit(...outputs)).toEqual(["prime, durably", "RESULT", "ban"]);
-	expect([endWrite(), endWrite()]).toEqual([["HAVE", "b"], ["read"]]);
+	expect(endWrite()).toEqual(["HAVE", "b"]);
+	expect(endWrite()).toEqual(["read"]);
 	expect(observed).toEqual(["record", "store", "read-batches", "send", "ban", "test", "send"]);
 });
 
 it("without storage nothing waits", () => {
 	const { driver, emit } = startDriver({ hasStorage: false });
-	expect([emit(store("a"), READ, send("HAVE")), driver.checkpoint()()]).toEqual([["HAVE"], true]);
+	expect(emit(store("a"), READ, send("HAVE"))).toEqual(["HAVE"]);
+	expect(driver.checkpoint()()).toBe(true);
 });
 
 it("a checkpoint is reached when the writes before it have succeeded, whatever follows", () => {
@@ -116,7 +118,8 @@ it("a failed write is repeated every 5 s and reported once; meanwhile reads are 
 	const { emit, endWrite, clock } = startDriver();
 	for (let round = 0; round < 2; round++) {
 		emit(store("a", true), READ, store("b"));
-		expect([endWrite("full"), emit(READ)]).toEqual([["keeping-failed full", "read", "works: false"], ["read"]]);
+		expect(endWrite("full")).toEqual(["keeping-failed full", "read", "works: false"]);
+		expect(emit(READ)).toEqual(["read"]);
 		for (const error of ["full", null]) {
 			clock.runUntil(clock.now + 4_999);
 			expect(emit()).toEqual([]);

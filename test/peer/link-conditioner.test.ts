@@ -128,11 +128,9 @@ test("no message crosses a cut link until it is restored", () => {
 	const from = (peer: number) => conditioner.admits({ kind: "message", message: ping(1, peer) });
 	setConditions({ cut: [2] });
 	send(1, 2, 3);
-	expect([from(2), from(3), conditioner.admits({ kind: "unknown", type: "X", forwarder: 2 })]).toEqual([
-		false,
-		true,
-		false,
-	]);
+	expect(from(2)).toBe(false);
+	expect(from(3)).toBe(true);
+	expect(conditioner.admits({ kind: "unknown", type: "X", forwarder: 2 })).toBe(false);
 	setConditions({});
 	send(2, 2, 3);
 	expect(from(2)).toBe(true);

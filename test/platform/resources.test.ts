@@ -20,7 +20,8 @@ it("the cores are limited by the quota of a parent", () => {
 it("cgroups without limits change nothing", () => {
 	const files = { "a/memory.max": "max\n", "cpu/cpu.cfs_quota_us": "-1\n", "cpu/cpu.cfs_period_us": "100000\n" };
 	const [unlimited, none] = [machine("1:cpu:/\n0::/a\n", files), machine("", {})];
-	expect([memoryBytes(unlimited), logicalCores(unlimited)]).toEqual([memoryBytes(none), logicalCores(none)]);
+	expect(memoryBytes(unlimited)).toEqual(memoryBytes(none));
+	expect(logicalCores(unlimited)).toEqual(logicalCores(none));
 });
 
 it.each([
@@ -29,5 +30,6 @@ it.each([
 ])("a job of Slurm gets what it was allotted, also without cgroups: %j", (variables) => {
 	onTestFinished(() => void vi.unstubAllEnvs());
 	for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
-	expect([logicalCores(machine("", {})), memoryBytes(machine("", {}))]).toEqual([1, 300 * 2 ** 20]);
+	expect(logicalCores(machine("", {}))).toBe(1);
+	expect(memoryBytes(machine("", {}))).toEqual(300 * 2 ** 20);
 });

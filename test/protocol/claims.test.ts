@@ -53,7 +53,8 @@ describe("announced primes", () => {
 		for (const exponent of [521, 31, 127]) claims.add(prime(exponent, 5));
 		const tested: number[] = [];
 		for (let next = claims.next(); next !== null; next = claims.next()) {
-			expect([next.verdict, claims.next()]).toEqual([null, null]);
+			expect(next.verdict).toBeNull();
+			expect(claims.next()).toBeNull();
 			tested.push(next.exponent);
 			claims.decide(next.exponent, "prime");
 		}
@@ -72,7 +73,8 @@ describe("announced primes", () => {
 		claims.decide(31);
 		expect(claims.next()).toBeNull();
 		claims.decide(31, "unverified");
-		expect([claims.next(), claims.unverified]).toEqual([{ exponent: 127, verdict: null }, []]);
+		expect(claims.next()).toEqual({ exponent: 127, verdict: null });
+		expect(claims.unverified).toEqual([]);
 	});
 
 	it("are queued only above the largest tested prime, and only if they are not verified", () => {
@@ -127,7 +129,8 @@ describe("announced primes", () => {
 			Array.from({ length: MAX_UNVERIFIED_CLAIMS }, (_, index) => last - MAX_UNVERIFIED_CLAIMS + index),
 		);
 		// The oldest were forgotten.
-		expect([claims.decide(first), claims.decide(last - 1)?.message.data]).toEqual([undefined, last - 1]);
+		expect(claims.decide(first)).toBeUndefined();
+		expect(claims.decide(last - 1)?.message.data).toEqual(last - 1);
 		claims.clear();
 		expect(claims.unverified).toEqual([]);
 	});

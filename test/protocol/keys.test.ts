@@ -20,5 +20,6 @@ it("only the latest 1,024 candidates and valid signatures are remembered", () =>
 	const keys = createKeys();
 	for (let id = 0; id <= 1_024; id++) keys.rememberSigned(signed(13, id), 13);
 	const signatures = [0, 1].map((id) => "msg_originator_sig" in keys.withoutDoubtfulSignature(signed(13, id)));
-	expect([keys.signedPrimesFor(13).length, signatures]).toEqual([1_024, [false, true]]);
+	expect(keys.signedPrimesFor(13)).toHaveLength(1_024);
+	expect(signatures).toEqual([false, true]);
 });

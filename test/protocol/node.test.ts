@@ -62,12 +62,11 @@ describe("a node", () => {
 			);
 		// 2^101 - 1 is composite, but passes the quick check.
 		const forwarded = Array.from({ length: FORWARD_RATE.burst + 1 }, (_, id) => isForwarded(1, id, 101));
-		expect([forwarded[0], forwarded.at(-1)]).toEqual([true, false]);
-		expect([isForwarded(2, 2_000, 127), isForwarded(2, 2_001, 127), isForwarded(2, 2_002, 521)]).toEqual([
-			true,
-			false,
-			true,
-		]);
+		expect(forwarded[0]).toBe(true);
+		expect(forwarded.at(-1)).toBe(false);
+		expect(isForwarded(2, 2_000, 127)).toBe(true);
+		expect(isForwarded(2, 2_001, 127)).toBe(false);
+		expect(isForwarded(2, 2_002, 521)).toBe(true);
 	});
 
 	it("limits the rate of PRIMEs on each link, and does not penalize a peer that may only have forwarded them", () => {
@@ -195,7 +194,8 @@ describe("a node", () => {
 		}
 		open(crowded, 1, link);
 		receive(crowded, 1, link, prime(0, 300_000, 2, 300_000));
-		expect([crowded.links.get(link)?.peer, crowded.base.peers.size]).toEqual([300_000, MAX_PEERS]);
+		expect(crowded.links.get(link)?.peer).toBe(300_000);
+		expect(crowded.base.peers.size).toEqual(MAX_PEERS);
 	});
 
 	it.for<[string, Respond | undefined]>([
@@ -210,7 +210,8 @@ describe("a node", () => {
 			receive(node, 0, 1, message);
 		}
 		const dials = node.handle(0, { type: "timer" }).filter(({ type }) => type === "dial");
-		expect([node.base.peers.size, dials]).toMatchObject([896, [{ address: "10.0.0.2:7001" }]]);
+		expect(node.base.peers.size).toBe(896);
+		expect(dials).toMatchObject([{ address: "10.0.0.2:7001" }]);
 	});
 
 	it("with 1,024 peers evicts the newest one without a link for a new link", () => {
@@ -223,7 +224,9 @@ describe("a node", () => {
 				output.type === "event" && output.event === "peer-evicted" ? output.facts.peer : [],
 			);
 		});
-		expect([evicted, node.links.size, node.base.peers.has(80_000)]).toEqual([[[], [], [1_023]], 3, true]);
+		expect(evicted).toEqual([[], [], [1_023]]);
+		expect(node.links.size).toBe(3);
+		expect(node.base.peers.has(80_000)).toBe(true);
 	});
 
 	it("answers every PING of a flood, and prints the average time per PING", () => {

@@ -32,7 +32,8 @@ describe("a claim", () => {
 	] as const)("of %i, which is too large to test, ends with %s", ([exponent, event]) => {
 		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
 		node.connect().send("PRIME", exponent);
-		expect([node.events(event).length, node.of("check")]).toEqual([1, []]);
+		expect(node.events(event)).toHaveLength(1);
+		expect(node.of("check")).toEqual([]);
 	});
 
 	it("that is false is a violation only of its originator; one with the prime as its data gets a hint", () => {
@@ -49,7 +50,8 @@ describe("a claim", () => {
 		verdict(node, 21_701);
 		node.clear();
 		ann.send("PRIME", 9_689, { msg_originator: 7001 });
-		expect([node.events("claim-queued"), node.of("check")]).toEqual([[], []]);
+		expect(node.events("claim-queued")).toEqual([]);
+		expect(node.of("check")).toEqual([]);
 		node.author("bob").publish(ll(9_689));
 		node.finish(9_689);
 		expect(node.events("prime-confirmed")).toEqual([{ exponent: 9_689, finder: 7001 }]);
@@ -106,7 +108,8 @@ describe("the credit", () => {
 			...unsigned
 		} = ann.sendSigned(13, BOB, { msg_originator: 7001, ttl: 1 }) as never as Record<string, unknown>;
 		ann.sendLine(JSON.stringify(unsigned));
-		expect([largest(node), primesAt(bob).filter(([, id]) => id === 7001).length]).toEqual([[13, 7001], 1]);
+		expect(largest(node)).toEqual([13, 7001]);
+		expect(primesAt(bob).filter(([, id]) => id === 7001)).toHaveLength(1);
 	});
 
 	it("or the largest prime changes with a duplicate, which is not forwarded", () => {
@@ -114,10 +117,13 @@ describe("the credit", () => {
 		const bob = node.connect();
 		node.clear();
 		for (const data of [7, 13]) ann.sendLine(JSON.stringify({ ...message, data, ttl: 2 }));
-		expect([node.of("check"), node.events("claim-queued"), node.of("record")]).toEqual([[], [], []]);
+		expect(node.of("check")).toEqual([]);
+		expect(node.events("claim-queued")).toEqual([]);
+		expect(node.of("record")).toEqual([]);
 		ann.sendLine(JSON.stringify({ ...message, data: 17, ttl: 2 }));
 		verdict(node, 17);
-		expect([largest(node), primesAt(bob)]).toEqual([[17, 7000], []]);
+		expect(largest(node)).toEqual([17, 7000]);
+		expect(primesAt(bob)).toEqual([]);
 	});
 
 	it("goes to a lower id that reuses a msg_id, but a duplicate below the largest prime is not tested", () => {
@@ -125,13 +131,15 @@ describe("the credit", () => {
 		const ann = node.connect();
 		ann.send("PRIME", 216_091, { msg_originator: 7000 });
 		for (const data of [2, 13, 216_091]) ann.send("PRIME", data, { msg_id: 0 });
-		expect([largest(node), node.of("check")]).toEqual([[216_091, ann.id], []]);
+		expect(largest(node)).toEqual([216_091, ann.id]);
+		expect(node.of("check")).toEqual([]);
 	});
 
 	it("is not checked again for each copy of a signed PRIME", () => {
 		const { node, ann } = knowing13({ workers: 0 });
 		ann.sendLine(JSON.stringify(ann.sendSigned(13, ANN)));
-		expect([largest(node), node.of("verify").length]).toEqual([[13, ann.id], 1]);
+		expect(largest(node)).toEqual([13, ann.id]);
+		expect(node.of("verify")).toHaveLength(1);
 	});
 
 	it("that returns to the node itself after a restart is not reported as a new find", () => {
@@ -241,7 +249,9 @@ describe("the search of a single node", () => {
 			ann.send("PRIME", 216_091);
 			node.clear();
 			node.finish(from);
-			expect([primesAt(ann), node.of("record").length, node.events("prime-found").length]).toEqual([[], count, count]);
+			expect(primesAt(ann)).toEqual([]);
+			expect(node.of("record").length).toEqual(count);
+			expect(node.events("prime-found").length).toEqual(count);
 			expect(node.core.status().searchedAbove).toBe(from);
 		},
 	);
@@ -270,7 +280,8 @@ it("a shared search without pauses goes on after a prime, and announces one belo
 	node.pass(0);
 	node.clear();
 	times(2, () => node.finish());
-	expect([primesAt(node.carrier), node.tests.length]).toEqual([[[110_503, 5000]], 1]);
+	expect(primesAt(node.carrier)).toEqual([[110_503, 5000]]);
+	expect(node.tests).toHaveLength(1);
 });
 
 it("a shared search announces a prime from 4,096 up below a signed neighbour that it has tested", () => {
@@ -289,7 +300,8 @@ it("a prime below the largest that a check has confirmed needs no test, and no s
 	node.author("ann").publish(ll(9_689));
 	node.finish(9_689);
 	node.carrier.send("PRIME", 9_689);
-	expect([node.of("check"), node.of("record").at(-1)]).toMatchObject([[], { exponent: 9_689, isTested: true }]);
+	expect(node.of("check")).toMatchObject([]);
+	expect(node.of("record").at(-1)).toMatchObject({ exponent: 9_689, isTested: true });
 	expect(node.events("prime-confirmed")).toHaveLength(1);
 });
 
@@ -322,10 +334,8 @@ describe("a node passes on", () => {
 		node.pass(SECOND - 1);
 		node.clear();
 		node.pass(1);
-		expect([primesAt(ann).filter(([data]) => data === 13), primesAt(bob).filter(([data]) => data === 13)]).toEqual([
-			[],
-			[[13, 7000]],
-		]);
+		expect(primesAt(ann).filter(([data]) => data === 13)).toEqual([]);
+		expect(primesAt(bob).filter(([data]) => data === 13)).toEqual([[13, 7000]]);
 	});
 
 	it("the smallest PRIME of up to 16 peers to a new one, and nothing twice", () => {
@@ -408,7 +418,8 @@ describe("a node passes on", () => {
 		bob.send("PRIME", 2);
 		node.clear();
 		node.pass(1);
-		expect([primesAt(ann).length, primesAt(bob).length]).toEqual([count, count]);
+		expect(primesAt(ann).length).toEqual(count);
+		expect(primesAt(bob).length).toEqual(count);
 	});
 
 	it.for(["evicted", "forgotten in a reset"])("no introduction of a peer that was %s", (fate) => {
@@ -430,7 +441,8 @@ it("a prime that the search has passed over counts as tested when a peer announc
 	node.finish(13);
 	node.feed({ type: "reset" });
 	node.connect().send("PRIME", 13);
-	expect([node.of("check"), largest(node)]).toEqual([[], [13, 6002]]);
+	expect(node.of("check")).toEqual([]);
+	expect(largest(node)).toEqual([13, 6002]);
 });
 
 it("the copies of one false claim are refuted once", () => {

@@ -23,10 +23,8 @@ it.for([
 	for (const allowed of [burst, 1]) {
 		node.clear();
 		times(allowed + 1, () => peer.send(type, data));
-		expect([node.of("dropped"), node.of("fault")]).toEqual([
-			[{ type: "dropped", link: peer.link, msg_type: type }],
-			[],
-		]);
+		expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
+		expect(node.of("fault")).toEqual([]);
 		if (effect !== null) expect(node.of(effect)).toHaveLength(allowed);
 		node.now += (1.5 * SECOND) / perSecond;
 	}
@@ -56,7 +54,8 @@ it("at most 256 signed PRIMEs wait for their verification", () => {
 	const send = (): object => peer.send("PRIME", 2, { msg_originator_key: KEY, msg_originator_sig: SIG });
 	node.delayed.add("verify");
 	times(257, send);
-	expect([node.of("verify").length, node.of("dropped").length]).toEqual([256, 1]);
+	expect(node.of("verify")).toHaveLength(256);
+	expect(node.of("dropped")).toHaveLength(1);
 	node.release();
 	send();
 	expect(node.of("verify")).toHaveLength(257);
@@ -74,7 +73,9 @@ it("a peer of a later version may send messages of the search that cannot be rea
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.partner({ version: 3 });
 	times(101, () => peer.send("WANT", "new"));
-	expect([node.events("unknown-type").length, node.of("dropped").length, node.of("fault")]).toEqual([100, 1, []]);
+	expect(node.events("unknown-type")).toHaveLength(100);
+	expect(node.of("dropped")).toHaveLength(1);
+	expect(node.of("fault")).toEqual([]);
 	peer.send("PRIME", "new");
 	peer.send("WANT", "new", { msg_forwarder: 1, msg_originator: 1 });
 	expect(node.of("fault").map(({ fault }) => fault.code)).toEqual(["bad-field", "bad-field"]);

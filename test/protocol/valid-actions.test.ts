@@ -51,7 +51,8 @@ it("a function must return a list, and not a promise", () => {
 it("a file must export respond, and has only the routines that it exports as functions", () => {
 	expect(() => functionsOf({ respond: 1 })).toThrow("exports no function");
 	const functions = functionsOf({ default: () => [], tick: 1 });
-	expect([functions.routines, wrapCalls(functions, () => []).routines]).toEqual([{}, {}]);
+	expect(functions.routines).toEqual({});
+	expect(wrapCalls(functions, () => []).routines).toEqual({});
 });
 
 const nodeWith = (respond: UserRespond): ScriptedNode =>
@@ -64,7 +65,9 @@ it("a function alone decides whether a duplicate counts, and sees a false claim 
 	const message = ann.send("PRIME", 13);
 	for (const data of [17, 15]) ann.sendLine(JSON.stringify({ ...message, data }));
 	ann.send("PRIME", 21);
-	expect([seen, node.of("check"), node.of("fault").length]).toEqual([[null, 13, 17, 15], [], 1]);
+	expect(seen).toEqual([null, 13, 17, 15]);
+	expect(node.of("check")).toEqual([]);
+	expect(node.of("fault")).toHaveLength(1);
 });
 
 it("a message in another node's name keeps its msg_id, and a peer without a link is skipped", () => {

@@ -56,7 +56,8 @@ describe("the search of one node", () => {
 				const driver = new Driver(parallel);
 				driver.feed({ type: "search", above });
 				expect(driver.runToEnd()).toEqual({ type: "found", exponent: next });
-				expect([driver.running.size, driver.search.above]).toEqual([0, null]);
+				expect(driver.running.size).toBe(0);
+				expect(driver.search.above).toBeNull();
 			}
 		}
 	});
@@ -82,7 +83,9 @@ describe("the search of one node", () => {
 		}
 		expect(driver.started.length).toBe(34);
 		driver.feed({ type: "stop-search" });
-		expect([driver.running.size, driver.search.above, driver.ended]).toEqual([0, null, []]);
+		expect(driver.running.size).toBe(0);
+		expect(driver.search.above).toBeNull();
+		expect(driver.ended).toEqual([]);
 	});
 
 	it("keeps the tests above the new bound when it is moved up", () => {
@@ -200,7 +203,8 @@ it("a search above a range that is done starts no test, and ends one that runs b
 	driver.feed({ type: "search", above: 100 });
 	driver.runToEnd();
 	driver.feed({ type: "search", above: 100 });
-	expect([driver.started, driver.ended.length]).toEqual([[101], 1]);
+	expect(driver.started).toEqual([101]);
+	expect(driver.ended).toHaveLength(1);
 	for (const above of [61, 100]) driver.feed({ type: "search", above });
 	expect(driver.running.has(driver.started[1]!)).toBe(false);
 });

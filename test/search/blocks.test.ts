@@ -55,5 +55,6 @@ describe("blocks", () => {
 it("the weight of a block is the one on which all nodes agree", () => {
 	// The published test vector of FNV-1a, and the finalizer of MurmurHash3 for 1.
 	expect(fnv1a("foobar")).toBe(0xbf9cf968);
-	expect([weight(1, 0), weight(0x9e3779b1 ^ 1, 1)]).toEqual([0x514e28b7 / 2 ** 32, 0x514e28b7 / 2 ** 32]);
+	expect(weight(1, 0)).toEqual(0x514e28b7 / 2 ** 32);
+	expect(weight(0x9e3779b1 ^ 1, 1)).toEqual(0x514e28b7 / 2 ** 32);
 });

@@ -30,14 +30,17 @@ describe("a node remembers at most", () => {
 		times(4_096, add);
 		expect(leases.active.size).toBe(4_096);
 		add(4_096);
-		expect([leases.active.size, leases.active.has(3_839), leases.active.has(3_840)]).toEqual([3_841, true, false]);
+		expect(leases.active.size).toBe(3_841);
+		expect(leases.active.has(3_839)).toBe(true);
+		expect(leases.active.has(3_840)).toBe(false);
 	});
 
 	it("32 results of a key, which earn it a full lease", () => {
 		const { leases } = searchWith(0).search.scheduler;
 		leases.add(0, 1, { key: "", number: 1, cells: times(99, (index) => index), seconds: 60, sig: "" });
 		leases.onResults(0, 1, 99);
-		expect([leases.reserves(0, 1, 79), leases.reserves(0, 1, 80)]).toEqual([true, false]);
+		expect(leases.reserves(0, 1, 79)).toBe(true);
+		expect(leases.reserves(0, 1, 80)).toBe(false);
 	});
 
 	it("16,384 reservations, of which those of untrusted keys keep 1,024 blocks from being chosen", () => {
@@ -72,7 +75,8 @@ describe("a node remembers at most", () => {
 		}
 		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
 		postponed.cancel(2, [0]);
-		expect([postponed.has(0, 0), postponed.has(330_000, 0)]).toEqual([true, false]);
+		expect(postponed.has(0, 0)).toBe(true);
+		expect(postponed.has(330_000, 0)).toBe(false);
 	});
 
 	it("who held the lease for 4,096 claimed primes, and a key's statements about its 4 highest", () => {
@@ -107,7 +111,8 @@ describe("a node remembers at most", () => {
 		turns.forget(1);
 		expect(leftMs(0)).toBe(7_000);
 		for (let exponent = 1; exponent <= 4_096; exponent++) say(1, exponent, 1);
-		expect([leftMs(0), leftMs(1)]).toEqual([0, 1_000]);
+		expect(leftMs(0)).toBe(0);
+		expect(leftMs(1)).toBe(1_000);
 	});
 
 	it("1,024 offers of proofs: needless ones go first, then the oldest of the untrusted key that has most", () => {

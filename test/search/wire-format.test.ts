@@ -147,7 +147,8 @@ describe("a record", () => {
 		[[7, "V", `${"0".repeat(15)}1`], { kind: "PRP", res64: `${"0".repeat(15)}1`, shift: 0, isByProof: true }, true],
 	])("%j is read and written unchanged", ([wire, fields, isPrime]) => {
 		expect(resultsIn(wire)).toStrictEqual([{ exponent: 7, ...fields }]);
-		expect([toWire(resultsIn(wire)[0]!), claimsPrime(resultsIn(wire)[0]!)]).toEqual([wire, isPrime]);
+		expect(toWire(resultsIn(wire)[0]!)).toEqual(wire);
+		expect(claimsPrime(resultsIn(wire)[0]!)).toEqual(isPrime);
 	});
 
 	it.for<[WireRecord, boolean]>([
@@ -165,16 +166,20 @@ describe("a record", () => {
 
 	it("names finders only if it is of the kind C and has nothing but keys", () => {
 		expect(findersIn([7, "C", KEY])).toEqual({ exponent: 7, keys: [KEY] });
-		expect([findersIn([7, "C"]), findersIn([7, "C", KEY, 1]), findersIn([7, "D", KEY])]).toEqual([null, null, null]);
+		expect(findersIn([7, "C"])).toBeNull();
+		expect(findersIn([7, "C", KEY, 1])).toBeNull();
+		expect(findersIn([7, "D", KEY])).toBeNull();
 	});
 
 	it("is a reservation only if it is of the kind A", () => {
-		expect([reservationIn([7, "A", 0]), reservationIn([7, "T", 0])]).toEqual([{ exponent: 7, done: 0 }, undefined]);
+		expect(reservationIn([7, "A", 0])).toEqual({ exponent: 7, done: 0 });
+		expect(reservationIn([7, "T", 0])).toBeUndefined();
 	});
 
 	it("announces a check only if it is of the kind T and has whole seconds", () => {
 		expect(turnIn([7, "T", 5])).toEqual({ exponent: 7, seconds: 5 });
-		expect([turnIn([7, "T", "5"]), turnIn([7, "A", 5])]).toEqual([undefined, undefined]);
+		expect(turnIn([7, "T", "5"])).toBeUndefined();
+		expect(turnIn([7, "A", 5])).toBeUndefined();
 	});
 
 	it.for([

@@ -189,8 +189,12 @@ describe("one dishonest node among eight honest ones", () => {
 			const time = network.runUntilResolved(MAX_MS, honest) - startedAt;
 			network.run(60_000);
 			network.expectCorrectResults(honest);
-			for (const { core } of honest) expect([seed, [...core.shared!.journals.forks.keys()]]).toEqual([seed, [key]]);
-			expect([seed, events.length]).toEqual([seed, 2]);
+			for (const { core } of honest) {
+				expect(seed).toEqual(seed);
+				expect([...core.shared!.journals.forks.keys()]).toEqual([key]);
+			}
+			expect(seed).toEqual(seed);
+			expect(events).toHaveLength(2);
 			return time;
 		});
 		expectLittleSlowdown(times);

@@ -57,10 +57,12 @@ describe("tests with proofs", () => {
 			const { verified, refused } = runSearch(network, network.daemons);
 			network.expectCorrectResults(network.daemons);
 			network.expectSameDatabases();
-			expect([seed, refused]).toEqual([seed, []]);
+			expect(seed).toEqual(seed);
+			expect(refused).toEqual([]);
 			const counts = countStates(network.daemons[0]!);
 			const residues = (counts.get("double-checked") ?? 0) + (counts.get("prime") ?? 0);
-			expect([seed, counts.get("tested") ?? 0]).toEqual([seed, 0]);
+			expect(seed).toEqual(seed);
+			expect(counts.get("tested") ?? 0).toBe(0);
 			// Two nodes may have tested the same exponent before they received each other's leases.
 			expect(new Set(verified).size / residues, `seed ${seed}`).toBeGreaterThan(0.9);
 			// In the first seconds no node trusts another, so more proofs are checked than necessary.
@@ -82,12 +84,14 @@ describe("tests with proofs", () => {
 			network.expectCorrectResults(honest);
 			// The liar takes a new key whenever it learns of a wrong result of its own.
 			// It may also be detected by another node's proof for the same exponent.
-			expect([seed, refused.filter((key) => honestKeys.includes(key))]).toEqual([seed, []]);
+			expect(seed).toEqual(seed);
+			expect(refused.filter((key) => honestKeys.includes(key))).toEqual([]);
 			for (const { core } of honest) {
 				const { evidence, journals } = core.shared!;
 				const trusted = evidence.trust.trustedKeys.map((number) => journals.table.get(number).key);
 				// A new key may earn trust by checking the proofs of others, until it lies too.
-				expect([seed, trusted.filter((key) => key === firstKey || refused.includes(key))]).toEqual([seed, []]);
+				expect(seed).toEqual(seed);
+				expect(trusted.filter((key) => key === firstKey || refused.includes(key))).toEqual([]);
 			}
 		}
 	});
@@ -99,11 +103,14 @@ describe("tests with proofs", () => {
 			const { verified, refused } = runSearch(network, network.daemons);
 			network.expectCorrectResults(network.daemons);
 			network.expectSameDatabases();
-			expect([seed, verified, refused]).toEqual([seed, [], []]);
+			expect(seed).toEqual(seed);
+			expect(verified).toEqual([]);
+			expect(refused).toEqual([]);
 			for (const one of network.daemons) {
 				for (const other of network.daemons) {
 					const { evidence, journals } = one.core.shared!;
-					expect([seed, evidence.trust.isTrusted(journals.table.find(other.key)!.number)]).toEqual([seed, true]);
+					expect(seed).toEqual(seed);
+					expect(evidence.trust.isTrusted(journals.table.find(other.key)!.number)).toBe(true);
 				}
 			}
 		}

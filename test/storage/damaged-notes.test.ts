@@ -38,5 +38,6 @@ test("a key with a false factor stays rejected if the notes that say so are lost
 	const [honest, liar] = [new JournalMaker(), new JournalMaker()];
 	const batches = [honest.batch([[11, "F", "23"]]), liar.batch([[9_689, "F", "19379"]])];
 	const restored = await restoredAfter({ batches, rejectedKey: liar.key }, "DROP TABLE notes");
-	expect([restored.journals.length, restored.standing.wrong]).toEqual([2, [liar.key]]);
+	expect(restored.journals).toHaveLength(2);
+	expect(restored.standing.wrong).toEqual([liar.key]);
 });

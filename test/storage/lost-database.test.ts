@@ -33,7 +33,9 @@ async function needsRecovery(during: (database: NodeDatabase) => Promise<void> =
 }
 
 it("a node that was stopped before its first batch need not ask its peers at its next start", async () => {
-	expect([await needsRecovery(), await needsRecovery(), await needsRecovery()]).toEqual([false, false, false]);
+	expect(await needsRecovery()).toBe(false);
+	expect(await needsRecovery()).toBe(false);
+	expect(await needsRecovery()).toBe(false);
 });
 
 it.each([

@@ -38,7 +38,9 @@ test("a database that the browser has deleted is written again, with the key and
 	expect(await storage.isTakenOver()).toBe(false);
 	await storage.store(changeOf(2), true);
 	const next = await openStorage();
-	expect([next.seed, next.unfinishedTest, journalOf(next)?.seq]).toEqual([storage.seed, SAVED_TEST, 2]);
+	expect(next.seed).toEqual(storage.seed);
+	expect(next.unfinishedTest).toEqual(SAVED_TEST);
+	expect(journalOf(next)?.seq).toBe(2);
 });
 
 test("the key and durable changes ask the browser for strict durability", async () => {
@@ -69,7 +71,8 @@ test("only the tab that opened the database last can write, so two tabs cannot f
 	const second = await openStorage();
 	await second.store(changeOf(1, "SECOND"), true);
 	await expect(first.store(changeOf(1, "FIRST"), true)).rejects.toThrow("the browser's database failed");
-	expect([await first.isTakenOver(), await second.isTakenOver()]).toEqual([true, false]);
+	expect(await first.isTakenOver()).toBe(true);
+	expect(await second.isTakenOver()).toBe(false);
 	expect(journalOf(await openStorage())?.hash).toBe("SECOND");
 });
 

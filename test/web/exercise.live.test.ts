@@ -59,7 +59,8 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
 		await page.getByRole("heading", { name: "forget each other" }).waitFor();
-		expect([await countPassedRules(), await rules().count()]).toEqual([0, 9]);
+		expect(await countPassedRules()).toBe(0);
+		expect(await rules().count()).toBe(9);
 		for (const word of ["PING", "PRIME", "forwards", "ttl 0"]) {
 			await panel().locator("p", { hasText: word }).waitFor();
 			await panel().getByRole("button").first().click();
@@ -298,7 +299,8 @@ if __name__ == "__main__":
 			expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
 			await page.getByRole("button", { name: "Write them myself" }).scrollIntoViewIfNeeded();
 			const { y, height } = (await panel().boundingBox())!;
-			expect([y >= 0, y + height <= page.viewportSize()!.height]).toEqual([true, true]);
+			expect(y).toBeGreaterThanOrEqual(0);
+			expect(y + height).toBeLessThanOrEqual(page.viewportSize()!.height);
 		},
 	);
 

@@ -80,10 +80,8 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const rows = (await gradeInPage(submissions)).trim().split("\r\n").slice(1);
 		server.close();
 		expect(rows.map((row) => row.split(",")[1])).toEqual(["no", "no", "no", "no", "no", "yes", "yes"]);
-		expect([rows[0], rows[1]]).toEqual([
-			expect.stringContaining("has read nothing"),
-			expect.stringContaining("FileNotFoundError"),
-		]);
+		expect(rows[0]).toContain("has read nothing");
+		expect(rows[1]).toContain("FileNotFoundError");
 		expect(requests).toEqual([]);
 	});
 

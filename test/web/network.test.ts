@@ -109,7 +109,8 @@ describe("the network", () => {
 		for (const event of ["nodes", "cluster", "find", "pace", "reach", "state", "message", "unheard-of"]) {
 			for (const data of [...INVALID_VALUES, { node: 0 }, { node: -1 }, { node: "0" }]) network.apply(event, data);
 		}
-		expect([network.finds, network.nodes]).toEqual([[], []]);
+		expect(network.finds).toEqual([]);
+		expect(network.nodes).toEqual([]);
 	});
 
 	test("has each prime once, the latest last, and each sample of the speed once", () => {
@@ -129,7 +130,8 @@ describe("the network", () => {
 		expect(network.speeds).toEqual([1, 2, 3].map((at) => ({ at, squarings: [1, null, null] })));
 		// The server was restarted with other nodes, so the primes of the former ones are dropped.
 		network.apply("nodes", [{ url: "http://another" }]);
-		expect([network.finds, network.speeds]).toEqual([[], []]);
+		expect(network.finds).toEqual([]);
+		expect(network.speeds).toEqual([]);
 	});
 
 	test("learns a link from either end, which end dialled, and a cut link from the cluster", () => {
@@ -197,7 +199,9 @@ describe("a primality test", () => {
 	test("is shown if it is long, including the search for factors", () => {
 		expect(longTests(stateWith({ done: 0.1, to_go: 2 }))).toEqual([]);
 		const long = longTests(stateWith({ done: 0.1, to_go: 400, stage: "TF" }))[0]!;
-		expect([long.done, long.to_go, stageVerb(long)]).toEqual([0.1, 400, "searches for a factor of"]);
+		expect(long.done).toBe(0.1);
+		expect(long.to_go).toBe(400);
+		expect(stageVerb(long)).toBe("searches for a factor of");
 	});
 
 	test("of an older node has the progress of its current stage", () => {
@@ -261,11 +265,9 @@ describe("the strip chart of the search range", () => {
 		);
 		expect(paths.open).toBe("M0.00 0.00h10.00v10.00h-10.00z");
 		expect(paths.disputed).toContain("M10.00 0.00h10.00v3.00");
-		expect([stripPosition(drawn!, 15, 30), stripPosition(drawn!, 30, 30), stripPosition(drawn!, -1, 30)]).toEqual([
-			15,
-			null,
-			null,
-		]);
+		expect(stripPosition(drawn!, 15, 30)).toBe(15);
+		expect(stripPosition(drawn!, 30, 30)).toBeNull();
+		expect(stripPosition(drawn!, -1, 30)).toBeNull();
 	});
 });
 

@@ -32,9 +32,7 @@ it("Windows has no TERM, but colours", () => {
 it("NO_COLOR does not prevent pictures, but a dumb terminal or a pipe does", () => {
 	const canDrawWith = (environment: NodeJS.ProcessEnv, isTerminal = true) =>
 		canDraw({ isTerminal, environment, platform: "linux" });
-	expect([
-		canDrawWith({ ...TERMINAL, NO_COLOR: "1" }),
-		canDrawWith({ TERM: "dumb" }),
-		canDrawWith(TERMINAL, false),
-	]).toEqual([true, false, false]);
+	expect(canDrawWith({ ...TERMINAL, NO_COLOR: "1" })).toBe(true);
+	expect(canDrawWith({ TERM: "dumb" })).toBe(false);
+	expect(canDrawWith(TERMINAL, false)).toBe(false);
 });

@@ -35,13 +35,15 @@ const failStarts = (count: number): string => `
 
 it("says so once, and does all lines when the machine has recovered", async () => {
 	const { code, stderr, left } = await work(failStarts(2));
-	expect([code, left], stderr).toEqual([0, ""]);
+	expect(code, stderr).toBe(0);
+	expect(left, stderr).toBe("");
 	expect(stderr.match(/cannot start a compute process \(spawn ENOMEM\)|start again/g)).toHaveLength(2);
 });
 
 it("exits with 1 if it does not recover, and blames no line", { tags: "long" }, async () => {
 	const { code, stderr, left } = await work(failStarts(Number.POSITIVE_INFINITY));
-	expect([code, left]).toEqual([1, LINES]);
+	expect(code).toBe(1);
+	expect(left).toEqual(LINES);
 	expect(stderr).toMatch(/^cannot start[^\n]*\ngimps-node: cannot start a compute process[^\n]*\n$/);
 });
 
@@ -50,6 +52,7 @@ it("uses the Node on the PATH if its own was removed", async () => {
 		import { delimiter, dirname } from "node:path";
 		process.env.PATH = dirname(process.execPath) + delimiter + process.env.PATH;
 		process.execPath += "-removed";`);
-	expect([code, left], stderr).toEqual([0, ""]);
+	expect(code, stderr).toBe(0);
+	expect(left, stderr).toBe("");
 	expect(stderr).not.toContain("cannot start");
 });

@@ -61,7 +61,8 @@ describe("pauses", () => {
 		load = 6;
 		pauses.check();
 		pauses.check();
-		expect([logged, pauseCount]).toEqual([["pausing: other programs cause a load above 1.5"], 1]);
+		expect(logged).toEqual(["pausing: other programs cause a load above 1.5"]);
+		expect(pauseCount).toBe(1);
 		// During a pause, all of the load comes from other programs.
 		load = 4.2;
 		pauses.check();

@@ -199,10 +199,8 @@ describe("the command work", () => {
 	it("names the list that it expects if there is only another program's, and reports a failure", async () => {
 		await put("DoubleCheck=9941,70,1\n", "worktodo-0.txt");
 		const work = start(["--exit-when-done"]);
-		expect([await work.ended, work.stderr()]).toEqual([
-			1,
-			expect.stringContaining("there is no worktodo.txt here, only worktodo-0.txt"),
-		]);
+		expect(await work.ended).toBe(1);
+		expect(work.stderr()).toContain("there is no worktodo.txt here, only worktodo-0.txt");
 	});
 
 	it("says once that it is out of work, picks up new lines, and exits with 130 on Ctrl-C", async () => {
@@ -281,7 +279,8 @@ describe("the command work", () => {
 		await put("PRP=1,2,1257787,-1\n");
 		for (const name of ["pause", "resume"]) {
 			const command = start([], name);
-			expect([await command.ended, command.stderr()]).toEqual([0, expect.stringContaining("not running")]);
+			expect(await command.ended).toBe(0);
+			expect(command.stderr()).toContain("not running");
 		}
 		const work = start(["--proof-power", "0"]);
 		await until("it makes progress", () => /iteration [1-9]/.test(work.stderr()));
@@ -291,7 +290,8 @@ describe("the command work", () => {
 		await until("it pauses", () => work.stderr().includes("paused"));
 		expect(work.stderr()).toContain("paused, but the work since the last save is lost");
 		const pause = start([], "pause");
-		expect([await pause.ended, pause.stderr()]).toEqual([0, expect.stringContaining("has paused, but could not save")]);
+		expect(await pause.ended).toBe(0);
+		expect(pause.stderr()).toContain("has paused, but could not save");
 		const status = async (): Promise<string> => {
 			const command = start([], "status");
 			await command.ended;
@@ -305,7 +305,8 @@ describe("the command work", () => {
 	it("runs the command of --on-prime for a prime only", async () => {
 		await put("Test=4409\nTest=4423\n");
 		const work = start(["--exit-when-done", "--on-prime", "echo alert $GIMPS_EXPONENT"]);
-		expect([await work.ended, work.stderr().match(/alert \d+/g)]).toEqual([0, ["alert 4423"]]);
+		expect(await work.ended).toBe(0);
+		expect(work.stderr().match(/alert \d+/g)).toEqual(["alert 4423"]);
 	});
 
 	it(
@@ -331,7 +332,8 @@ describe("the command work", () => {
 			const again = start(args);
 			await until("it is still paused", () => again.stderr().includes("paused and saved"));
 			const resume = start([], "resume");
-			expect([await resume.ended, resume.stderr()]).toEqual([0, expect.stringContaining("continues")]);
+			expect(await resume.ended).toBe(0);
+			expect(resume.stderr()).toContain("continues");
 			await until("it continues from its save", () =>
 				/continuing[^]*continues from iteration [1-9]/.test(again.stderr()),
 			);
@@ -348,7 +350,8 @@ describe("the command work", () => {
 		[["--user", ""], "must not be empty"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const work = start(args);
-		expect([await work.ended, work.out()]).toEqual([2, ""]);
+		expect(await work.ended).toBe(2);
+		expect(work.out()).toBe("");
 		expect(work.stderr()).toContain(line);
 	});
 });

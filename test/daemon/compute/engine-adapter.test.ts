@@ -64,7 +64,9 @@ test("a cancelled test is never answered, and can be requested again", async () 
 	adapter.test(607);
 	adapter.cancelAll();
 	await nextTurn();
-	expect([engine.running, engine.waiting, inputs.length]).toEqual([[], [], 1]);
+	expect(engine.running).toEqual([]);
+	expect(engine.waiting).toEqual([]);
+	expect(inputs).toHaveLength(1);
 });
 
 test("a cancelled test leaves its finished proof behind only if it can continue from a save", async () => {
@@ -159,7 +161,8 @@ test("while every test fails, the failures are answered ever more slowly, until 
 		return count;
 	};
 	const count = await countFailures(240);
-	expect([count > 5, count < 15]).toEqual([true, true]);
+	expect(count).toBeGreaterThan(5);
+	expect(count).toBeLessThan(15);
 	expect(vi.getTimerCount()).toBe(0);
 	adapter.test(607);
 	await nextTurn();
@@ -175,7 +178,8 @@ test("a claimed prime is tested in another process, however short the tests of t
 	await nextTurn();
 	adapter.check(2203);
 	await nextTurn();
-	expect([engine.running, checkEngine.running]).toEqual([[607], [2203]]);
+	expect(engine.running).toEqual([607]);
+	expect(checkEngine.running).toEqual([2203]);
 });
 
 test("the last save of a stored result is deleted before the exponent is tested again, also in a later run", async () => {
@@ -184,7 +188,8 @@ test("the last save of a stored result is deleted before the exponent is tested 
 	const { adapter, inputs } = start(engine);
 	for (const exponent of [2_203, 2_207]) adapter.test(exponent);
 	await nextTurn();
-	expect([forget.mock.calls, inputs.length]).toEqual([[[2_207]], 2]);
+	expect(forget.mock.calls).toEqual([[2_207]]);
+	expect(inputs).toHaveLength(2);
 });
 
 test("a claimed prime is tested in another process if the search is idle", async () => {
@@ -228,7 +233,8 @@ test("the search can test an exponent again, and cancel that test, while the cla
 		adapter.cancel(2203);
 		adapter.test(2203);
 		await nextTurn();
-		expect([engine.running, checkEngine.running]).toEqual([[2203], [2203]]);
+		expect(engine.running).toEqual([2203]);
+		expect(checkEngine.running).toEqual([2203]);
 		if (isCancelled) adapter.cancel(2203);
 		else engine.finish(2203);
 		await nextTurn();
@@ -271,7 +277,8 @@ test("in a cluster one process tests all claimed primes; a node does not wait fo
 	checks.sendToCluster = (check) => asked.push(check);
 	const shown: number[] = [];
 	const answer = checks.test(2207, { onOverall: ({ exponent }) => shown.push(exponent) });
-	expect([asked, shown]).toEqual([[{ type: "check", exponent: 2207 }], [2207]]);
+	expect(asked).toEqual([{ type: "check", exponent: 2207 }]);
+	expect(shown).toEqual([2207]);
 	const result = await new FakeEngine({ automatic: true }).test(2207);
 	checks.onAnswer({ type: "check", exponent: 2207, result });
 	expect(await answer).toEqual(result);
@@ -298,5 +305,6 @@ test("a claimed prime does not wait for a test of the search that has no worker 
 	await nextTurn();
 	adapter.check(2_203);
 	await nextTurn();
-	expect([engine.waiting, checkEngine.running]).toEqual([[2_203], [2_203]]);
+	expect(engine.waiting).toEqual([2_203]);
+	expect(checkEngine.running).toEqual([2_203]);
 });

@@ -77,11 +77,9 @@ it("returns which exponents of the range to test last, how far others searched f
 	expect(lists.triedElsewhere(20_047)).toMatchObject({ bits: 60, b1: 1_000, b2: 0 });
 	expect(lists.triedElsewhere(20_011)).toBeUndefined();
 	const agrees = (kind: "LL" | "PRP", res64: string) => lists.agreesWith(20_011, { kind, res64, shift: 0 });
-	expect([agrees("LL", TESTED.res64!), agrees("LL", "0123456789ABCDEF"), agrees("PRP", TESTED.res64!)]).toEqual([
-		true,
-		false,
-		null,
-	]);
+	expect(agrees("LL", TESTED.res64!)).toBe(true);
+	expect(agrees("LL", "0123456789ABCDEF")).toBe(false);
+	expect(agrees("PRP", TESTED.res64!)).toBeNull();
 });
 
 it("ends without a warning if the node stops while it reads a list", async () => {
@@ -137,7 +135,8 @@ it("reports a damaged page once, fails no test for it, and uses the lists that r
 	const errors: string[] = [];
 	const { lists } = openLists("A", undefined, { onFailure: ({ message }) => void errors.push(message) });
 	await lists.read();
-	expect([lists.triedElsewhere(20_047), lists.triedElsewhere(20_047)]).toEqual([undefined, undefined]);
+	expect(lists.triedElsewhere(20_047)).toBeUndefined();
+	expect(lists.triedElsewhere(20_047)).toBeUndefined();
 	expect(errors).toEqual([expect.stringContaining("delete known.sqlite")]);
 	for (const suffix of ["", "-wal", "-shm"]) rmSync(path + suffix, { force: true });
 	await importList([TESTED]);

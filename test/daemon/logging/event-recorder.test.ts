@@ -30,7 +30,8 @@ test("log lines that others can cause are limited per minute, and the number of 
 	const written = flood("claim-unverified");
 	expect(written).toBeGreaterThan(50);
 	expect(written).toBeLessThan(500);
-	expect([emitted.length, linesWithheld()]).toEqual([100_000, 100_000 - written]);
+	expect(emitted).toHaveLength(100_000);
+	expect(linesWithheld()).toEqual(100_000 - written);
 	const ban = { host: "lab1", minutes: 60 };
 	for (now of [59_999, 60_000, 60_000]) recorder.write("banned", ban);
 	const banned = { text: LOG_LINES.banned.text, fields: { node: 5_001, ...ban } };

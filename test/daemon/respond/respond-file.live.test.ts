@@ -88,7 +88,8 @@ it("an error in the function is logged once with file and line, and the message 
 	const file = write("late.ts", `export default (state: any, message: any) => {\n\treturn message.data.primes;\n};\n`);
 	const problems: object[] = [];
 	const respond = guarded(await readRespond(file), file, (problem) => problems.push(problem));
-	expect([respond(state, ping), respond(state, ping)]).toEqual([[], []]);
+	expect(respond(state, ping)).toEqual([]);
+	expect(respond(state, ping)).toEqual([]);
 	expect(problems).toEqual([{ at: `${file}:2`, reason: expect.stringContaining("primes") }]);
 });
 
@@ -193,7 +194,8 @@ export const evict_stale_peers = (state) => Object.keys(state.last_heard).map((p
 	const { routines } = guarded(await readRespond(write("hard.mjs", text)), "hard.mjs", ({ reason }) =>
 		reasons.push(reason),
 	);
-	expect([routines!.send_pings_to_everyone!(state), routines!.evict_stale_peers!(state)]).toEqual([[], []]);
+	expect(routines!.send_pings_to_everyone!(state)).toEqual([]);
+	expect(routines!.evict_stale_peers!(state)).toEqual([]);
 	expect(reasons).toEqual([
 		'send_pings_to_everyone: {"do":"remember"}: the actions of a routine are "send" and "evict"',
 		'evict_stale_peers: {"do":"evict","peer":"5002"}: "peer" must be a node id, which is a number',

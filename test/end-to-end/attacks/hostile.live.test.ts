@@ -189,7 +189,8 @@ test.for(Object.keys(attacks))("a node still answers honest peers during an atta
 
 	await good.ping();
 	const state = await node.state();
-	expect([state.biggest_prime, state.biggest_prime_sender]).toEqual([TRUE_LARGEST, GOOD]);
+	expect(state.biggest_prime).toEqual(TRUE_LARGEST);
+	expect(state.biggest_prime_sender).toEqual(GOOD);
 	expect(Object.keys(state.peers)).toContain(String(GOOD));
 	expect(good.isClosed).toBe(false);
 	expect(node.log.filter(({ msg, peer }) => msg === "peer evicted" && peer === GOOD)).toEqual([]);

@@ -68,7 +68,8 @@ test("status prints the state of a node as a table and as JSON", async () => {
 	const http = new URL(node.url).port;
 	// Options can precede the command.
 	const [table, json] = [bed.run(["status", "--http", http]), bed.run(["--http", http, "status", "--json"])];
-	expect([(await table.ended).code, (await json.ended).code]).toEqual([0, 0]);
+	expect((await table.ended).code).toBe(0);
+	expect((await json.ended).code).toBe(0);
 	expect(table.stdout).toMatch(
 		new RegExp(`^Largest prime +none found yet\\nThis node +${node.port} Sophie Germain does not search`),
 	);
@@ -150,7 +151,8 @@ test("--version prints the version of this package", async () => {
 test("completion prints a shell script that completes the options of a command", async () => {
 	const script = bed.run(["completion"]);
 	const options = bed.run(["--get-yargs-completions", "gimps-node", "run", "--pe"]);
-	expect([(await script.ended).code, script.stderr]).toEqual([0, ""]);
+	expect((await script.ended).code).toBe(0);
+	expect(script.stderr).toBe("");
 	expect(script.stdout).toContain("--get-yargs-completions");
 	expect((await options.ended).code).toBe(0);
 	expect(options.stdout.split("\n")).toContain("--peers");

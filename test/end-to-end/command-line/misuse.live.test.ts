@@ -273,7 +273,8 @@ describe.concurrent("a command that the system refuses", () => {
 	test.for(clusters)("a cluster %s", async ([, args, message]) => {
 		// A separate folder, because a single node with the same port is tested at the same time.
 		const ended = bed.run(["cluster", ...(await args())], { env: { GIMPS_NODE_DATA_DIR: join(folder, "clusters") } });
-		expect([await ended.ended, ended.stdout]).toEqual([{ code: FAILED, signal: null }, ""]);
+		expect(await ended.ended).toEqual({ code: FAILED, signal: null });
+		expect(ended.stdout).toBe("");
 		const [last, ...earlier] = ended.stderr.trimEnd().split("\n").toReversed();
 		expect(last).toMatch(message);
 		expect(earlier.filter((line) => !/^(dashboard: |node \d+: pid )/.test(line))).toEqual([]);

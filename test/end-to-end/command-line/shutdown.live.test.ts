@@ -74,7 +74,8 @@ describe("a node", () => {
 		await node.post("sleep");
 		await node.logged("node asleep");
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
-		expect([node.stderr, node.log.filter(({ msg }) => msg === "engine")]).toEqual(["", []]);
+		expect(node.stderr).toBe("");
+		expect(node.log.filter(({ msg }) => msg === "engine")).toEqual([]);
 	});
 
 	test(
@@ -170,7 +171,8 @@ describe("a cluster", () => {
 			const before = await until("a node answers", messageId);
 			await until("the node has sent more messages", async () => ((await messageId()) ?? 0) > before + 3);
 			started.child.kill("SIGTERM");
-			expect([(await started.ended).code, started.stderr]).toEqual([0, expect.not.stringContaining("EPIPE")]);
+			expect((await started.ended).code).toBe(0);
+			expect(started.stderr).toEqual(expect.not.stringContaining("EPIPE"));
 		},
 	);
 });

@@ -27,7 +27,8 @@ afterAll(async () => {
 
 test("the service and the policy select the pods, and open only the port for peers", () => {
 	const { labels } = statefulSet.spec.template.metadata;
-	expect([service.spec.selector, policy.spec.podSelector.matchLabels]).toEqual([labels, labels]);
+	expect(service.spec.selector).toEqual(labels);
+	expect(policy.spec.podSelector.matchLabels).toEqual(labels);
 	expect(service.metadata.name).toBe(statefulSet.spec.serviceName);
 	expect(service.spec.ports).toMatchObject([{ port: portNamed("peers") }]);
 	expect(policy.spec.ingress).toEqual([{ ports: [{ port: portNamed("peers") }] }]);

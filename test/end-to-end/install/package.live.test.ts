@@ -62,7 +62,8 @@ test.skipIf(skipReason !== undefined)("contains the types for a --respond functi
 test.skipIf(skipReason !== undefined)("prints its own version in every folder", async () => {
 	const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { version: string };
 	const called = spawnSync(program[0], [program[1], "--version"], { cwd: app, encoding: "utf8" });
-	expect([called.status, called.stdout.trim()]).toEqual([0, version]);
+	expect(called.status).toBe(0);
+	expect(called.stdout.trim()).toEqual(version);
 });
 
 /**

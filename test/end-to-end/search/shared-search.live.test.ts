@@ -128,7 +128,10 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 		tested.filter((record) => record.exponent === exponent).map((record) => [exponent, record.res64, res64] as const),
 	);
 	expect(compared.length).toBeGreaterThan(3);
-	for (const [exponent, ours, theirs] of compared) expect([exponent, ours]).toEqual([exponent, theirs]);
+	for (const [exponent, ours, theirs] of compared) {
+		expect(exponent).toEqual(exponent);
+		expect(ours).toEqual(theirs);
+	}
 });
 
 test.concurrent(

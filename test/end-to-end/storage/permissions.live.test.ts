@@ -89,7 +89,8 @@ test.skipIf(skipReason !== undefined).each([
 			tied: false,
 			program: [...AS_USER, process.execPath, CLI],
 		});
-		expect([await work.ended, work.stdout]).toEqual([{ code: 1, signal: null }, ""]);
+		expect(await work.ended).toEqual({ code: 1, signal: null });
+		expect(work.stdout).toBe("");
 		expect(work.stderr.trim().split("\n")).toEqual([expect.stringMatching(message)]);
 		expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("DoubleCheck=9941\n");
 	},

@@ -28,5 +28,6 @@ it("a node with a flipped bit in an earlier batch replaces its database, and can
 	const node = bed.run((await withFlippedBit()).options, { tied: false });
 	expect(JSON.stringify(await node.logged("ledger"))).toContain("damaged");
 	await node.logged("prime found");
-	expect([await node.end("SIGTERM"), node.stderr]).toEqual([{ code: 0, signal: null }, ""]);
+	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
+	expect(node.stderr).toBe("");
 });

@@ -51,7 +51,8 @@ test.for([
 ] as const)("%s is reported before the node starts", async ([, text, message]) => {
 	const command = bed.run(["--respond", write(text), "--data-dir", bed.folder()]);
 	expect(await command.ended).toEqual({ code: 1, signal: null });
-	expect([command.stdout, command.stderr]).toEqual(["", expect.stringMatching(/^gimps-node: --respond: [^\n]+\n$/)]);
+	expect(command.stdout).toBe("");
+	expect(command.stderr).toMatch(/^gimps-node: --respond: [^\n]+\n$/);
 	expect(command.stderr).toMatch(message);
 });
 

@@ -174,7 +174,8 @@ describe("the progress file of factoring", () => {
 		// The factor 30586418411057 has k = 61169656.
 		await writeFile(pathOf(250_013), '{"exponent":250013,"tried":"91169656"}\n');
 		const { factor, warnings } = await factorBelow(250_013, 70_000_000);
-		expect([factor, warnings.length]).toEqual([30_586_418_411_057n, 1]);
+		expect(factor).toBe(30_586_418_411_057n);
+		expect(warnings).toHaveLength(1);
 	});
 });
 

@@ -9,7 +9,8 @@ it("this Node starts with the flags for each number of crashes", () => {
 		const { status, stderr } = spawnSync(process.execPath, [...flagsFor(crashCount), "--eval", "0"], {
 			encoding: "utf8",
 		});
-		expect([status, stderr], flagsFor(crashCount).join(" ")).toEqual([0, ""]);
+		expect(status, flagsFor(crashCount).join(" ")).toBe(0);
+		expect(stderr, flagsFor(crashCount).join(" ")).toBe("");
 	}
 });
 

@@ -44,7 +44,9 @@ describe("the greatest common divisor", () => {
 			while (short !== 0n) [long, short] = [short, long % short];
 			expect(gcd(a, b)).toBe(long);
 		}
-		expect([gcd(0n, 7n), gcd(7n, 0n), gcd(1n, 1n)]).toEqual([7n, 7n, 1n]);
+		expect(gcd(0n, 7n)).toBe(7n);
+		expect(gcd(7n, 0n)).toBe(7n);
+		expect(gcd(1n, 1n)).toBe(1n);
 	});
 });
 

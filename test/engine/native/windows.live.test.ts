@@ -105,7 +105,8 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 		const globals = BigUint64Array.of(ffi.getRawPointer(place), ...Array.from({ length: 63 }, () => 0n));
 		expect(call(ffi.getRawPointer(globals), ffi.getRawPointer(record))).toBe(42);
 		// Raw pointers do not keep their arrays from being collected, but these uses do.
-		expect([place[0], globals[0]]).toEqual([VECTORS.length - 1, ffi.getRawPointer(place)]);
+		expect(place[0]).toEqual(VECTORS.length - 1);
+		expect(globals[0]).toEqual(ffi.getRawPointer(place));
 		for (let i = 0; i < 12; i++) {
 			// Windows preserves only the lowest 128 bits of a vector.
 			const preserved = i < 10 ? 2 : 1;

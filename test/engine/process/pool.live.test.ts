@@ -109,7 +109,9 @@ describe("the pool", () => {
 					if (!("factor" in result)) continue;
 					const factor = BigInt(result.factor);
 					const number = (1n << BigInt(result.exponent)) - 1n;
-					expect([factor > 1n, factor < number, number % factor]).toEqual([true, true, 0n]);
+					expect(factor).toBeGreaterThan(1n);
+					expect(factor).toBeLessThan(number);
+					expect(number % factor).toBe(0n);
 				}
 			}
 		});

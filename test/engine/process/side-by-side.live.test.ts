@@ -134,7 +134,8 @@ describe("tests side by side", () => {
 			const settings = { kind, exponent, iterations: kind === "LL" ? exponent - 2 : exponent, shift: 0, resume };
 			const { residue, history } = await run({ ...settings, squarer: new BigIntSquarer(exponent) });
 			const last = kind === "LL" ? residue : bytesToBigInt(divideByNine(residueBytes(residue, exponent), exponent));
-			expect([hex64(last), history.errors]).toEqual([results[exponents.indexOf(exponent)], 0]);
+			expect(hex64(last)).toEqual(results[exponents.indexOf(exponent)]);
+			expect(history.errors).toBe(0);
 		}
 	});
 
@@ -152,7 +153,8 @@ describe("tests side by side", () => {
 			squarer: new BigIntSquarer(exponent),
 		} as const;
 		const { residue, history } = await run({ ...settings, ...(resume && { resume }) });
-		expect([residue, history.errors]).toEqual([powerResidue(exponent, exponent), 0]);
+		expect(residue).toEqual(powerResidue(exponent, exponent));
+		expect(history.errors).toBe(0);
 	});
 
 	it("report no progress beyond their own ends, although they run until the longest is done", async () => {

@@ -302,7 +302,9 @@ describe("the stored residues", () => {
 		const store = new ResidueStore({ ...options, power: 4 });
 		expect(store.makeRoom(), "there is nothing to free yet").toBe(false);
 		for (const point of proofPoints(127, 4)) store.add(point, new Uint8Array(16));
-		expect([store.makeRoom(), store.power, (await readdir(options.folder)).length]).toEqual([true, 3, 8]);
+		expect(store.makeRoom()).toBe(true);
+		expect(store.power).toBe(3);
+		expect(await readdir(options.folder)).toHaveLength(8);
 		expect(new ResidueStore({ ...options, power: 2, resumedAt: 127 }).power).toBe(2);
 		expect(await readdir(options.folder)).toHaveLength(4);
 	});

@@ -153,7 +153,8 @@ test("measuring stops when two measurements in a row choose the same shape", asy
 	const first = tune(exponent, options);
 	const other = tune(exponent, { ...options, known: { ...first, columnStages: first.columnStages + 1 } });
 	const second = tune(exponent, { ...options, known: first });
-	expect([first.isSettled, other.isSettled]).toEqual([undefined, undefined]);
+	expect(first.isSettled).toBeUndefined();
+	expect(other.isSettled).toBeUndefined();
 	expect(second.isSettled === true).toBe(first.wasBusy !== true && second.wasBusy !== true);
 
 	const plans = new PlanFile({ dataDir: null });

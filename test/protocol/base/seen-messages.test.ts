@@ -47,5 +47,6 @@ it("forgets the oldest originators when there are too many", () => {
 it("remembers the latest 256 messages of an originator", () => {
 	const seen = new SeenMessages();
 	for (let id = 0; id <= 256; id++) seen.remember(1, id);
-	expect([seen.has(1, 0), seen.has(1, 1)]).toEqual([false, true]);
+	expect(seen.has(1, 0)).toBe(false);
+	expect(seen.has(1, 1)).toBe(true);
 });

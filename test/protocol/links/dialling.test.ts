@@ -355,7 +355,8 @@ describe("the list of nodes in the DHT", () => {
 		expect(opened.flat()).toHaveLength(min);
 		const closed = times(max - min + 1, (index) => list.onLinked(0, `inbound ${index}`));
 		expect(closed).toEqual([...times(max - min, () => null), `inbound ${max - min - 1}`]);
-		expect([list.onLinked(0, "inbound 0"), list.onLinked(0, "29")]).toEqual([null, null]);
+		expect(list.onLinked(0, "inbound 0")).toBeNull();
+		expect(list.onLinked(0, "29")).toBeNull();
 	});
 
 	it("pauses as long as a node has been absent, from 5 s to 10 minutes, but only 5 s once it is found again", () => {
@@ -365,7 +366,8 @@ describe("the list of nodes in the DHT", () => {
 		list.onFound(60 * MINUTE, ["a"], false);
 		expect(list.nextDueAt).toBe(60 * MINUTE + 5 * SECOND);
 		list.onFound(60 * MINUTE, [], true);
-		expect([take(list, 60 * MINUTE), pauseAfterLoss(list, 60 * MINUTE)]).toEqual([["a"], 5 * SECOND]);
+		expect(take(list, 60 * MINUTE)).toEqual(["a"]);
+		expect(pauseAfterLoss(list, 60 * MINUTE)).toEqual(5 * SECOND);
 	});
 
 	it.for([
@@ -474,7 +476,8 @@ it("a configured peer that is connected is not reported as missed", () => {
 	const second = node.open({ id: 7_000, direction: "dialled", address, answersPings: false });
 	second.send("KEY", { key: keyOf("peer 7000"), challenge: keyOf("second challenge") });
 	node.pass(15 * SECOND);
-	expect([node.core.status().links.length, node.events("peer-missed")]).toEqual([1, []]);
+	expect(node.core.status().links).toHaveLength(1);
+	expect(node.events("peer-missed")).toEqual([]);
 });
 
 it("a configured address stays bound to its node when another node answers elsewhere", () => {

@@ -97,7 +97,8 @@ it.for([
 	greet(DIRECT_LINK);
 	for (const party of parties) party.open(ATTACKER_LINK, "accepted");
 	greet(ATTACKER_LINK);
-	expect([one.linkTo(other.id), other.linkTo(one.id)]).toEqual([DIRECT_LINK, DIRECT_LINK]);
+	expect(one.linkTo(other.id)).toEqual(DIRECT_LINK);
+	expect(other.linkTo(one.id)).toEqual(DIRECT_LINK);
 });
 
 it("derives the same id from a key as released nodes do, including their rounding", () => {

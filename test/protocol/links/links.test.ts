@@ -23,10 +23,8 @@ describe("100 penalty points", () => {
 		offend(second, 2);
 		expect(second.isOpen).toBe(true);
 		offend(second, 1);
-		expect([reasons(node), node.of("ban")]).toEqual([
-			[[2, "too many faults"]],
-			[{ type: "ban", host: HOST, forMs: HOUR }],
-		]);
+		expect(reasons(node)).toEqual([[2, "too many faults"]]);
+		expect(node.of("ban")).toEqual([{ type: "ban", host: HOST, forMs: HOUR }]);
 	});
 
 	it.for([
@@ -41,7 +39,8 @@ describe("100 penalty points", () => {
 		offend(eve, 4);
 		eve.close();
 		offend(node.connect({ host: HOST, id: eve.id, ...opened }), 1);
-		expect([reasons(node), node.of("ban").length]).toEqual([[[3, "too many faults"]], Number(isBanned)]);
+		expect(reasons(node)).toEqual([[3, "too many faults"]]);
+		expect(node.of("ban").length).toEqual(Number(isBanned));
 	});
 
 	it("of a visitor who is alone at an address in a room lead to a ban", () => {
@@ -60,7 +59,8 @@ describe("100 penalty points", () => {
 		const node = new ScriptedNode({ ...PLAIN, peers: source === "configured" ? [address] : [] });
 		node.connect().send("PRIME", 2, { msg_originator: 7000, msg_originator_addr: address });
 		offend(node.connect({ host: HOST, address, direction }), 5);
-		expect([reasons(node).length, node.of("ban").length]).toEqual([1, bans]);
+		expect(reasons(node)).toHaveLength(1);
+		expect(node.of("ban").length).toEqual(bans);
 	});
 });
 
@@ -165,7 +165,8 @@ describe("a second link to a peer", () => {
 		first.answersPings = false;
 		node.pass(4_500);
 		const second = node.connect({ id: first.id });
-		expect([second.got("PONG").length, second.got("PRIME").map(({ data }) => data)]).toEqual([1, [13, 2]]);
+		expect(second.got("PONG")).toHaveLength(1);
+		expect(second.got("PRIME").map(({ data }) => data)).toEqual([13, 2]);
 		expect(node.msUntil(() => !first.isOpen)).toBe(2 * SECOND);
 		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
 	});
@@ -178,7 +179,8 @@ describe("a second link to a peer", () => {
 		second.proveKey(ANN);
 		node.clear();
 		node.feed({ type: "rumour" });
-		expect([first.got("PRIME").length, second.got("PRIME").length]).toEqual([0, 1]);
+		expect(first.got("PRIME")).toHaveLength(0);
+		expect(second.got("PRIME")).toHaveLength(1);
 		expect(node.msUntil(() => !first.isOpen)).toBe(2 * SECOND);
 		expect(reasons(node)).toEqual([[first.link, "its id is taken"]]);
 	});
@@ -192,7 +194,8 @@ describe("a second link to a peer", () => {
 		const third = node.connect({ id: 1 });
 		third.proveKey(ANN);
 		third.send("PING");
-		expect([second.isOpen, third.isOpen]).toEqual([true, true]);
+		expect(second.isOpen).toBe(true);
+		expect(third.isOpen).toBe(true);
 	});
 
 	it("is not closed because a PRIME that the first one sent earlier has stopped waiting for its signed copy", () => {
@@ -203,7 +206,8 @@ describe("a second link to a peer", () => {
 		node.pass(SECOND);
 		node.connect({ id: first.id });
 		node.pass(3 * SECOND);
-		expect([node.core.status().largest.finder, reasons(node)]).toEqual([first.id, [[first.link, "gave way"]]]);
+		expect(node.core.status().largest.finder).toEqual(first.id);
+		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
 	});
 
 	it("over the DHT needs no KEY, and its end does not make the node dial another one", () => {
@@ -213,7 +217,9 @@ describe("a second link to a peer", () => {
 		first.close();
 		node.feed({ type: "addresses-found", addresses: [addressOfKey(EVE)], isBack: false });
 		node.pass(0);
-		expect([second.isOpen, second.got("KEY"), node.of("dial")]).toEqual([true, [], []]);
+		expect(second.isOpen).toBe(true);
+		expect(second.got("KEY")).toEqual([]);
+		expect(node.of("dial")).toEqual([]);
 	});
 
 	it("over the DHT keeps the node from dialling that key while either link is open", () => {
@@ -223,11 +229,9 @@ describe("a second link to a peer", () => {
 		node.pass(0);
 		const links = (["dialled", "accepted"] as const).map((direction) => node.connect({ ...opened, direction }));
 		node.pass(20 * SECOND);
-		expect([links.map(({ isOpen }) => isOpen), node.of("dial").length, links[0]!.got("KEY")]).toEqual([
-			[true, false],
-			1,
-			[],
-		]);
+		expect(links.map(({ isOpen }) => isOpen)).toEqual([true, false]);
+		expect(node.of("dial")).toHaveLength(1);
+		expect(links[0]!.got("KEY")).toEqual([]);
 		links[0]!.close();
 		expect(node.msUntil(() => node.of("dial").length > 1)).toBe(3_750);
 	});
@@ -249,10 +253,13 @@ describe("while another link has proved its id, a link", () => {
 		second.send("PONG");
 		second.have({ forks: [EVE] });
 		times(40, (index) => second.send("PRIME", 2, { msg_originator: 7000 + index }));
-		expect([node.core.status().peers.length, second.got("WANT")]).toEqual([1, []]);
+		expect(node.core.status().peers).toHaveLength(1);
+		expect(second.got("WANT")).toEqual([]);
 		node.clear();
 		second.proveKey(ANN);
-		expect([node.core.status().peers.length, second.got("WANT").length, second.got("PONG")]).toEqual([30, 1, []]);
+		expect(node.core.status().peers).toHaveLength(30);
+		expect(second.got("WANT")).toHaveLength(1);
+		expect(second.got("PONG")).toEqual([]);
 		expect(node.of("message-received").filter(({ message }) => message.msg_type === "PONG")).toEqual([]);
 	});
 
@@ -261,14 +268,16 @@ describe("while another link has proved its id, a link", () => {
 		times(10, () => second.send("PRIME", 4));
 		second.send("PRIME", 13);
 		second.proveKey(ANN);
-		expect([reasons(node), node.of("check")]).toEqual([[[second.link, "too many faults"]], []]);
+		expect(reasons(node)).toEqual([[second.link, "too many faults"]]);
+		expect(node.of("check")).toEqual([]);
 	});
 
 	it("cannot pass off a PRIME as that id's by going on under another", () => {
 		const { node, second } = taken();
 		second.send("PRIME", 13);
 		second.send("PING", null, { msg_forwarder: 7777, msg_originator: 7777 });
-		expect([node.of("fault"), node.of("check")]).toMatchObject([[{ fault: { code: "wrong-forwarder" } }], []]);
+		expect(node.of("fault")).toMatchObject([{ fault: { code: "wrong-forwarder" } }]);
+		expect(node.of("check")).toMatchObject([]);
 	});
 
 	it("that proves its key after that link has closed outlasts one that has only claimed the id meanwhile", () => {
@@ -292,7 +301,8 @@ describe("while another link has proved its id, a link", () => {
 		second.send("PRIME", 2, { msg_originator: 7000 });
 		node.pass(3 * SECOND);
 		second.proveKey(EVE);
-		expect([reasons(node), node.core.status().peers.length]).toEqual([[[second.link, "its id is taken"]], 1]);
+		expect(reasons(node)).toEqual([[second.link, "its id is taken"]]);
+		expect(node.core.status().peers).toHaveLength(1);
 	});
 });
 
@@ -307,7 +317,8 @@ describe("a proof of a key", () => {
 			const ann = node.connect();
 			ann.proveKey();
 			ann.send("PROOF", PROOF);
-			expect([node.of("verify").length, node.of("fault")]).toEqual([options === PLAIN ? 0 : 1, []]);
+			expect(node.of("verify").length).toEqual(options === PLAIN ? 0 : 1);
+			expect(node.of("fault")).toEqual([]);
 		}
 	});
 
@@ -319,7 +330,8 @@ describe("a proof of a key", () => {
 		ann.proveKey();
 		ann.close();
 		node.release();
-		expect([echo.got("PROOF"), node.events("key-proved")]).toEqual([[], []]);
+		expect(echo.got("PROOF")).toEqual([]);
+		expect(node.events("key-proved")).toEqual([]);
 	});
 
 	it.for([
@@ -366,7 +378,8 @@ it("a HAVE that is the first message on a link is handled once, and a closed lin
 	const node = new ScriptedNode({ searches: false });
 	const ann = node.open();
 	ann.have({ forks: [EVE] });
-	expect([ann.got("WANT").length, node.of("message-received")]).toMatchObject([1, [{ duplicate: false }]]);
+	expect(ann.got("WANT")).toHaveLength(1);
+	expect(node.of("message-received")).toMatchObject([{ duplicate: false }]);
 	ann.close();
 	node.learn(OPEN[0]!);
 	node.clear();
@@ -400,7 +413,8 @@ it("a peer of version 1 gets one lease, request or batch in each message, except
 	expect(old.got("WANT")).toMatchObject(times(2, () => ({ data: [expect.anything()], version: 1 })));
 	expect(old.got("RESULT").map(({ data }) => data.length)).toEqual([1, 1, 1, 1, 2]);
 	const [first, second] = old.got("LEASE").map(({ msg_id }) => msg_id);
-	expect([second! - first!, node.of("fault")]).toEqual([1, []]);
+	expect(second! - first!).toBe(1);
+	expect(node.of("fault")).toEqual([]);
 });
 
 it("a node that is asleep keeps only the first HAVE, KEY and PROOF of a link for later, at most 32", () => {

@@ -31,24 +31,22 @@ describe.for(["alone", "shared"] as const)("a search that is %s", (search) => {
 		const node = searching({ search, from: 2, generateEveryMs: 10_000 });
 		const startedAt = node.now;
 		expect(node.core.status()).toMatchObject({ pauseEndsAt: null, searchedAbove: 2 });
-		expect([finishAll(node), primesAt(node)]).toEqual([[3], [3]]);
+		expect(finishAll(node)).toEqual([3]);
+		expect(primesAt(node)).toEqual([3]);
 		expect(node.core.status()).toMatchObject({ pauseEndsAt: startedAt + 10 * SECOND, searchedAbove: null });
 		node.expectFrom(startedAt + 10 * SECOND, () => node.running.has(5));
-		expect([node.core.isResolved(3), node.core.isResolved(5)]).toEqual([true, false]);
+		expect(node.core.isResolved(3)).toBe(true);
+		expect(node.core.isResolved(5)).toBe(false);
 	});
 
 	it("without pauses finds all primes of its range, and reports its end once", () => {
 		const node = searching({ search, from: 10, to: 31 });
 		expect(node.core.isDone).toBe(false);
-		expect([finishAll(node), primesAt(node)]).toEqual([
-			[13, 17, 19, 31],
-			[13, 17, 19, 31],
-		]);
-		expect([node.core.isDone, node.events("range-settled"), node.published]).toEqual([
-			true,
-			[{ from: 10, to: 31 }],
-			[],
-		]);
+		expect(finishAll(node)).toEqual([13, 17, 19, 31]);
+		expect(primesAt(node)).toEqual([13, 17, 19, 31]);
+		expect(node.core.isDone).toBe(true);
+		expect(node.events("range-settled")).toEqual([{ from: 10, to: 31 }]);
+		expect(node.published).toEqual([]);
 	});
 
 	it("tests a small exponent again after its test has failed", () => {
@@ -61,7 +59,8 @@ describe.for(["alone", "shared"] as const)("a search that is %s", (search) => {
 	it("runs no tests, sets no timer and sends nothing while the node is asleep", () => {
 		const node = searching({ search, from: 13 });
 		node.feed({ type: "sleep" });
-		expect([node.tests, node.core.timerAt()]).toEqual([[], Infinity]);
+		expect(node.tests).toEqual([]);
+		expect(node.core.timerAt()).toEqual(Infinity);
 		expect(node.core.status()).toMatchObject({ awake: false, pauseEndsAt: null });
 		node.clear();
 		node.jump(MINUTE);
@@ -83,17 +82,23 @@ describe.for(["alone", "shared"] as const)("a search that is %s", (search) => {
 			outcome: { kind: "LL", res64: PRIME_RESIDUE, shift: 1 },
 		});
 		finishAll(node);
-		expect([primesAt(node), node.published]).toEqual([[31], []]);
+		expect(primesAt(node)).toEqual([31]);
+		expect(node.published).toEqual([]);
 	});
 });
 
 describe("a shared search", () => {
 	it("tests the exponents below 4,096 before it leases blocks, and not again after a restart", () => {
 		const node = searching({ from: 4_090, to: 4_112 });
-		expect([node.finish(), node.blocks, node.finish(), node.blocks]).toEqual([4_091, [], 4_093, [4_096]]);
+		expect(node.finish()).toBe(4_091);
+		expect(node.blocks).toEqual([]);
+		expect(node.finish()).toBe(4_093);
+		expect(node.blocks).toEqual([4_096]);
 		node.restart();
 		node.pass(0);
-		expect([node.tests, node.shared.frontier, node.core.status().searchedAbove]).toEqual([[4_111], 4_111, 4_110]);
+		expect(node.tests).toEqual([4_111]);
+		expect(node.shared.frontier).toBe(4_111);
+		expect(node.core.status().searchedAbove).toBe(4_110);
 		node.restart({ from: 4_079 });
 		node.pass(0);
 		expect(node.tests).toEqual(openFrom(4_079, 1));
@@ -121,7 +126,8 @@ describe("a shared search", () => {
 		node.finish(PRIME);
 		// The worker got its next test before the protocol had learned of the prime.
 		node.finish();
-		expect([primesAt(node), node.tests]).toEqual([[PRIME], []]);
+		expect(primesAt(node)).toEqual([PRIME]);
+		expect(node.tests).toEqual([]);
 		expect(node.events("prime-found")).toMatchObject([{ exponent: PRIME, ttl: 2 }]);
 		node.author("ann").publish(ll(110_503));
 		expect(node.published.slice(0, 2)).toEqual([
@@ -129,7 +135,8 @@ describe("a shared search", () => {
 			[PRIME, "C", node.key],
 		]);
 		node.finish(110_503);
-		expect([node.tests, node.events("prime-confirmed")]).toEqual([[], [{ exponent: 110_503, finder: null }]]);
+		expect(node.tests).toEqual([]);
+		expect(node.events("prime-confirmed")).toEqual([{ exponent: 110_503, finder: null }]);
 		node.expectFrom(startedAt + 10 * SECOND, () => node.tests.length > 0);
 	});
 
@@ -137,7 +144,8 @@ describe("a shared search", () => {
 		const node = searching(AT_PRIME);
 		node.author("eve").publish(ll(PRIME));
 		node.finish(PRIME);
-		expect([primesAt(node), node.tests]).toEqual([[PRIME], []]);
+		expect(primesAt(node)).toEqual([PRIME]);
+		expect(node.tests).toEqual([]);
 	});
 
 	it("credits a prime that only journals claim to a trusted key among them, and does not announce it", () => {
@@ -148,7 +156,8 @@ describe("a shared search", () => {
 		node.trusted("ann").publish(ll(PRIME));
 		node.finish(PRIME);
 		expect(node.core.status().largest).toEqual({ exponent: PRIME, finder: idOfKey(keyOf("ann")) });
-		expect([primesAt(node), node.core.status().pauseEndsAt]).toEqual([[], null]);
+		expect(primesAt(node)).toEqual([]);
+		expect(node.core.status().pauseEndsAt).toBeNull();
 	});
 
 	it("takes the credit for a prime, and pauses, if its only claimant has been rejected", () => {
@@ -158,14 +167,17 @@ describe("a shared search", () => {
 		node.author("eve").publish(LIE);
 		node.finish(PRIME);
 		node.finish();
-		expect([primesAt(node), node.core.status().largest.finder, node.tests]).toEqual([[PRIME], 5000, []]);
+		expect(primesAt(node)).toEqual([PRIME]);
+		expect(node.core.status().largest.finder).toBe(5000);
+		expect(node.tests).toEqual([]);
 	});
 
 	it("goes on after it has confirmed the prime of another key", () => {
 		const node = searching({ generateEveryMs: 10_000 });
 		node.author("ann").publish(ll(PRIME));
 		for (let test = 0; test < 4; test++) node.finish();
-		expect([node.events("prime-confirmed").length, node.tests.length]).toEqual([1, 1]);
+		expect(node.events("prime-confirmed")).toHaveLength(1);
+		expect(node.tests).toHaveLength(1);
 	});
 
 	it("takes only a whole residue of 0 for that of a prime, and two factors for no agreement", () => {
@@ -189,10 +201,12 @@ describe("a shared search", () => {
 		const node = new ScriptedNode({ ...AT_PRIME, searches: false });
 		node.carrier.send("PRIME", PRIME);
 		node.search();
-		expect([node.of("check"), node.tests]).toEqual([[{ type: "check", exponent: PRIME }], []]);
+		expect(node.of("check")).toEqual([{ type: "check", exponent: PRIME }]);
+		expect(node.tests).toEqual([]);
 		node.learn(PRIME);
 		node.learn(PRIME);
-		expect([node.of("test"), node.published]).toEqual([[], [[PRIME, "L", PRIME_RESIDUE, 1]]]);
+		expect(node.of("test")).toEqual([]);
+		expect(node.published).toEqual([[PRIME, "L", PRIME_RESIDUE, 1]]);
 		expect(node.core.status().largest).toEqual({ exponent: PRIME, finder: node.carrier.id });
 	});
 
@@ -225,7 +239,8 @@ describe("a shared search", () => {
 		const node = new ScriptedNode({ loadsLate: true });
 		node.pass(2 * SECOND);
 		node.feed({ type: "stop" });
-		expect([node.tests, node.of("store")]).toEqual([[], []]);
+		expect(node.tests).toEqual([]);
+		expect(node.of("store")).toEqual([]);
 	});
 
 	it.for([
@@ -268,14 +283,15 @@ it("a node that searches alone has no shared state, and signs nothing", () => {
 	const node = searching({ search: "alone", from: 13 });
 	node.finish();
 	const { core } = node;
-	expect([core.sharedStatus(0), core.countStates([2, 100]), core.unpublishedRecords]).toEqual([null, [], null]);
-	expect([core.needsNewKey, core.hasGivenUp, core.isCheck(17), core.status().checksDone]).toEqual([
-		false,
-		false,
-		false,
-		0,
-	]);
-	expect([node.carrier.got("KEY"), node.carrier.got("PRIME").at(-1).msg_originator_sig]).toEqual([[], undefined]);
+	expect(core.sharedStatus(0)).toBeNull();
+	expect(core.countStates([2, 100])).toEqual([]);
+	expect(core.unpublishedRecords).toBeNull();
+	expect(core.needsNewKey).toBe(false);
+	expect(core.hasGivenUp).toBe(false);
+	expect(core.isCheck(17)).toBe(false);
+	expect(core.status().checksDone).toBe(0);
+	expect(node.carrier.got("KEY")).toEqual([]);
+	expect(node.carrier.got("PRIME").at(-1).msg_originator_sig).toBeUndefined();
 });
 
 it("the status lists the links whose peers are known, with their fastest answer", () => {
@@ -365,7 +381,8 @@ it("a composite whose proof the node has only checked is not one of those", () =
 	node.author("ann").publish(prp(exponent), proof(exponent));
 	node.msUntil(() => node.of("check-proof").length > 0);
 	node.feed({ type: "proof-checked", exponent, verdict: { type: "holds", res64: prpResidueOf(exponent) } });
-	expect([node.core.isResolved(exponent), node.core.isCompositeHere(exponent)]).toEqual([true, false]);
+	expect(node.core.isResolved(exponent)).toBe(true);
+	expect(node.core.isCompositeHere(exponent)).toBe(false);
 });
 
 it("a node that is put to sleep while it reads batches for a peer does not send them", () => {
@@ -375,5 +392,6 @@ it("a node that is put to sleep while it reads batches for a peer does not send 
 	node.carrier.send("WANT", [[keyOf("ann"), 1, 1]]);
 	node.feed({ type: "sleep" });
 	node.release();
-	expect([node.of("read-batches").length, node.carrier.got("RESULT")]).toEqual([1, []]);
+	expect(node.of("read-batches")).toHaveLength(1);
+	expect(node.carrier.got("RESULT")).toEqual([]);
 });

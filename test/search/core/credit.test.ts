@@ -153,10 +153,8 @@ it.for([
 		if (node.of("check").length > 0) node.learn(larger);
 		node.pass(SECOND);
 		node.finish(44_497);
-		expect([node.core.status().largest.exponent, node.events("prime-found")]).toMatchObject([
-			larger,
-			[{ exponent: 44_497 }],
-		]);
+		expect(node.core.status().largest.exponent).toEqual(larger);
+		expect(node.events("prime-found")).toMatchObject([{ exponent: 44_497 }]);
 		expect(peer.got("PRIME").some(({ data }) => data === 44_497)).toBe(isAnnounced);
 	},
 );
@@ -168,7 +166,8 @@ it("a node announces its find below a prime that it knows only from a journal", 
 	node.trusted("ann").publish(ll(86_243));
 	node.finish(86_243);
 	node.finish(44_497);
-	expect([node.core.status().largest.exponent, peer.got("PRIME").at(-1)?.data]).toEqual([86_243, 44_497]);
+	expect(node.core.status().largest.exponent).toBe(86_243);
+	expect(peer.got("PRIME").at(-1)?.data).toBe(44_497);
 });
 
 it("a factor that is too long for a record does not keep a node's other results from its peers", () => {

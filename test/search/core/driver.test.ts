@@ -130,7 +130,8 @@ test("the reported time of a message is that at which its sending began, so that
 	const fixture = new Fixture();
 	fixture.sendingTakesMs = 40;
 	fixture.receive("PING", 2);
-	expect([fixture.clock.now, fixture.sentAt.at(-1)]).toEqual([1_540, 1_500]);
+	expect(fixture.clock.now).toBe(1_540);
+	expect(fixture.sentAt.at(-1)).toBe(1_500);
 });
 
 test("a prime that cannot be stored is announced only after a later attempt has succeeded, in order", () => {
@@ -141,7 +142,8 @@ test("a prime that cannot be stored is announced only after a later attempt has 
 	fixture.receive("PING", 2);
 	fixture.clock.runUntil(12_500);
 	fixture.driver.feed(found(5));
-	expect([fixture.primesSent, fixture.logged]).toEqual([[2], ["ENOSPC"]]);
+	expect(fixture.primesSent).toEqual([2]);
+	expect(fixture.logged).toEqual(["ENOSPC"]);
 	fixture.onWrite = (done) => done(null);
 	fixture.clock.runUntil(fixture.clock.now + RETRY_WAIT_MS);
 	expect(fixture.primesSent).toEqual([2, 3, 5]);

@@ -46,7 +46,8 @@ it.for([false, true])("a larger --to tests the rest of the small exponents (begu
 it("a node that runs no tests does not report its range as done", () => {
 	const node = new ScriptedNode({ search: "alone", from: 10_000, to: 10_200, testsAtOnce: 0 });
 	node.pass(3 * SECOND);
-	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+	expect(node.core.isDone).toBe(false);
+	expect(node.events("range-settled")).toEqual([]);
 });
 
 it("a begun test in the range continues from its start if its save is gone", () => {

@@ -75,7 +75,8 @@ describe("a sum", () => {
 			node.run(() => node.journals.onHave(0, partner, { heads: [], forks: [], sum: 1 }));
 			return messagesIn(node.outputs, "HAVE").map(({ data }) => data.heads.length);
 		};
-		expect([answer(), answer()]).toEqual([[256, 256, 88], [256]]);
+		expect(answer()).toEqual([256, 256, 88]);
+		expect(answer()).toEqual([256]);
 		node.deliverOnRequest();
 		node.announce(node.connect(2), ["new"]);
 		node.advance(100);
@@ -89,7 +90,8 @@ describe("a sum", () => {
 			node.clear();
 			return node.msUntil(() => partners.some((peer) => havesAt(peer).length > 0));
 		};
-		expect([waitMs(), waitMs()]).toEqual([15 * SECOND, 30 * SECOND]);
+		expect(waitMs()).toEqual(15 * SECOND);
+		expect(waitMs()).toEqual(30 * SECOND);
 		expect(partners.flatMap(havesAt)).toMatchObject([{ sum: 0 }]);
 	});
 
@@ -118,7 +120,8 @@ describe("a new batch", () => {
 			node.clear();
 			return node.msUntil(() => partners.some((peer) => keysAt(peer).length > 0));
 		};
-		expect([waitMs(OPEN[0]!), waitMs(OPEN[1]!)]).toEqual([500, 2_000]);
+		expect(waitMs(OPEN[0]!)).toBe(500);
+		expect(waitMs(OPEN[1]!)).toBe(2_000);
 		expect(partners.flatMap(keysAt)).toEqual(times(4, () => node.key));
 	});
 
@@ -132,7 +135,8 @@ describe("a new batch", () => {
 		node.pass(SECOND);
 		node.author("bob").publish(LIE);
 		node.pass(3 * SECOND);
-		expect([keysAt(older), keysAt(newer)]).toEqual([[], [keyOf("ann"), keyOf("bob")]]);
+		expect(keysAt(older)).toEqual([]);
+		expect(keysAt(newer)).toEqual([keyOf("ann"), keyOf("bob")]);
 	});
 
 	it("is not announced to a partner that has fetched it", () => {
@@ -141,7 +145,8 @@ describe("a new batch", () => {
 		node.learn(OPEN[0]!);
 		peer.send("WANT", [[node.key, 1, 1]]);
 		node.pass(SECOND);
-		expect([peer.got("RESULT").length, keysAt(peer)]).toEqual([1, []]);
+		expect(peer.got("RESULT")).toHaveLength(1);
+		expect(keysAt(peer)).toEqual([]);
 	});
 });
 

@@ -54,7 +54,8 @@ it("imported factors are published at once, if their exponents are open", () => 
 	const factors = FACTORABLE.slice(0, 2).map((exponent) => ({ exponent, factor: factorOf(exponent)! }));
 	node.feed({ type: "factors-listed", factors });
 	expect(node.published).toEqual([[FACTORABLE[1], "K", FACTORABLE[1], expect.stringMatching(/^0 \d+$/)]]);
-	expect([node.core.isResolved(FACTORABLE[1]!), node.running.has(FACTORABLE[1]!)]).toEqual([true, false]);
+	expect(node.core.isResolved(FACTORABLE[1]!)).toBe(true);
+	expect(node.running.has(FACTORABLE[1]!)).toBe(false);
 });
 
 it("500 records are signed at once", () => {
@@ -91,7 +92,9 @@ it("while the journal is being recovered, each new result is saved durably, once
 	expect(node.stores("unwritten")).toMatchObject([{ change: { unwritten: [expect.anything()] }, isDurable: true }]);
 	node.restart();
 	node.pass(3 * SECOND);
-	expect([node.stores("unwritten"), node.published, node.core.isResolved(FACTORABLE[0]!)]).toEqual([[], [], true]);
+	expect(node.stores("unwritten")).toEqual([]);
+	expect(node.published).toEqual([]);
+	expect(node.core.isResolved(FACTORABLE[0]!)).toBe(true);
 });
 
 it("a batch is filled up to the last byte that is safe", () => {

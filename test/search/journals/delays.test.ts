@@ -62,7 +62,8 @@ it("a node that recovers its journal signs nothing if its only peer leaves in mi
 	peer.send("RESULT", old.batches.slice(0, 8));
 	peer.close();
 	node.pass(20 * SECOND);
-	expect([node.events("page-taken").length, node.events("page-written")]).toEqual([8, []]);
+	expect(node.events("page-taken")).toHaveLength(8);
+	expect(node.events("page-written")).toEqual([]);
 });
 
 for (const how of ["is started again later", "has finished its range"]) {
@@ -110,5 +111,6 @@ it("a large trusted journal is caught up at about a record a second", () => {
 it("a node with an intact database keeps its key without any peer", () => {
 	const node = new ScriptedNode(NO_WORK);
 	node.pass(2 * MINUTE);
-	expect([node.core.needsNewKey, node.stores("givenUpKey")]).toEqual([false, []]);
+	expect(node.core.needsNewKey).toBe(false);
+	expect(node.stores("givenUpKey")).toEqual([]);
 });

@@ -31,17 +31,21 @@ describe("the table of journals", () => {
 		expect(evicted(table, 0, 4 * MIB)).toEqual(["rejected", "old"]);
 		expect(evicted(table, 0, 99 * MIB)).toEqual(["rejected", "old", "recent", "confirmed"]);
 		table.delete(0, table.find("old")!);
-		expect([evicted(table, 0, 4 * MIB), evicted(table, 0, 4 * MIB + 1)]).toEqual([[], ["rejected", "recent"]]);
+		expect(evicted(table, 0, 4 * MIB)).toEqual([]);
+		expect(evicted(table, 0, 4 * MIB + 1)).toEqual(["rejected", "recent"]);
 	});
 
 	it("has at most 10,000 keys, and frees 625 more places than it needs", () => {
 		const { journals } = new JournalsUnderTest();
 		const { table } = journals;
 		for (let index = 1; index < 10_000; index++) table.admit(0, String(index));
-		expect([table.admit(0, "new"), evicted(table, 0, 0), evicted(table, 1, 0).length]).toEqual([undefined, [], 626]);
+		expect(table.admit(0, "new")).toBeUndefined();
+		expect(evicted(table, 0, 0)).toEqual([]);
+		expect(evicted(table, 1, 0)).toHaveLength(626);
 		table.delete(0, table.find("17")!);
 		expect(table.admit(0, "new")?.number).toBe(17);
-		expect([journals.admit(0, "leaser")?.key, table.size]).toEqual(["leaser", 9_375]);
+		expect(journals.admit(0, "leaser")?.key).toBe("leaser");
+		expect(table.size).toBe(9_375);
 	});
 
 	it("wants a deleted journal again once it has grown, unless its key was rejected", () => {
@@ -52,10 +56,8 @@ describe("the table of journals", () => {
 			table.wantsBatch(SECOND, key, 2),
 			table.wantsForkProof(key),
 		];
-		expect([wants("untrusted"), wants("rejected")]).toEqual([
-			[false, true, true],
-			[false, false, false],
-		]);
+		expect(wants("untrusted")).toEqual([false, true, true]);
+		expect(wants("rejected")).toEqual([false, false, false]);
 		table.addBytes(0, table.admit(0, "untrusted")!, 1);
 		expect(wants("untrusted")).toEqual([true, true, true]);
 	});
@@ -71,7 +73,8 @@ describe("the table of journals", () => {
 		table.addBytes(1_000, ann, 1);
 		expect(table.hasRoom(1_000, "ann")).toBe(true);
 		table.addBytes(1_000, ann, 512);
-		expect([table.hasRoom(2_999, "ann"), table.hasRoom(3_000, "ann")]).toEqual([false, true]);
+		expect(table.hasRoom(2_999, "ann")).toBe(false);
+		expect(table.hasRoom(3_000, "ann")).toBe(true);
 		table.addBytes(1_000, table.own, 64 * MIB);
 		expect(table.hasRoom(1_000, "own")).toBe(true);
 	});
@@ -103,9 +106,11 @@ describe("a deleted journal", () => {
 		node.clear();
 		node.pass(2 * SECOND);
 		expect(node.shared).toMatchObject({ journals: 2, records: 7, leases: [], reservations: [] });
-		expect([node.core.isResolved(A), late.got("LEASE")]).toEqual([false, []]);
+		expect(node.core.isResolved(A)).toBe(false);
+		expect(late.got("LEASE")).toEqual([]);
 		expect(late.got("HAVE").flatMap(({ data }) => data.heads.map(([key]) => key))).not.toContain(eve.key);
-		expect([node.database.journals.length, node.database.state.agenda!.disputes]).toEqual([2, []]);
+		expect(node.database.journals).toHaveLength(2);
+		expect(node.database.state.agenda!.disputes).toEqual([]);
 	});
 
 	it("postpones no test, and causes no check", () => {
@@ -122,11 +127,13 @@ describe("a deleted journal", () => {
 		node.author("eve").fork();
 		needRoom(node);
 		node.author("bob").publish(factor(A));
-		expect([node.author("bob").trust, node.core.isResolved(A)]).toEqual(["untrusted", true]);
+		expect(node.author("bob").trust).toBe("untrusted");
+		expect(node.core.isResolved(A)).toBe(true);
 		node.author("eve").sign();
 		const peer = node.partner({ heads: [node.author("eve").head], forks: [node.author("eve").key] });
 		node.pass(SECOND);
-		expect([peer.got("WANT"), peer.got("HAVE")[0]!.data.forks]).toEqual([[], []]);
+		expect(peer.got("WANT")).toEqual([]);
+		expect(peer.got("HAVE")[0]!.data.forks).toEqual([]);
 	});
 
 	it("is that of a key without a confirmed result before that of another", () => {

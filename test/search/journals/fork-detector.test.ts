@@ -48,13 +48,11 @@ it("a batch that does not continue the journal is refused without a penalty, and
 	node.pass(SECOND);
 	peer.send("RESULT", twin.batches.slice(1));
 	expect(node.events("page-refused")).toEqual([{ peer: peer.id, key: eve.key, seq: 2 }]);
-	expect([wantsAt(peer), node.of("fault")]).toEqual([
-		[
-			[eve.key, 2, 1],
-			[eve.key, 1, 1],
-		],
-		[],
+	expect(wantsAt(peer)).toEqual([
+		[eve.key, 2, 1],
+		[eve.key, 1, 1],
 	]);
+	expect(node.of("fault")).toEqual([]);
 	peer.send("RESULT", twin.batches.slice(0, 1));
 	expect(eve.status).toMatchObject({ trust: "forked", batches: 1 });
 });
@@ -82,7 +80,8 @@ it("a fork that two partners prove at once is stored once, and ends the download
 	const prove = (partner: Peer): object => partner.send("RESULT", [eve.batches[0], twin.batches[0]]);
 	partners.slice(1).forEach(prove);
 	node.release();
-	expect([node.stores("forks").length, node.events("key-forked").length]).toEqual([1, 1]);
+	expect(node.stores("forks")).toHaveLength(1);
+	expect(node.events("key-forked")).toHaveLength(1);
 	node.clear();
 	prove(partners[0]!);
 	peer.send("RESULT", eve.batches.slice(1));
@@ -149,7 +148,8 @@ it("a batch that is missing from the database proves no fork, and is not served"
 	node.deliver(partner, [batchOf("eve", 1)]);
 	node.run(() => node.journals.server.onWant(0, partner, [["eve", 1, 1]]));
 	expect(messagesIn(node.outputs, "WANT")).toMatchObject([{ data: [["eve", 1, 1]] }]);
-	expect([node.outputsOfType("forked"), messagesIn(node.outputs, "RESULT")]).toEqual([[], []]);
+	expect(node.outputsOfType("forked")).toEqual([]);
+	expect(messagesIn(node.outputs, "RESULT")).toEqual([]);
 });
 
 it("a request for the proof of a fork is dropped if that is deleted while the request waits", () => {

@@ -46,7 +46,8 @@ it("batches of a rejected key are neither requested nor accepted", () => {
 	node.run(() => node.journals.setTrust(node.journals.admit(node.now, "liar")!, "rejected"));
 	node.deliver(partner, [batchOf("liar", 1)]);
 	node.announce(partner, ["liar"], 4);
-	expect([messagesIn(node.advance(30_000), "WANT"), node.outputsOfType("batch")]).toEqual([[], []]);
+	expect(messagesIn(node.advance(30_000), "WANT")).toEqual([]);
+	expect(node.outputsOfType("batch")).toEqual([]);
 });
 
 it("many forked keys are announced in one message", () => {
@@ -76,7 +77,8 @@ it("a node whose own key is forked writes no more batches under it", () => {
 	node.run(() => node.journals.writer.add(node.now, [300_007, "F", "7"]));
 	node.run(() => node.journals.writer.write(node.now));
 	node.advance(60_000);
-	expect([node.journals.forks.has("own"), node.signedCount]).toEqual([true, 0]);
+	expect(node.journals.forks.has("own")).toBe(true);
+	expect(node.signedCount).toBe(0);
 });
 
 it("at the end of a search a node sends its final checksum, and earlier ones no more often than partners accept them", () => {

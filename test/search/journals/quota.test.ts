@@ -81,7 +81,9 @@ test("to make room for new keys, journals of rejected keys are deleted first, th
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`new ${index}`);
 	const [rejected, untrusted, confirmed, trusted] = remaining();
 	expect(rejected).toBeLessThan(MAX_JOURNALS / 5);
-	expect([untrusted, confirmed, trusted]).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5, MAX_JOURNALS / 5]);
+	expect(untrusted).toEqual(MAX_JOURNALS / 5);
+	expect(confirmed).toEqual(MAX_JOURNALS / 5);
+	expect(trusted).toEqual(MAX_JOURNALS / 5);
 	for (let index = 0; index < MAX_JOURNALS / 3; index++) node.admit(`newer ${index}`);
 	expect(remaining()[0]).toBe(0);
 	expect(remaining().slice(2)).toEqual([MAX_JOURNALS / 5, MAX_JOURNALS / 5]);
@@ -108,7 +110,8 @@ test("the journals of untrusted keys stay within a shared limit, and a deleted o
 	};
 	expect(isRequested(seq + 1)).toBe(false);
 	node.advance(8 * HOUR_S * 1_000, 600_000);
-	expect([isRequested(seq), isRequested(seq + 1)]).toEqual([false, true]);
+	expect(isRequested(seq)).toBe(false);
+	expect(isRequested(seq + 1)).toBe(true);
 });
 
 test("a batch that is announced while its trusted journal is throttled is fetched afterwards", () => {

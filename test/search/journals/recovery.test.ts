@@ -34,7 +34,8 @@ it("without a peer the node gives up its key, and stores its results until they 
 	node.advance(30_000);
 	expect(node.journals.isKeyUnusable).toBe(false);
 	node.advance(MINUTE_MS);
-	expect([node.journals.isKeyUnusable, ownBatches(node)]).toEqual([true, { written: [], recovered: [] }]);
+	expect(node.journals.isKeyUnusable).toBe(true);
+	expect(ownBatches(node)).toEqual({ written: [], recovered: [] });
 	const changes = node.outputsOfType("store").map((output) => output.change);
 	expect(changes).toEqual([{ unwritten: [RECORD] }, { givenUpKey: "own" }]);
 
@@ -59,7 +60,8 @@ it("if a peer connects late, the node keeps its key after all", () => {
 	node.advance(MINUTE_MS);
 	node.announce(node.connect(1), ["own"], 2);
 	node.advance(MINUTE_MS);
-	expect([node.journals.isKeyUnusable, ownBatches(node)]).toEqual([false, { written: [3], recovered: [1, 2] }]);
+	expect(node.journals.isKeyUnusable).toBe(false);
+	expect(ownBatches(node)).toEqual({ written: [3], recovered: [1, 2] });
 });
 
 it("if no peer knows the journal, the node starts it from batch 1 after a while, and does not log that it was recovered", () => {
@@ -95,7 +97,8 @@ it("a node whose last partner leaves waits 40 s for another one, and then gives 
 	node.sleep(9_500);
 	node.journals.onUnlinked(node.now, 1);
 	node.sleep(500);
-	expect([endOfWait(node), node.signedCount]).toEqual([50, 0]);
+	expect(endOfWait(node)).toBe(50);
+	expect(node.signedCount).toBe(0);
 });
 
 it.for([

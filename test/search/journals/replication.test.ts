@@ -31,7 +31,8 @@ describe("the node's journal is replicated", () => {
 		node.announce(partner, ["own"], 2);
 		node.read = { batches: [batchOf("own", 1)], bytes: 1 };
 		node.run(() => node.journals.server.onWant(0, partner, [["own", 1, 1]]));
-		expect([messagesIn(node.outputs, "RESULT").length, node.journals.isReplicated(0)]).toEqual([1, true]);
+		expect(messagesIn(node.outputs, "RESULT")).toHaveLength(1);
+		expect(node.journals.isReplicated(0)).toBe(true);
 	});
 
 	it("although a peer that took no part in the search has just left", () => {
@@ -61,7 +62,8 @@ it("a node is not behind with an untrusted journal that has filled its quota", (
 		node.sleep(ms);
 		return node.journals.fetcher.isBehind;
 	});
-	expect([node.journals.table.find("ann")?.seq, isBehind]).toEqual([9, [false, false]]);
+	expect(node.journals.table.find("ann")?.seq).toBe(9);
+	expect(isBehind).toEqual([false, false]);
 });
 
 it("each of many partners has 2,048 places for journals that the node lacks, which are freed as these arrive", () => {

@@ -91,7 +91,8 @@ it("a partner that requests 16 MB gets one message, and the next one only after 
 	const server = new ServerUnderTest(2, [2]);
 	for (const link of [1, 2]) server.ask(link, MAX_REQUEST);
 	server.run(1_000);
-	expect([server.sentTo(1), server.sentTo(2)]).toEqual([1, MAX_WANTS_PER_MESSAGE * MAX_BATCHES_PER_WANT]);
+	expect(server.sentTo(1)).toBe(1);
+	expect(server.sentTo(2)).toEqual(MAX_WANTS_PER_MESSAGE * MAX_BATCHES_PER_WANT);
 });
 
 it("a partner gets a batch in its turn, even if others request batches continuously", () => {

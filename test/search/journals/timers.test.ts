@@ -14,7 +14,8 @@ function write(node: JournalsUnderTest): void {
 it("an idle node sends its checksum every 30 s, and stores nothing", () => {
 	const node = new JournalsUnderTest();
 	node.connect(1);
-	expect([checksumsWithin(node, 60_000), node.outputsOfType("store")]).toEqual([3, []]);
+	expect(checksumsWithin(node, 60_000)).toBe(3);
+	expect(node.outputsOfType("store")).toEqual([]);
 });
 
 it("at the end of a search a new checksum is sent at once, and the next one 200 ms later", () => {

@@ -95,7 +95,8 @@ describe("a node requests", () => {
 		other.send("RESULT", bob.batches);
 		slow.send("RESULT", ann.batches.slice(0, 1));
 		expect(node.msUntil(() => wantsAt(other).length > 1)).toBe(10 * SECOND);
-		expect([wantsAt(other)[1], wantsAt(slow).length]).toEqual([[ann.key, 2, 1], 1]);
+		expect(wantsAt(other)[1]).toEqual([ann.key, 2, 1]);
+		expect(wantsAt(slow)).toHaveLength(1);
 	});
 
 	it.for([
@@ -119,7 +120,8 @@ describe("a node requests", () => {
 			node.pass(SECOND);
 			const other = announcing(node, bob);
 			node.pass(SECOND);
-			expect([wantsAt(slow).length, wantsAt(other).length]).toEqual([3, count]);
+			expect(wantsAt(slow)).toHaveLength(3);
+			expect(wantsAt(other).length).toEqual(count);
 		},
 	);
 
@@ -151,7 +153,8 @@ describe("a node requests", () => {
 		node.journals.setTrust(table.find("full")!, "trusted");
 		node.announce(node.connect(2));
 		node.advance(SECOND);
-		expect([table.find("full")!.seq, table.find("last")!.seq]).toEqual([3, 2]);
+		expect(table.find("full")!.seq).toBe(3);
+		expect(table.find("last")!.seq).toBe(2);
 	});
 });
 
@@ -187,7 +190,8 @@ describe("a batch", () => {
 		peer.send("RESULT", ann.batches.slice(0, 1));
 		peer.close();
 		node.release();
-		expect([ann.status?.batches, wantsAt(other)]).toEqual([1, [[ann.key, 2, 1]]]);
+		expect(ann.status?.batches).toBe(1);
+		expect(wantsAt(other)).toEqual([[ann.key, 2, 1]]);
 	});
 
 	it("with a wrong signature is a violation, and is requested from another partner", () => {
@@ -196,7 +200,8 @@ describe("a batch", () => {
 		peer.send("RESULT", [ann.batches[0], { ...ann.batches[1], time: 1 }]);
 		expect(node.of("fault")).toMatchObject([{ link: peer.link, fault: { code: "bad-signature" } }]);
 		expect(node.events("page-refused")).toEqual([{ peer: peer.id, key: ann.key, seq: 2 }]);
-		expect([wantsAt(peer).length, wantsAt(other)]).toEqual([1, [[ann.key, 2, 1]]]);
+		expect(wantsAt(peer)).toHaveLength(1);
+		expect(wantsAt(other)).toEqual([[ann.key, 2, 1]]);
 	});
 
 	it.for([
@@ -236,7 +241,9 @@ describe("a node answers", () => {
 		expect(node.of("read-batches")).toHaveLength(1);
 		for (const peer of [ann, leaving]) peer.close();
 		node.release();
-		expect([seqsAt(ann), seqsAt(bob), node.of("read-batches").length]).toEqual([[], [[1]], 2]);
+		expect(seqsAt(ann)).toEqual([]);
+		expect(seqsAt(bob)).toEqual([[1]]);
+		expect(node.of("read-batches")).toHaveLength(2);
 	});
 
 	it("when the link has sent the last answer, and keeps at most 64 requests until then", () => {
@@ -272,7 +279,8 @@ describe("a node answers", () => {
 		for (const peer of [bob, ann]) peer.send("PIECE", { hash, at: 0 });
 		bob.close();
 		node.feed({ type: "piece-read", id: node.of("read-piece").at(-1).id, bytes: "" });
-		expect([bob.got("PIECE"), node.of("read-piece").length]).toEqual([[], 7]);
+		expect(bob.got("PIECE")).toEqual([]);
+		expect(node.of("read-piece")).toHaveLength(7);
 	});
 
 	it("all partners together with a burst of 64 MB, and then 2 MB a second", () => {
@@ -348,7 +356,8 @@ it("each of several requests times out after its own 10 s", () => {
 		node.advance(journals.fetcher.timerAt - node.now, MINUTE);
 		return node.now;
 	});
-	expect([timeouts, journals.fetcher.timerAt]).toEqual([[10_100, 11_100, 12_100], Infinity]);
+	expect(timeouts).toEqual([10_100, 11_100, 12_100]);
+	expect(journals.fetcher.timerAt).toEqual(Infinity);
 });
 
 it("a batch of another key that a partner has been sent is announced to it all the same", () => {

@@ -175,7 +175,8 @@ describe("a new record", () => {
 		knowledge.add(6, ll(RIGHT));
 		expect(knowledge.state(P)).toBe("disputed");
 		knowledge.setTrusted(6, true);
-		expect([knowledge.state(P), knowledge.wrongKeys(P)]).toEqual(["double-checked", []]);
+		expect(knowledge.state(P)).toBe("double-checked");
+		expect(knowledge.wrongKeys(P)).toEqual([]);
 	});
 
 	it("is not stored if its key already has two other residues for the exponent", () => {

@@ -40,7 +40,8 @@ describe("the exponents to test", () => {
 		const [open, disputed] = OPEN.slice(-2) as [number, number];
 		give(knowledge, "factored", ...OPEN.slice(0, -2));
 		give(knowledge, "disputed", disputed);
-		expect([knowledge.frontier, openIn(knowledge)]).toEqual([open, [open, disputed]]);
+		expect(knowledge.frontier).toEqual(open);
+		expect(openIn(knowledge)).toEqual([open, disputed]);
 	});
 
 	it("start at the lowest one that is open or disputed, or that is so again", () => {
@@ -69,7 +70,9 @@ describe("the exponents to test", () => {
 		const knowledge = new Knowledge({ from: 1_000_000 });
 		let skipped = 0;
 		knowledge.openBlocks(1, () => ++skipped < 6_000);
-		expect([skipped >= 4_096, skipped < 6_000, knowledge.isScanCutShort]).toEqual([true, true, true]);
+		expect(skipped).toBeGreaterThanOrEqual(4_096);
+		expect(skipped).toBeLessThan(6_000);
+		expect(knowledge.isScanCutShort).toBe(true);
 		knowledge.openBlocks(1, () => false, undefined, null);
 		expect(knowledge.isScanCutShort).toBe(false);
 	});
@@ -80,7 +83,8 @@ describe("the state", () => {
 		const knowledge = new Knowledge({});
 		const states = (): string[] => [1, 9, 11, 13].map((exponent) => knowledge.state(exponent));
 		expect(states()).toEqual(["none", "none", "refuted", "open"]);
-		expect([knowledge.frontier, states()]).toEqual([3, ["none", "none", "refuted", "open"]]);
+		expect(knowledge.frontier).toBe(3);
+		expect(states()).toEqual(["none", "none", "refuted", "open"]);
 	});
 
 	it.for([
@@ -90,7 +94,8 @@ describe("the state", () => {
 	] as const)("%s becomes %s if there is a small factor", ([given, state]) => {
 		const knowledge = new Knowledge({});
 		give(knowledge, given, 11);
-		expect([knowledge.state(11), knowledge.needsResidue(11)]).toEqual([state, false]);
+		expect(knowledge.state(11)).toEqual(state);
+		expect(knowledge.needsResidue(11)).toBe(false);
 	});
 
 	it("of an exponent with a small factor is not open when its result stops counting", () => {
@@ -103,7 +108,8 @@ describe("the state", () => {
 	it("of a prime is not changed by a result for the even number before it", () => {
 		const knowledge = new Knowledge({});
 		give(knowledge, "tested", 12, 18);
-		expect([knowledge.state(13), knowledge.state(19)]).toEqual(["open", "open"]);
+		expect(knowledge.state(13)).toBe("open");
+		expect(knowledge.state(19)).toBe("open");
 	});
 
 	it("of 8,192 exponents takes a good 4 KiB", () => {

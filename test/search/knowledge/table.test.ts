@@ -46,9 +46,14 @@ it("a forgotten key leaves nothing to the next key with its number, and the resu
 	table.forget([2, 4]);
 	table.insert(Q, entry(2, FACTOR));
 	expect(unpacked(table.of(P)).map(({ key }) => key)).toEqual([1, 3]);
-	expect([table.of(Q), [...table.exponentsOf(2)], [...table.exponentsOf(4)]]).toEqual([[entry(2, FACTOR)], [Q], []]);
-	expect([table.size, table.countOf(2), table.residueCountOf(2)]).toEqual([3, 1, 0]);
-	expect([table.hasSeveral(P), table.hasSeveral(Q)]).toEqual([true, false]);
+	expect(table.of(Q)).toEqual([entry(2, FACTOR)]);
+	expect([...table.exponentsOf(2)]).toEqual([Q]);
+	expect([...table.exponentsOf(4)]).toEqual([]);
+	expect(table.size).toBe(3);
+	expect(table.countOf(2)).toBe(1);
+	expect(table.residueCountOf(2)).toBe(0);
+	expect(table.hasSeveral(P)).toBe(true);
+	expect(table.hasSeveral(Q)).toBe(false);
 });
 
 it("a result takes 32 bytes, and at most half as much is held in reserve", () => {

@@ -43,7 +43,8 @@ describe("a begun test", () => {
 		node.progress.set(A, 0.395);
 		node.feed({ type: "stop" });
 		expect(node.stores("agenda").map(({ isDurable }) => isDurable)).toEqual([false, true]);
-		expect([stored(node), node.tests]).toMatchObject([[{ done: 0.395 }], []]);
+		expect(stored(node)).toMatchObject([{ done: 0.395 }]);
+		expect(node.tests).toMatchObject([]);
 	});
 
 	it("is remembered at once if it is long or a check, and until it ends", () => {
@@ -75,7 +76,8 @@ describe("a begun test", () => {
 		node.clear();
 		times(2, () => node.author("ann").lease([A]));
 		node.pass(0);
-		expect([node.tests, node.events("test-continued")]).toEqual([[A], [{ exponent: A, done: 0.25 }]]);
+		expect(node.tests).toEqual([A]);
+		expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.25 }]);
 		expect(node.carrier.got("LEASE")).toMatchObject([{ data: [{ cells: [300_000] }] }]);
 		node.progress.clear();
 		node.author("ann").lease([A]);
@@ -109,14 +111,17 @@ describe("a begun test", () => {
 		node.author("ann").publish(factor(A));
 		node.search();
 		node.pass(SECOND);
-		expect([node.tests, node.core.isSuperseded(A), node.core.isSuperseded(B)]).toEqual([[], true, false]);
+		expect(node.tests).toEqual([]);
+		expect(node.core.isSuperseded(A)).toBe(true);
+		expect(node.core.isSuperseded(B)).toBe(false);
 	});
 
 	it("is cancelled by the result of a trusted key, which is logged if a second of work is lost", () => {
 		const node = testing(0, { to: B, workers: 2, secondsPerTest: 10 });
 		node.progress.set(A, 0.1).set(B, 0.099);
 		node.trusted("ann").publish(ll(A), ll(B));
-		expect([node.tests, node.blocks]).toEqual([[], []]);
+		expect(node.tests).toEqual([]);
+		expect(node.blocks).toEqual([]);
 		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.1, why: "settled" }]);
 		node.feed({ type: "tested", exponent: A, outcome: { kind: "LL", res64: PRIME_RESIDUE, shift: 1 } });
 		expect(node.published.map(([exponent]) => exponent)).not.toContain(A);
@@ -169,7 +174,8 @@ describe("a begun test", () => {
 		node.jump(3 * SECOND);
 		node.author("ann").lease([A]);
 		node.jump(SECOND);
-		expect([node.tests, stored(node)]).toEqual([[], []]);
+		expect(node.tests).toEqual([]);
+		expect(stored(node)).toEqual([]);
 	});
 
 	it.for<[string, WireRecord]>([
@@ -191,7 +197,8 @@ describe("a begun test", () => {
 		node.progress.set(A, 0.5);
 		node.restart();
 		node.search();
-		expect([node.events("test-continued"), reservations(node)]).toEqual([[{ exponent: A, done: 0.5 }], []]);
+		expect(node.events("test-continued")).toEqual([{ exponent: A, done: 0.5 }]);
+		expect(reservations(node)).toEqual([]);
 	});
 
 	it.for([
@@ -288,10 +295,14 @@ describe("a begun check", () => {
 	it("continues after a failure and after a restart, and keeps its save", () => {
 		const node = checking();
 		const exponent = node.fail();
-		expect([node.tests, node.core.status().checksDone, node.blocks]).toEqual([[exponent], 0, []]);
+		expect(node.tests).toEqual([exponent]);
+		expect(node.core.status().checksDone).toBe(0);
+		expect(node.blocks).toEqual([]);
 		node.restart();
 		node.pass(0);
-		expect([node.tests, node.blocks, node.core.isSuperseded(exponent)]).toEqual([[exponent], [], false]);
+		expect(node.tests).toEqual([exponent]);
+		expect(node.blocks).toEqual([]);
+		expect(node.core.isSuperseded(exponent)).toBe(false);
 	});
 
 	it("is not cancelled by another key's result", () => {
@@ -323,7 +334,8 @@ describe("a begun check", () => {
 		node.restart({ searches: false });
 		node.author("bob").publish(factor(FACTORABLE[1]!));
 		node.search();
-		expect([node.tests, node.published.filter(([, kind]) => kind === "K").length]).toEqual([[], count]);
+		expect(node.tests).toEqual([]);
+		expect(node.published.filter(([, kind]) => kind === "K").length).toEqual(count);
 	});
 
 	it.for([
@@ -342,7 +354,8 @@ describe("a begun check", () => {
 		const node = checking();
 		const exponent = FACTORABLE[1]!;
 		node.feed({ type: "verdict", exponent, verdict: "known", outcome: null });
-		expect([node.tests, node.of("test").length]).toEqual([[exponent], 1]);
+		expect(node.tests).toEqual([exponent]);
+		expect(node.of("test")).toHaveLength(1);
 		node.learn(exponent);
 		expect(node.tests).toEqual([]);
 	});
@@ -370,7 +383,8 @@ describe("a node reserves", () => {
 		expect(reservations(node)).toEqual(isReserved ? [reserve(exponent)] : []);
 		node.finish();
 		node.pass(SECOND);
-		expect([reservations(node).length, node.shared.reservations]).toEqual([Number(isReserved), []]);
+		expect(reservations(node).length).toEqual(Number(isReserved));
+		expect(node.shared.reservations).toEqual([]);
 	});
 
 	it.for([
@@ -455,7 +469,8 @@ describe("of two keys that have reserved an exponent", () => {
 		node.progress.set(A, done);
 		node.restart();
 		node.author("ann").publish(reserve(A, 0.3));
-		expect([node.tests, reservations(node)]).toEqual([tests, [reserve(A), reserve(A, 0.2), last]]);
+		expect(node.tests).toEqual(tests);
+		expect(reservations(node)).toEqual([reserve(A), reserve(A, 0.2), last]);
 	});
 
 	it("the one that gives way takes the block out of its lease at once", () => {
@@ -474,7 +489,8 @@ describe("of two keys that have reserved an exponent", () => {
 		expect(node.tests).toEqual([]);
 		node.author("ann").publish([A, "A"]);
 		node.pass(SECOND);
-		expect([node.tests, node.events("test-continued").length]).toEqual([[A], Number(done > 0.03)]);
+		expect(node.tests).toEqual([A]);
+		expect(node.events("test-continued").length).toEqual(Number(done > 0.03));
 		expect(reservations(node)).toEqual([reserve(A), [A, "A"], reserve(A, done > 0.03 ? done : 0)]);
 	});
 
@@ -496,7 +512,10 @@ describe("of two keys that have reserved an exponent", () => {
 			node.author("ann").publish(reserve(exponent, 0.9));
 			return !node.running.has(exponent);
 		};
-		expect([givesWay(0.25), givesWay(0.25 - 2 / 256), givesWay(0), givesWay(0)]).toEqual([true, true, true, true]);
+		expect(givesWay(0.25)).toBe(true);
+		expect(givesWay(0.25 - 2 / 256)).toBe(true);
+		expect(givesWay(0)).toBe(true);
+		expect(givesWay(0)).toBe(true);
 		node.restart();
 		node.pass(0);
 		expect(givesWay(0)).toBe(false);
@@ -722,7 +741,9 @@ it("a test with little work in it that has failed may be chosen again at once", 
 	node.pass(SECOND);
 	node.progress.clear();
 	node.fail();
-	expect([node.tests, node.events("test-continued"), stored(node)]).toMatchObject([[A], [], [{ done: 0 }]]);
+	expect(node.tests).toMatchObject([A]);
+	expect(node.events("test-continued")).toMatchObject([]);
+	expect(stored(node)).toMatchObject([{ done: 0 }]);
 });
 
 it("a check is not given up for the reservation of another key", () => {
@@ -732,7 +753,9 @@ it("a check is not given up for the reservation of another key", () => {
 	node.pass(SECOND);
 	node.search();
 	node.trusted("bob").publish(reserve(A, 0.9));
-	expect([node.tests, node.core.isCheck(A), reservations(node)]).toEqual([[A], true, [reserve(A)]]);
+	expect(node.tests).toEqual([A]);
+	expect(node.core.isCheck(A)).toBe(true);
+	expect(reservations(node)).toEqual([reserve(A)]);
 });
 
 it("only checks continue while the search pauses after a prime", () => {
@@ -759,7 +782,9 @@ it("a begun check continues during the pause after a shared prime, and other beg
 	node.load();
 	node.msUntil(() => node.tests.length > 0);
 	// The worker gets its next test before the protocol learns of the prime.
-	expect([node.finish(), node.finish(), node.tests]).toEqual([216_091, B, []]);
+	expect(node.finish()).toBe(216_091);
+	expect(node.finish()).toEqual(B);
+	expect(node.tests).toEqual([]);
 	node.trusted("ann").publish(ll(A));
 	node.fail(A);
 	expect(node.tests).toEqual([A]);
@@ -814,7 +839,8 @@ it("a node that has done 90 % does not give way to one that has done 5 %", () =>
 	node.jump(44 * MINUTE);
 	// She is back, and answers this node's record of 2 %.
 	ann.publish(reserve(A, 0.05));
-	expect([node.tests, node.events("test-given-up")]).toEqual([[A], []]);
+	expect(node.tests).toEqual([A]);
+	expect(node.events("test-given-up")).toEqual([]);
 });
 
 it("a reservation is repeated within a week after a clock that was ahead is corrected", () => {
@@ -982,7 +1008,8 @@ it("a node stores the exact progress when it stops, and does not log the end of 
 	node.restart({ searches: false });
 	ann.publish(ll(A));
 	node.pass(2 * SECOND);
-	expect([stored(node), node.events("test-given-up")]).toEqual([[], []]);
+	expect(stored(node)).toEqual([]);
+	expect(node.events("test-given-up")).toEqual([]);
 });
 
 it("a reservation holds again when the result that had resolved its exponent proves false", () => {
@@ -994,7 +1021,8 @@ it("a reservation holds again when the result that had resolved its exponent pro
 	eve.publish(LIE);
 	node.search();
 	node.pass(MINUTE);
-	expect([node.core.isResolved(A), node.tests]).toEqual([false, []]);
+	expect(node.core.isResolved(A)).toBe(false);
+	expect(node.tests).toEqual([]);
 });
 
 it("a test that was left to another key is reserved again when that key gives it up", () => {
@@ -1098,7 +1126,8 @@ describe("an exponent that the user takes over", () => {
 		expect(node.tests).toEqual([]);
 		node.feed({ type: "take-over", exponent: A });
 		node.pass(MINUTE);
-		expect([node.tests, reservations(node)]).toEqual([[A], [reserve(A)]]);
+		expect(node.tests).toEqual([A]);
+		expect(reservations(node)).toEqual([reserve(A)]);
 		return { node, ann };
 	}
 

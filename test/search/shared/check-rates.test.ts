@@ -71,7 +71,8 @@ describe("an untrusted key", () => {
 		node.author("bob").publish(...results(4, 3));
 		node.expectFrom(start + 40 * SECOND, () => node.tests.length > 0);
 		expect(times(3, () => node.finish())).toEqual([A, B, C]);
-		expect([node.author("ann").trust, node.tests]).toEqual(["trusted", []]);
+		expect(node.author("ann").trust).toBe("trusted");
+		expect(node.tests).toEqual([]);
 		node.expectFrom(start + 80 * SECOND, () => node.tests.length > 0);
 		expect(node.tests).toEqual(OPEN.slice(4, 7));
 	});
@@ -102,11 +103,9 @@ describe("an untrusted key", () => {
 			node.jump(MINUTE);
 			return node.tests;
 		};
-		expect([chosen(0), chosen(0.29), chosen(0.9)]).toEqual([
-			[OPEN[9], B, C],
-			[A, B, OPEN[9]],
-			[A, B, C],
-		]);
+		expect(chosen(0)).toEqual([OPEN[9], B, C]);
+		expect(chosen(0.29)).toEqual([A, B, OPEN[9]]);
+		expect(chosen(0.9)).toEqual([A, B, C]);
 	});
 
 	it("whose checks bring no result is tried with the rest of its sample of 6", () => {
@@ -200,10 +199,8 @@ describe("a claimed prime", () => {
 		ann.publish(ll(D));
 		node.pass(SECOND);
 		node.search();
-		expect([node.tests.slice(0, 2), node.tests.slice(-2)]).toEqual([
-			[C, B],
-			[D, E],
-		]);
+		expect(node.tests.slice(0, 2)).toEqual([C, B]);
+		expect(node.tests.slice(-2)).toEqual([D, E]);
 	});
 });
 
@@ -277,7 +274,8 @@ it("only results that are not confirmed yet are checked to trust a key", () => {
 	ann.publish(ll(A), ll(B));
 	const tested = [];
 	while (node.msUntil(() => node.tests.length > 0, 2 * MINUTE) < Infinity) tested.push(node.finish());
-	expect([bob.trust, tested]).toEqual(["trusted", [C]]);
+	expect(bob.trust).toBe("trusted");
+	expect(tested).toEqual([C]);
 });
 
 /** Returns the exponents that the node tests in so many seconds, if each test ends at once. */
@@ -358,7 +356,8 @@ it("the check of an untrusted key has the kind of that key's test", () => {
 		node.pass(10 * SECOND);
 		if (node.tests.length > 0) node.finish();
 	}
-	expect([newcomer.trust, node.core.status().checksDone]).toEqual(["trusted", 3]);
+	expect(newcomer.trust).toBe("trusted");
+	expect(node.core.status().checksDone).toBe(3);
 });
 
 function publishOld(

@@ -62,14 +62,17 @@ describe("a round of checks", () => {
 		const exponents = sample(checks, EVE, 1_998);
 		expect(due(checks, HOUR)).toEqual([]);
 		lot = 0.019;
-		expect([due(checks, HOUR + 16 * SECOND - 1), due(checks, HOUR + 16 * SECOND)]).toEqual([[], exponents]);
+		expect(due(checks, HOUR + 16 * SECOND - 1)).toEqual([]);
+		expect(due(checks, HOUR + 16 * SECOND)).toEqual(exponents);
 	});
 
 	it("waits as a whole, holds up the next one, and is not stored", () => {
 		const checks = newChecks();
 		const exponents = [...sample(checks, EVE, 1_000), ...sample(checks, BOB, 1_100)];
-		expect([[...checks.due(HOUR)].length, checks.toStore]).toEqual([3, []]);
-		expect([[...checks.due(DAY)].length, checks.rounds.keyUnderCheck]).toEqual([3, EVE]);
+		expect([...checks.due(HOUR)]).toHaveLength(3);
+		expect(checks.toStore).toEqual([]);
+		expect([...checks.due(DAY)]).toHaveLength(3);
+		expect(checks.rounds.keyUnderCheck).toEqual(EVE);
 		expect(due(checks, DAY)).toEqual(exponents);
 	});
 

@@ -82,5 +82,6 @@ test("a list of over 4,096 exponents loses its highest 256", () => {
 test("4,096 disputes are kept, and one that finds no room is not reported", () => {
 	const disputes = newDisputes(newChecks());
 	const reported = Array.from({ length: 4_097 }, (_, index) => disputes.add(0, 5_000 + index, "untrusted"));
-	expect([reported.indexOf(false), disputes.all.length]).toEqual([4_096, 4_097 - 256]);
+	expect(reported.indexOf(false)).toBe(4_096);
+	expect(disputes.all.length).toEqual(4_097 - 256);
 });

@@ -71,8 +71,10 @@ describe("a result of the node", () => {
 		const { evidence, journals, now } = parts;
 		const { resolved, rejected } =
 			how === "a test" ? parts.tested(A, "PRP") : evidence.onProofChecked(now, parts.journal("bob"), A, RIGHT, RIGHT);
-		expect([resolved.includes(A), rejected]).toEqual([true, [parts.journal("eve").number]]);
-		expect([evidence.knowledge.state(A), journals.writer.pendingCount]).toEqual(["double-checked", 0]);
+		expect(resolved.includes(A)).toBe(true);
+		expect(rejected).toEqual([parts.journal("eve").number]);
+		expect(evidence.knowledge.state(A)).toBe("double-checked");
+		expect(journals.writer.pendingCount).toBe(0);
 	});
 
 	it.for<[Results, number]>([
@@ -137,10 +139,13 @@ describe("a dispute", () => {
 		["an untrusted key's prime", { ann: [ll(A)], dan: [ll(A)], joe: [ll(A, WRONG)], eve: [claim] }, false],
 	])("in which a majority overrules %s needs a test; it holds up the end of its range: %s", ([, results, isHeld]) => {
 		const { evidence } = knowing(results);
-		expect([evidence.isResolved(A), evidence.needsTest(A)]).toEqual([true, true]);
+		expect(evidence.isResolved(A)).toBe(true);
+		expect(evidence.needsTest(A)).toBe(true);
 		const { disputes } = evidence;
-		expect([disputes.hasOverruledPrime(A, A), disputes.hasOverruledPrime(A, null)]).toEqual([isHeld, isHeld]);
-		expect([disputes.hasOverruledPrime(A + 1, null), disputes.hasOverruledPrime(0, A - 1)]).toEqual([false, false]);
+		expect(disputes.hasOverruledPrime(A, A)).toEqual(isHeld);
+		expect(disputes.hasOverruledPrime(A, null)).toEqual(isHeld);
+		expect(disputes.hasOverruledPrime(A + 1, null)).toBe(false);
+		expect(disputes.hasOverruledPrime(0, A - 1)).toBe(false);
 	});
 
 	it("with a stranger does not overrule a prime", () => {
@@ -153,7 +158,8 @@ describe("a dispute", () => {
 		parts.now += MINUTE;
 		parts.publish("eve", ll(A));
 		const dueAfter = (ms: number): number[] => [...parts.evidence.disputes.due(parts.now + ms, () => true)];
-		expect([dueAfter(MINUTE - 1), dueAfter(MINUTE)]).toEqual([[], [A]]);
+		expect(dueAfter(MINUTE - 1)).toEqual([]);
+		expect(dueAfter(MINUTE)).toEqual([A]);
 	});
 
 	it.for([
@@ -241,7 +247,9 @@ describe("the lists of trusted and rejected keys", () => {
 		const { review } = parts.evidence;
 		const [ann, eve, mal] = ["ann", "eve", "mal"].map((name) => parts.journal(name));
 		review.restoreTrust([ann!.number, eve!.number], [eve!.number, mal!.number]);
-		expect([ann!.trust, eve!.trust, mal!.trust]).toEqual(["trusted", "rejected", "rejected"]);
+		expect(ann!.trust).toBe("trusted");
+		expect(eve!.trust).toBe("rejected");
+		expect(mal!.trust).toBe("rejected");
 		parts.evidence.knowledge.add(eve!.number, { kind: "LL", exponent: A, res64: RIGHT, shift: 1 });
 		expect(parts.evidence.isResolved(A)).toBe(false);
 		review.storeTrust();
@@ -274,7 +282,8 @@ describe("stored results", () => {
 	it("reject nobody before all are known", () => {
 		const parts = knowing({});
 		load(parts, { own: [prp(A)], ann: [prp(A)], dan: [prp(A, WRONG)], joe: [prp(A, WRONG)] });
-		expect([parts.evidence.trust.rejectedKeys, parts.evidence.disputes.kindOf(A)]).toEqual([[], "many-trusted"]);
+		expect(parts.evidence.trust.rejectedKeys).toEqual([]);
+		expect(parts.evidence.disputes.kindOf(A)).toBe("many-trusted");
 	});
 
 	it("end the disputes and postponements that they, or the unwritten ones, have settled", () => {
@@ -282,7 +291,8 @@ describe("stored results", () => {
 		const { disputes, postponed } = parts.evidence;
 		disputes.add(parts.now, A, "two-trusted");
 		load(parts, { eve: [ll(C), ll(D)], ann: [prp(B), ll(C)], dan: [prp(B, WRONG)] }, [checked(B)]);
-		expect([disputes.all, postponed.toStore.map(({ exponent }) => exponent)]).toEqual([[], [D]]);
+		expect(disputes.all).toEqual([]);
+		expect(postponed.toStore.map(({ exponent }) => exponent)).toEqual([D]);
 		expect(parts.outputs).not.toContainEqual(expect.objectContaining({ event: "disputed" }));
 	});
 

@@ -41,14 +41,19 @@ const storedDisputes = (node: ScriptedNode): unknown => {
 describe("a dispute between two trusted keys", () => {
 	it("is decided by one test of the working node with the highest weight", () => {
 		const { node, ann, eve } = dispute({ working: AFTER });
-		expect([node.events("disputed"), node.core.isResolved(A)]).toEqual([[{ exponent: A }], false]);
+		expect(node.events("disputed")).toEqual([{ exponent: A }]);
+		expect(node.core.isResolved(A)).toBe(false);
 		node.pass(SECOND);
 		expect([...node.running.values()]).toEqual([{ type: "test", exponent: A, kind: "LL" }]);
 		expect(node.core.isCheck(A)).toBe(true);
 		node.pass(2 * SECOND);
 		node.finish(A);
-		expect([ann.trust, eve.trust, node.core.isResolved(A)]).toEqual(["trusted", "rejected", true]);
-		expect([storedDisputes(node), node.tests, node.core.status().checksDone]).toEqual([[], [], 1]);
+		expect(ann.trust).toBe("trusted");
+		expect(eve.trust).toBe("rejected");
+		expect(node.core.isResolved(A)).toBe(true);
+		expect(storedDisputes(node)).toEqual([]);
+		expect(node.tests).toEqual([]);
+		expect(node.core.status().checksDone).toBe(1);
 	});
 
 	it.for([
@@ -75,9 +80,11 @@ describe("a dispute between two trusted keys", () => {
 	it("is decided by every node at once if a third trusted key takes sides", () => {
 		const { node } = dispute({ working: BEFORE });
 		node.author("bob").publish(ll(A));
-		expect([storedDisputes(node), node.tests]).toEqual([[[A, "two-trusted"]], []]);
+		expect(storedDisputes(node)).toEqual([[A, "two-trusted"]]);
+		expect(node.tests).toEqual([]);
 		node.trusted("dan").publish(ll(A));
-		expect([storedDisputes(node), node.tests]).toEqual([[[A, "many-trusted"]], [A]]);
+		expect(storedDisputes(node)).toEqual([[A, "many-trusted"]]);
+		expect(node.tests).toEqual([A]);
 		expect(node.events("disputed")).toHaveLength(1);
 	});
 
@@ -95,7 +102,8 @@ describe("a dispute between two trusted keys", () => {
 		if (cause === "a factor") node.author("bob").publish(factor(A));
 		else eve.publish(LIE);
 		node.search();
-		expect([storedDisputes(node), node.tests]).toEqual([[], []]);
+		expect(storedDisputes(node)).toEqual([]);
+		expect(node.tests).toEqual([]);
 	});
 
 	it("does not end if one side repeats its result, or another key is rejected", () => {
@@ -121,7 +129,8 @@ describe("a dispute between two trusted keys", () => {
 		node.trusted("ann").publish(prp(A));
 		node.trusted("eve").publish(prp(A, WRONG));
 		node.search();
-		expect([node.running.get(A)?.kind, node.core.isCheck(A)]).toEqual(["PRP", false]);
+		expect(node.running.get(A)?.kind).toBe("PRP");
+		expect(node.core.isCheck(A)).toBe(false);
 	});
 
 	it("about a long test far above the search waits", () => {
@@ -149,11 +158,14 @@ describe("a node that has a result of its own", () => {
 		const [eve, mal, bob, dan] = ["eve", "mal", "bob", "dan"].map((name) => node.trusted(name));
 		eve!.publish(prp(A, WRONG));
 		mal!.publish(prp(A, "00000000BAADF00D"));
-		expect([kindsTested(node), node.core.isResolved(A)]).toEqual([["PRP", "PRP"], true]);
+		expect(kindsTested(node)).toEqual(["PRP", "PRP"]);
+		expect(node.core.isResolved(A)).toBe(true);
 		node.restart();
 		bob!.publish(prp(A, "000000000BADCAFE"));
 		dan!.publish(ll(A, WRONG));
-		expect([kindsTested(node), node.core.isResolved(A), bob!.trust]).toEqual([[], true, "rejected"]);
+		expect(kindsTested(node)).toEqual([]);
+		expect(node.core.isResolved(A)).toBe(true);
+		expect(bob!.trust).toBe("rejected");
 	});
 
 	it.for([0, 6 * SECOND])(
@@ -183,7 +195,8 @@ describe("a node that has a result of its own", () => {
 		node.msUntil(() => node.running.has(A), 10 * MINUTE);
 		eve!.publish(ll(A, WRONG));
 		expect(kindsTested(node)).toEqual(["PRP"]);
-		expect([node.author("bob").trust, mal!.trust]).toEqual(["untrusted", "rejected"]);
+		expect(node.author("bob").trust).toBe("untrusted");
+		expect(mal!.trust).toBe("rejected");
 	});
 });
 
@@ -204,9 +217,11 @@ describe("a dispute with an untrusted key", () => {
 		node.author("eve").publish(ll(A, WRONG));
 		node.trusted("ann").publish(ll(A));
 		node.author("mal").publish(ll(A, WRONG));
-		expect([storedDisputes(node), node.events("disputed").length]).toEqual([[[A, "untrusted"]], 1]);
+		expect(storedDisputes(node)).toEqual([[A, "untrusted"]]);
+		expect(node.events("disputed")).toHaveLength(1);
 		node.trusted("bob").publish(ll(A, WRONG));
-		expect([storedDisputes(node), node.events("disputed").length]).toEqual([[[A, "two-trusted"]], 2]);
+		expect(storedDisputes(node)).toEqual([[A, "two-trusted"]]);
+		expect(node.events("disputed")).toHaveLength(2);
 	});
 
 	it("about a result of this node is left to others for 2 minutes; then a second test decides, once", () => {
@@ -217,9 +232,11 @@ describe("a dispute with an untrusted key", () => {
 		node.restart();
 		node.pass(0);
 		node.finish(A);
-		expect([node.author("eve").trust, node.published.length]).toEqual(["rejected", 1]);
+		expect(node.author("eve").trust).toBe("rejected");
+		expect(node.published).toHaveLength(1);
 		node.author("mal").publish(ll(A, WRONG));
-		expect([storedDisputes(node), node.author("mal").trust]).toEqual([[], "rejected"]);
+		expect(storedDisputes(node)).toEqual([]);
+		expect(node.author("mal").trust).toBe("rejected");
 	});
 
 	it("does not arise with a rejected key, or about a number with a factor", () => {
@@ -257,10 +274,12 @@ it("a test ends when the rejection of a key resolves its disputed exponent", () 
 	ann.publish(ll(A));
 	bob.publish(ll(A, WRONG));
 	node.search();
-	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], false]);
+	expect(node.tests).toEqual([A]);
+	expect(node.core.isCheck(A)).toBe(false);
 	bob.publish(LIE);
 	node.pass(5 * SECOND);
-	expect([node.core.isResolved(A), node.tests]).toEqual([true, []]);
+	expect(node.core.isResolved(A)).toBe(true);
+	expect(node.tests).toEqual([]);
 });
 
 it("a rejection names the exponent of the false residue", () => {
@@ -305,7 +324,8 @@ it("the repetition of an own long test ends when the untrusted key that disputed
 	expect(node.tests).toEqual([A]);
 	node.author("eve").publish(LIE);
 	node.pass(MINUTE);
-	expect([node.author("eve").trust, node.tests]).toEqual(["rejected", []]);
+	expect(node.author("eve").trust).toBe("rejected");
+	expect(node.tests).toEqual([]);
 });
 
 it("disputes between untrusted keys do not make a restart lose a double check", () => {
@@ -352,7 +372,8 @@ it("untrusted keys cannot cancel a nearly finished test of an exponent that is s
 	node.progress.set(A, 0.99);
 	node.pass(2 * SECOND);
 	node.author("eve").publish(LIE);
-	expect([node.core.isResolved(A), node.tests]).toEqual([false, [A]]);
+	expect(node.core.isResolved(A)).toBe(false);
+	expect(node.tests).toEqual([A]);
 });
 
 it("a waiting dispute between trusted keys does not hold up one with an untrusted key", () => {
@@ -455,7 +476,8 @@ it("4,100 disputes among strangers do not end one among trusted keys", () => {
 		node.pass(10 * SECOND);
 		if (node.tests.length > 0) node.finish();
 	}
-	expect([bob!.trust, eve!.trust]).toEqual(["rejected", "rejected"]);
+	expect(bob!.trust).toBe("rejected");
+	expect(eve!.trust).toBe("rejected");
 });
 
 it("a key is rejected once its only ally is, without a second test", () => {

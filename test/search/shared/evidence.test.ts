@@ -91,7 +91,8 @@ test("a key whose result a newly trusted key contradicts is not trusted because 
 	node.test(last, ...tested.slice(2));
 	// With its last record the honest key becomes trusted, and could make the liar trusted.
 	node.publish("honest", [...shared, ...tested.slice(2), last]);
-	expect([node.isTrusted("honest"), node.isTrusted("liar")]).toEqual([true, false]);
+	expect(node.isTrusted("honest")).toBe(true);
+	expect(node.isTrusted("liar")).toBe(false);
 	expect(node.evidence.knowledge.state(alone)).toBe("open");
 });
 
@@ -102,7 +103,9 @@ test("the claim of an untrusted key postpones a test for a limited time, which l
 	let until = 0;
 	while (isPostponed(until) && until < 3_600_000) until++;
 	node.publish("B", [contested], TRUE, until - 1);
-	expect([isPostponed(until - 1), isPostponed(until), isPostponed(0, last)]).toEqual([true, false, false]);
+	expect(isPostponed(until - 1)).toBe(true);
+	expect(isPostponed(until)).toBe(false);
+	expect(isPostponed(0, last)).toBe(false);
 });
 
 test("the claim of a rejected key postpones nothing, and neither does the next claim for the same exponent", () => {
@@ -174,7 +177,8 @@ test("copied residues make only a few keys of a long chain trusted, and a key th
 	node.publish("copier", [...tested, ...threeOf(0)]);
 	expect(node.evidence.trust.trustedKeys).toHaveLength(16);
 	node.publish("honest", [...tested, contested]);
-	expect([node.isTrusted("honest"), node.evidence.trust.confirmed(node.numberOf("honest"))]).toEqual([false, 2]);
+	expect(node.isTrusted("honest")).toBe(false);
+	expect(node.evidence.trust.confirmed(node.numberOf("honest"))).toBe(2);
 	node.test(contested);
 	expect(node.isTrusted("honest")).toBe(true);
 	expect(node.evidence.trust.trustedKeys).toHaveLength(48);

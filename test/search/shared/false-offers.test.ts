@@ -16,7 +16,9 @@ it("a residue postpones a test only once, even on a machine that is off every ni
 		node.jump(HOUR);
 		return node.tests;
 	};
-	expect([testsAfter(6 * HOUR), testsAfter(6 * HOUR), testsAfter(6 * HOUR)]).toEqual([[], [], [OPEN[0]]]);
+	expect(testsAfter(6 * HOUR)).toEqual([]);
+	expect(testsAfter(6 * HOUR)).toEqual([]);
+	expect(testsAfter(6 * HOUR)).toEqual([OPEN[0]]);
 });
 
 it("offers without a file do not hold up the check of a trusted key's prime", () => {

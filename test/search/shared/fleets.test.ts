@@ -39,7 +39,8 @@ it.for([
 	["a node without workers", { workers: 0 }],
 ] as const)("%s keeps the results of more than 10,000 keys, also with other options", ([, options]) => {
 	const node = nodeWith(RESULTS, options);
-	expect([knownResults(node), node.events("results-dropped")]).toEqual([KEYS, []]);
+	expect(knownResults(node)).toEqual(KEYS);
+	expect(node.events("results-dropped")).toEqual([]);
 	node.restart({ isPrivate: false, workers: 1 });
 	expect(knownResults(node)).toBe(KEYS);
 });

@@ -28,7 +28,9 @@ describe("the lease of another key", () => {
 		sender.send("LEASE", [first, second]);
 		expect(node.msUntil(() => leasesAt(receiver).length > 1)).toBe(1_000);
 		node.pass(3 * SECOND);
-		expect([leasesAt(receiver), leasesAt(sender), verified(node)]).toEqual([[first, second], [], 2]);
+		expect(leasesAt(receiver)).toEqual([first, second]);
+		expect(leasesAt(sender)).toEqual([]);
+		expect(verified(node)).toBe(2);
 	});
 
 	it("is forwarded to a partner that has sent an older one, but not to one that has sent the same", () => {
@@ -47,13 +49,15 @@ describe("the lease of another key", () => {
 		for (const exponent of [300_000, 300_008]) node.author("ann").lease([exponent]);
 		node.release({ isReversed: true });
 		node.pass(SECOND);
-		expect([leasesAt(receiver), node.shared.leases]).toMatchObject([[{ number: 2 }], [{ blocks: [300_008] }]]);
+		expect(leasesAt(receiver)).toMatchObject([{ number: 2 }]);
+		expect(node.shared.leases).toMatchObject([{ blocks: [300_008] }]);
 	});
 
 	it("with a wrong signature is a violation of its sender, and has no other effect", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		node.carrier.send("LEASE", [{ ...node.author("ann").signLease([OPEN[0]!]), seconds: 61 }]);
-		expect([node.of("fault"), node.shared.leases]).toMatchObject([[{ fault: { code: "bad-signature" } }], []]);
+		expect(node.of("fault")).toMatchObject([{ fault: { code: "bad-signature" } }]);
+		expect(node.shared.leases).toMatchObject([]);
 	});
 
 	it("ends when its key is rejected; later ones, and those of the node's own key, are not even verified", () => {
@@ -65,7 +69,8 @@ describe("the lease of another key", () => {
 		eve.publish(LIE);
 		node.release();
 		for (const author of [eve, node.author("own")]) author.lease([OPEN[2]!]);
-		expect([node.shared.leases, verified(node)]).toEqual([[], 2]);
+		expect(node.shared.leases).toEqual([]);
+		expect(verified(node)).toBe(2);
 	});
 
 	it("ends after its seconds, and cannot be replayed", () => {

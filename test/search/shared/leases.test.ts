@@ -21,7 +21,9 @@ describe("leases", () => {
 		leases.add(0, 1, signed(1, [0, 8]));
 		leases.add(0, 2, signed(1, [0]));
 		leases.add(0, 1, signed(2, [0]));
-		expect([leases.holders(0), leases.blockCount, leases.latestOf(1)]).toEqual([[1, 2], 1, signed(2, [0])]);
+		expect(leases.holders(0)).toEqual([1, 2]);
+		expect(leases.blockCount).toBe(1);
+		expect(leases.latestOf(1)).toEqual(signed(2, [0]));
 		expect(leases.reserves(0, 1, 8)).toBe(false);
 	});
 

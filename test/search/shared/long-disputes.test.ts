@@ -94,7 +94,8 @@ it("a nearly finished test of a disputed exponent is kept if the node still has 
 	eve!.publish(ll(A, WRONG));
 	node.random = () => 0;
 	node.search();
-	expect([node.tests, node.core.isCheck(A)]).toEqual([[A], false]);
+	expect(node.tests).toEqual([A]);
+	expect(node.core.isCheck(A)).toBe(false);
 	node.progress.set(A, 0.95);
 	node.pass(2 * SECOND);
 	dan!.publish(ll(A));
@@ -241,7 +242,8 @@ it("a disputed exponent whose proof is being checked is not tested as well", () 
 	bob.publish(prp(A, WRONG));
 	node.search();
 	node.pass(MINUTE);
-	expect([node.of("check-proof").length, node.tests]).toEqual([1, []]);
+	expect(node.of("check-proof")).toHaveLength(1);
+	expect(node.tests).toEqual([]);
 });
 
 it("two nodes that disagree test again at once, even if they trust a key that has left long ago", () => {

@@ -116,7 +116,9 @@ it("a key loses trust with its only confirmer, also if that is rejected during a
 	node.restart({ workers: 0 });
 	ann.publish(LIE);
 	node.restart({ workers: 1 });
-	expect([ann.trust, bob.trust, node.core.isResolved(OPEN[0]!)]).toEqual(["rejected", "untrusted", false]);
+	expect(ann.trust).toBe("rejected");
+	expect(bob.trust).toBe("untrusted");
+	expect(node.core.isResolved(OPEN[0]!)).toBe(false);
 });
 
 it("a run with --workers 0 does not give up a nearly finished test for a stranger's residue", () => {
@@ -175,7 +177,8 @@ it("a wrong residue that the node fetches back, and a copy of it, do not outweig
 	node.carrier.have({ heads: [copier.head, own.head] });
 	node.pass(MINUTE);
 	honest.publish(ll(exponent));
-	expect([node.events("journal-recovered"), honest.trust]).toEqual([[{ seq: 1 }], "untrusted"]);
+	expect(node.events("journal-recovered")).toEqual([{ seq: 1 }]);
+	expect(honest.trust).toBe("untrusted");
 });
 
 it("a recovering node signs nothing if its only peer left before it could answer", () => {

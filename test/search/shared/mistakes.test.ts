@@ -25,28 +25,34 @@ it("a node that contradicts itself stops its tests, and continues under a new ke
 	const waiting = node.finish();
 	node.finish(exponent);
 	expect(node.events("own-mistake")).toEqual([{ exponent, key, hint: expect.stringContaining("torture") }]);
-	expect([node.core.needsNewKey, node.core.hasGivenUp, node.events("search-abandoned")]).toEqual([true, false, []]);
+	expect(node.core.needsNewKey).toBe(true);
+	expect(node.core.hasGivenUp).toBe(false);
+	expect(node.events("search-abandoned")).toEqual([]);
 	node.feed({ type: "reset" });
 	node.pass(10 * SECOND);
-	expect([node.tests, node.published.map(([tested]) => tested)]).toEqual([[], [exponent, earlier]]);
+	expect(node.tests).toEqual([]);
+	expect(node.published.map(([tested]) => tested)).toEqual([exponent, earlier]);
 
 	node.published.length = 0;
 	node.restart({ isCrash: true });
 	expect(node.key).not.toBe(key);
 	expect(node.stores("rejectedKey")).toMatchObject([{ change: { rejectedKey: key } }]);
 	expect(node.shared.keys).toContainEqual(expect.objectContaining({ key, trust: "rejected" }));
-	expect([node.core.isResolved(earlier), node.core.isResolved(waiting)]).toEqual([false, true]);
+	expect(node.core.isResolved(earlier)).toBe(false);
+	expect(node.core.isResolved(waiting)).toBe(true);
 	node.pass(0);
 	expect(node.published).toEqual([waiting, exponent].map((tested) => [tested, "L", residueOf(tested), 1]));
 	node.restart();
-	expect([node.core.needsNewKey, node.stores("rejectedKey")]).toEqual([false, []]);
+	expect(node.core.needsNewKey).toBe(false);
+	expect(node.stores("rejectedKey")).toEqual([]);
 });
 
 it("a residue that no other key shares is not published under the new key", () => {
 	const node = new ScriptedNode(NO_WORK);
 	retest(node, OPEN[0]!);
 	node.finish(OPEN[0], { res64: "00000001DEADBEEF" });
-	expect([node.core.needsNewKey, node.core.unpublishedRecords]).toEqual([true, 0]);
+	expect(node.core.needsNewKey).toBe(true);
+	expect(node.core.unpublishedRecords).toBe(0);
 });
 
 it("a factor of a number that the node has called prime is a mistake, and any other factor is not", () => {
@@ -74,7 +80,8 @@ it.for([
 		node.now = start + at;
 		node.finish(OPEN[index]);
 	}
-	expect([node.core.hasGivenUp, node.core.needsNewKey]).toEqual([givesUp, !givesUp]);
+	expect(node.core.hasGivenUp).toEqual(givesUp);
+	expect(node.core.needsNewKey).toBe(!givesUp);
 	expect(node.events("search-abandoned")).toMatchObject(givesUp ? [{ mistakes: 3 }] : []);
 });
 
@@ -109,7 +116,9 @@ it("a prime that the node has computed twice outweighs a trusted key", () => {
 	expect(node.events("second-run-agrees")).toHaveLength(1);
 	ann.publish(ll(PRIME, WRONG));
 	node.pass(5 * SECOND);
-	expect([ann.trust, node.core.isResolved(PRIME), node.tests]).toEqual(["rejected", true, []]);
+	expect(ann.trust).toBe("rejected");
+	expect(node.core.isResolved(PRIME)).toBe(true);
+	expect(node.tests).toEqual([]);
 });
 
 it("a factor that shows the node's prime to be wrong is published under its next key", () => {
@@ -119,7 +128,8 @@ it("a factor that shows the node's prime to be wrong is published under its next
 	node.finish(exponent, { kind: "PRP", res64: "0000000000000001", isUnconfirmed: true });
 	node.pass(SECOND);
 	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
-	expect([node.events("own-mistake").length, node.database.state.unwritten]).toEqual([1, [factor(exponent)]]);
+	expect(node.events("own-mistake")).toHaveLength(1);
+	expect(node.database.state.unwritten).toEqual([factor(exponent)]);
 });
 
 it("what a retired key has checked does not make a wrong residue of the next key count as reproduced", () => {
@@ -153,5 +163,6 @@ it("the keys that a node has confirmed stay trusted after its fourth mistake", (
 	for (const exponent of OPEN.slice(10, 13)) node.learn(exponent);
 	eve.publish(...OPEN.slice(10, 13).map((exponent) => ll(exponent)));
 	eve.publish(LIE);
-	expect([ann.trust, eve.trust]).toEqual(["trusted", "rejected"]);
+	expect(ann.trust).toBe("trusted");
+	expect(eve.trust).toBe("rejected");
 });

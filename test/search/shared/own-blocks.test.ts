@@ -104,7 +104,8 @@ describe("a node takes", () => {
 		const node = searching({ workers, secondsPerTest: 1_000 });
 		node.pass(MINUTE);
 		const reserved = node.published.filter(([, kind]) => kind === "A");
-		expect([node.tests.length, reserved.length]).toEqual([workers, count]);
+		expect(node.tests.length).toEqual(workers);
+		expect(reserved.length).toEqual(count);
 		expect(leasesOf(node).at(-1).cells).toHaveLength(64);
 		node.jump(7 * DAY);
 		expect(node.published).toHaveLength(2 * count);
@@ -126,13 +127,15 @@ describe("a node takes", () => {
 			node.search();
 			return BLOCKS.indexOf(node.blocks[0]!);
 		};
-		expect([chosen(3_601, 0), chosen(3_601, 0.9999)]).toEqual([0, BLOCKS.length - 1]);
+		expect(chosen(3_601, 0)).toBe(0);
+		expect(chosen(3_601, 0.9999)).toEqual(BLOCKS.length - 1);
 		expect(chosen(3_600, 0.9999)).toBeLessThan(30);
 	});
 
 	it("exponents that a list calls composite only when nothing else is left", () => {
 		const node = searching({ from: A, to: B, isListedComposite: (exponent) => exponent === A });
-		expect([node.finish(), node.finish()]).toEqual([B, A]);
+		expect(node.finish()).toEqual(B);
+		expect(node.finish()).toEqual(A);
 	});
 
 	it("no blocks for half a second after it has found none", () => {
@@ -196,7 +199,8 @@ describe("the lease of a node", () => {
 		const lease = { number: 1, cells: [block], until: node.now + MINUTE, from: block };
 		node.database.write({ lease }, true, () => {});
 		node.restart();
-		expect([node.blocks, leasesOf(node)]).toEqual([[], []]);
+		expect(node.blocks).toEqual([]);
+		expect(leasesOf(node)).toEqual([]);
 	});
 
 	it("tells a restarted node that the small exponents of its range are done", () => {
@@ -212,17 +216,17 @@ describe("the lease of a node", () => {
 		eve.publish(ll(A));
 		eve.publish(LIE);
 		node.jump(SECOND);
-		expect([node.tests, leasesOf(node).at(-1).cells]).toEqual([
-			[B, A],
-			[startOf(A), startOf(B)],
-		]);
+		expect(node.tests).toEqual([B, A]);
+		expect(leasesOf(node).at(-1).cells).toEqual([startOf(A), startOf(B)]);
 	});
 
 	it("is not offered to new partners while the node is not searching", () => {
 		const node = searching({ generateEveryMs: 10_000 });
 		node.pass(2 * SECOND);
 		node.feed({ type: "reset" });
-		expect([node.tests, node.blocks, node.partner().got("LEASE")]).toEqual([[], [], []]);
+		expect(node.tests).toEqual([]);
+		expect(node.blocks).toEqual([]);
+		expect(node.partner().got("LEASE")).toEqual([]);
 	});
 
 	it("loses the block of a test that has failed", () => {
@@ -263,7 +267,8 @@ describe("the lease of a node", () => {
 		const node = searching({ from: A, to: B, workers: 2 });
 		node.clear();
 		node.trusted("ann").lease([]);
-		expect([node.of("cancel"), leasesOf(node)]).toEqual([[], []]);
+		expect(node.of("cancel")).toEqual([]);
+		expect(leasesOf(node)).toEqual([]);
 	});
 });
 
@@ -291,7 +296,8 @@ describe("a block that another key leases too", () => {
 	it("is kept if it lies beyond that key's quota", () => {
 		const node = searching({ from: A, to: A, secondsPerTest: 30 });
 		node.author(rival(true, A)).lease([...times(16, (index) => 200_000 + 8 * index), A]);
-		expect([node.tests, node.of("cancel")]).toEqual([[A], []]);
+		expect(node.tests).toEqual([A]);
+		expect(node.of("cancel")).toEqual([]);
 	});
 
 	it("costs the node one running test between two results, and any number of waiting blocks", () => {
@@ -299,7 +305,8 @@ describe("a block that another key leases too", () => {
 		const [first, second, third] = node.tests as [number, number, number];
 		const waiting = node.blocks.at(-1)!;
 		for (const exponent of [first, second, waiting]) node.author(rival(true, exponent)).lease([exponent]);
-		expect([node.running.has(first), node.running.has(second)]).toEqual([false, true]);
+		expect(node.running.has(first)).toBe(false);
+		expect(node.running.has(second)).toBe(true);
 		expect(node.blocks).not.toContain(waiting);
 		node.finish(third);
 		node.author(rival(true, second)).lease([second]);
@@ -348,8 +355,10 @@ describe("the quota of a key", () => {
 	it("falls to 2 after a minute and 25 tests, however often it renews its lease, but not after a break", () => {
 		const renewed = (...gapsMs: number[]): number =>
 			quota(2, (node, renew) => gapsMs.forEach((ms) => [node.jump(ms), renew()]));
-		expect([renewed(60_000, 50_000), renewed(60_000, 50_001)]).toEqual([10, 2]);
-		expect([renewed(1, 110_000), renewed(1, 110_001)]).toEqual([2, 10]);
+		expect(renewed(60_000, 50_000)).toBe(10);
+		expect(renewed(60_000, 50_001)).toBe(2);
+		expect(renewed(1, 110_000)).toBe(2);
+		expect(renewed(1, 110_001)).toBe(10);
 	});
 
 	it("grows by 2 for each recent result that is new to the node", () => {
@@ -360,7 +369,8 @@ describe("the quota of a key", () => {
 				node.author("ann").publish(ll(OPEN[200]!), ll(OPEN[201]!), checked(OPEN[202]!));
 				node.jump(ms);
 			});
-		expect([after(110_000), after(110_001)]).toEqual([6, 2]);
+		expect(after(110_000)).toBe(6);
+		expect(after(110_001)).toBe(2);
 	});
 });
 
@@ -370,7 +380,8 @@ it("a lease has at most 64 blocks, even if the node continues more tests", () =>
 	node.feed({ type: "files-found", saves, downloads: [] });
 	node.load();
 	node.pass(0);
-	expect([node.tests.length, leasesOf(node).at(-1)?.cells.length]).toEqual([70, 64]);
+	expect(node.tests).toHaveLength(70);
+	expect(leasesOf(node).at(-1)?.cells.length).toBe(64);
 });
 
 it("one failing exponent does not keep the rest of its block from being tested", () => {
@@ -439,7 +450,8 @@ it("a failed check keeps its pause, even if its exponent is in a block of the no
 	node.jump(2 * SECOND);
 	node.search();
 	node.pass(SECOND);
-	expect([node.core.isCheck(A), node.blocks.length]).toEqual([true, 1]);
+	expect(node.core.isCheck(A)).toBe(true);
+	expect(node.blocks).toHaveLength(1);
 	node.fail(A);
 	node.pass(5 * SECOND);
 	expect(node.core.isCheck(A)).toBe(true);

@@ -35,14 +35,17 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 		expect(node.events("prime-confirmed")).toMatchObject([{ exponent: NEW }]);
 		node.restart();
 		pass(20 * SECOND);
-		expect([node.core.primeClaims(), node.of("check-proof")]).toEqual([[{ ...claim, isVerifiedHere: true }], []]);
+		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: true }]);
+		expect(node.of("check-proof")).toEqual([]);
 	});
 
 	it("forgets a claim whose proof is false, and rejects its key", () => {
 		const { node, ben, pass } = withClaim({ workers });
 		pass(20 * SECOND);
 		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "false" } });
-		expect([node.core.primeClaims(), ben.trust, node.events("prime-confirmed")]).toEqual([[], "rejected", []]);
+		expect(node.core.primeClaims()).toEqual([]);
+		expect(ben.trust).toBe("rejected");
+		expect(node.events("prime-confirmed")).toEqual([]);
 		expect(node.of("drop-proof")).toHaveLength(1);
 	});
 
@@ -58,7 +61,8 @@ describe.for([0, 1])("a node with %i workers", (workers) => {
 it.for([true, false])("a prime far above a node's range is checked only in a club (%s)", (isPrivate) => {
 	const { node, pass } = withClaim({ from: 5_000, to: 5_000, secondsPerTest: 10_000, isPrivate });
 	pass(20 * SECOND);
-	expect([node.core.primeClaims().length, node.of("check-proof").length]).toEqual([1, Number(isPrivate)]);
+	expect(node.core.primeClaims()).toHaveLength(1);
+	expect(node.of("check-proof").length).toEqual(Number(isPrivate));
 });
 
 describe("a node without workers", () => {

@@ -41,9 +41,11 @@ describe("a long test", () => {
 			author.publish([A, "A", 999_999]);
 			author.publish(checked(A, WRONG));
 		}
-		expect([node.tests, node.of("cancel")]).toEqual([[A], []]);
+		expect(node.tests).toEqual([A]);
+		expect(node.of("cancel")).toEqual([]);
 		restart(node, { isCrash: true });
-		expect([node.tests, node.core.isSuperseded(A)]).toEqual([[A], false]);
+		expect(node.tests).toEqual([A]);
+		expect(node.core.isSuperseded(A)).toBe(false);
 	});
 
 	it("ends with a proof, which the node checks although another key has done so", () => {
@@ -54,7 +56,8 @@ describe("a long test", () => {
 		node.msUntil(() => node.of("check-proof").length > 0);
 		expect(node.tests).toEqual([A]);
 		node.feed({ type: "proof-checked", exponent: A, verdict: { type: "holds", res64: prpResidueOf(A) } });
-		expect([node.tests, node.events("test-given-up")]).toEqual([[], [{ exponent: A, done: 0.5, why: "settled" }]]);
+		expect(node.tests).toEqual([]);
+		expect(node.events("test-given-up")).toEqual([{ exponent: A, done: 0.5, why: "settled" }]);
 	});
 
 	it.for(["a residue", "further claims"])("that was left to a key continues if only %s follow", (what) => {
@@ -126,13 +129,17 @@ describe("a range that others have resolved", () => {
 	it("is settled only after one check, which a restart neither skips nor repeats", () => {
 		const node = resolved();
 		node.pass(2 * MINUTE);
-		expect([node.events("range-settled"), node.core.isDone, node.shared.testedHere]).toEqual([[], false, 0]);
+		expect(node.events("range-settled")).toEqual([]);
+		expect(node.core.isDone).toBe(false);
+		expect(node.shared.testedHere).toBe(0);
 		restart(node, { isCrash: true });
 		expect(node.events("range-settled")).toEqual([]);
 		node.finish();
 		expect(node.events("range-settled")).toHaveLength(1);
 		restart(node);
-		expect([node.tests, node.events("range-settled").length, node.shared.testedHere]).toEqual([[], 1, 1]);
+		expect(node.tests).toEqual([]);
+		expect(node.events("range-settled")).toHaveLength(1);
+		expect(node.shared.testedHere).toBe(1);
 	});
 
 	it.for([false, true])("is open again if the results were invented (missing proofs: %s)", (offersProofs) => {
@@ -142,14 +149,17 @@ describe("a range that others have resolved", () => {
 			node.msUntil(() => node.running.has(exponent), 5 * MINUTE);
 			node.finish(exponent);
 		}
-		expect([node.author("ann").trust, node.author("bob").trust]).toEqual(["rejected", "rejected"]);
-		expect([node.events("range-settled"), node.shared.frontier]).toEqual([[], A]);
+		expect(node.author("ann").trust).toBe("rejected");
+		expect(node.author("bob").trust).toBe("rejected");
+		expect(node.events("range-settled")).toEqual([]);
+		expect(node.shared.frontier).toEqual(A);
 	});
 
 	it("gets another check if a factor ends the first", () => {
 		const node = resolved();
 		node.author("ann").publish(factor(node.tests[0]!));
-		expect([node.of("test").length, node.events("range-settled")]).toEqual([2, []]);
+		expect(node.of("test")).toHaveLength(2);
+		expect(node.events("range-settled")).toEqual([]);
 	});
 
 	it("keeps the peers waiting, by a lease, until the last check is published", () => {

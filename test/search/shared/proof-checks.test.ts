@@ -120,8 +120,11 @@ describe("a proof", () => {
 		node.judge("holds");
 		node.pass(2 * SECOND);
 		expect(node.events("proof-verified")).toEqual([{ key: ann.key, exponent: A }]);
-		expect([node.published.at(-1), node.dropped, node.checks]).toEqual([checked(A), [], [A]]);
-		expect([node.core.status().largest.exponent, node.events("prime-confirmed")]).toEqual([2, []]);
+		expect(node.published.at(-1)).toEqual(checked(A));
+		expect(node.dropped).toEqual([]);
+		expect(node.checks).toEqual([A]);
+		expect(node.core.status().largest.exponent).toBe(2);
+		expect(node.events("prime-confirmed")).toEqual([]);
 		node.leave();
 		expect(node.core.isDone).toBe(true);
 	});
@@ -131,7 +134,9 @@ describe("a proof", () => {
 		node.judge("false");
 		expect(node.events("proof-refused")).toEqual([{ key: ann.key, exponent: A }]);
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "false-proof", exponent: A }]);
-		expect([node.dropped, node.core.isResolved(A), node.published.length]).toEqual([[hash], false, 3]);
+		expect(node.dropped).toEqual([hash]);
+		expect(node.core.isResolved(A)).toBe(false);
+		expect(node.published).toHaveLength(3);
 	});
 
 	it("of another residue gets its key rejected, and that residue counts against all others", () => {
@@ -144,7 +149,8 @@ describe("a proof", () => {
 			"rejected",
 			"untrusted",
 		]);
-		expect([node.published.at(-1), node.dropped]).toEqual([checked(A, WRONG), []]);
+		expect(node.published.at(-1)).toEqual(checked(A, WRONG));
+		expect(node.dropped).toEqual([]);
 	});
 
 	it("of a prime confirms it, however many others have checked it", () => {
@@ -154,7 +160,8 @@ describe("a proof", () => {
 		node.trusted("bob").publish(checked(PRIME));
 		node.jump(5 * SECOND);
 		node.judge("holds", PRIME);
-		expect([node.core.status().largest.exponent, node.events("prime-found")]).toEqual([PRIME, []]);
+		expect(node.core.status().largest.exponent).toEqual(PRIME);
+		expect(node.events("prime-found")).toEqual([]);
 	});
 
 	it("whose file has a wrong hash is fetched from the next partner, and costs its key nothing", () => {
@@ -163,7 +170,8 @@ describe("a proof", () => {
 		node.offer(node.trusted("ann"));
 		node.jump(5 * SECOND);
 		node.judge("wrong-file");
-		expect([node.checks, node.author("ann").trust]).toEqual([[A, A], "trusted"]);
+		expect(node.checks).toEqual([A, A]);
+		expect(node.author("ann").trust).toBe("trusted");
 	});
 
 	it("that the engine fails to check is replaced by a test if it is quick, and fetched again if it is slow", () => {
@@ -174,7 +182,9 @@ describe("a proof", () => {
 			const { node, hash } = checking(options);
 			node.judge("failed");
 			node.jump(30 * SECOND);
-			expect([node.tests, node.checks, node.dropped]).toEqual([tests, checks, [hash]]);
+			expect(node.tests).toEqual(tests);
+			expect(node.checks).toEqual(checks);
+			expect(node.dropped).toEqual([hash]);
 		}
 	});
 
@@ -203,7 +213,8 @@ describe("a proof", () => {
 		node.trusted("bob").publish(checked(A));
 		node.pass(SECOND);
 		node.judge("holds");
-		expect([node.events("proof-verified").length, node.dropped]).toEqual([1, []]);
+		expect(node.events("proof-verified")).toHaveLength(1);
+		expect(node.dropped).toEqual([]);
 	});
 
 	it("is ignored without its key's PRP residue, and by a node without workers", () => {
@@ -217,7 +228,8 @@ describe("a proof", () => {
 		idle.restart();
 		idle.connectSource();
 		for (const each of [node, idle]) each.pass(10 * SECOND);
-		expect([node.downloads, idle.downloads]).toEqual([0, 0]);
+		expect(node.downloads).toBe(0);
+		expect(idle.downloads).toBe(0);
 	});
 
 	it.for([
@@ -249,7 +261,8 @@ describe("a proof", () => {
 		node.pass(20 * SECOND);
 		node.connectSource();
 		expect(node.msUntil(() => node.checks.length > 0)).toBe(8 * SECOND);
-		expect([node.carrier.got("PIECE")[0]!.data, node.dropped]).toEqual([{ hash: wanted, at: 24_576 }, [settled]]);
+		expect(node.carrier.got("PIECE")[0]!.data).toEqual({ hash: wanted, at: 24_576 });
+		expect(node.dropped).toEqual([settled]);
 	});
 });
 
@@ -298,12 +311,10 @@ describe("the turn of a node", () => {
 		node.serves = "all";
 		node.jump(MINUTE);
 		node.pass(SECOND);
-		expect([node.checks, node.turns]).toEqual([
-			[A],
-			[
-				[A, "T", 2_031],
-				[B, "T", 3_031],
-			],
+		expect(node.checks).toEqual([A]);
+		expect(node.turns).toEqual([
+			[A, "T", 2_031],
+			[B, "T", 3_031],
 		]);
 		node.expectFrom(Math.floor(node.now / 1_000) * 1_000 + 1_531 * SECOND, () => node.turns.length > 2);
 	});
@@ -385,7 +396,8 @@ describe("downloads", () => {
 		for (const [index, author] of authors.entries()) node.offer(author, FACTORABLE[index]);
 		node.jump(5 * SECOND);
 		const hashes = new Set(node.carrier.got("PIECE").map(({ data }) => data.hash));
-		expect([hashes.size, hashes.has(keyOf(`${authors[0]!.key} ${A}`))]).toEqual([count, false]);
+		expect(hashes.size).toEqual(count);
+		expect(hashes.has(keyOf(`${authors[0]!.key} ${A}`))).toBe(false);
 	});
 
 	it("that fail are repeated after 30 s, then twice as late up to 6 hours, and when a partner connects", () => {
@@ -444,11 +456,13 @@ describe("a double check", () => {
 		const ann = node.trusted("ann");
 		node.offer(ann);
 		node.pass(SECOND);
-		expect([node.checks, node.tests]).toEqual([[A], []]);
+		expect(node.checks).toEqual([A]);
+		expect(node.tests).toEqual([]);
 		node.restart({ isCrash: true, doubleCheck: 0.001 });
 		node.connectSource();
 		node.pass(SECOND);
-		expect([node.checks, node.tests]).toEqual([[A], []]);
+		expect(node.checks).toEqual([A]);
+		expect(node.tests).toEqual([]);
 		node.offer(ann, B);
 		node.pass(7 * SECOND);
 		node.judge("holds");
@@ -461,7 +475,8 @@ describe("a double check", () => {
 		node.serves = "none";
 		node.offer(node.trusted("ann"));
 		node.pass(SECOND);
-		expect([node.downloads, node.tests]).toEqual([1, [A]]);
+		expect(node.downloads).toBe(1);
+		expect(node.tests).toEqual([A]);
 	});
 
 	it("waits for a slow proof until that is lost", () => {
@@ -469,11 +484,14 @@ describe("a double check", () => {
 		node.serves = "none";
 		node.offer(node.trusted("ann"));
 		node.pass(3 * SECOND);
-		expect([node.downloads, node.tests]).toEqual([1, []]);
+		expect(node.downloads).toBe(1);
+		expect(node.tests).toEqual([]);
 		node.jump(8 * TEST_MS + HOUR);
-		expect([node.downloads, node.tests]).toEqual([2, []]);
+		expect(node.downloads).toBe(2);
+		expect(node.tests).toEqual([]);
 		node.jump(HOUR);
-		expect([node.downloads, node.tests]).toEqual([3, [A]]);
+		expect(node.downloads).toBe(3);
+		expect(node.tests).toEqual([A]);
 	});
 
 	it.for([QUICK, SLOW])("with %j goes on although a trusted key says that it has checked the proof", (speed) => {
@@ -497,7 +515,9 @@ it("a dispute about a result of the node is decided by the other key's proof", (
 	node.jump(HOUR);
 	node.pass(SECOND);
 	node.judge("holds", C);
-	expect([node.checks, node.of("test"), node.events("own-mistake")]).toMatchObject([[C], [], [{ exponent: C }]]);
+	expect(node.checks).toMatchObject([C]);
+	expect(node.of("test")).toMatchObject([]);
+	expect(node.events("own-mistake")).toMatchObject([{ exponent: C }]);
 	node.restart();
 	node.pass(0);
 	expect(node.published.at(-1)).toEqual(checked(C));
@@ -537,7 +557,8 @@ describe("the node's own proof", () => {
 		node.trusted("ann").publish(checked(A));
 		node.carrier.send("WANT", [[node.key, 1, 8]]);
 		node.pass(SECOND);
-		expect([node.core.isDone, node.dropped]).toEqual([true, []]);
+		expect(node.core.isDone).toBe(true);
+		expect(node.dropped).toEqual([]);
 	});
 
 	it("is deleted, once, when a factor is found", () => {
@@ -556,16 +577,20 @@ describe("the node's own proof", () => {
 		node.pass(0);
 		node.jump(HOUR);
 		expect([...node.running.values()]).toEqual([{ type: "test", exponent: PRIME, kind: "PRP", isConfirmation: true }]);
-		expect([node.core.isDone, node.core.isCheck(PRIME)]).toEqual([false, false]);
+		expect(node.core.isDone).toBe(false);
+		expect(node.core.isCheck(PRIME)).toBe(false);
 		node.finish(PRIME, { kind: "LL" });
-		expect([node.events("second-run-agrees"), node.core.isDone]).toEqual([[{ exponent: PRIME }], true]);
-		expect([node.tests, node.core.needsNewKey]).toEqual([[], false]);
+		expect(node.events("second-run-agrees")).toEqual([{ exponent: PRIME }]);
+		expect(node.core.isDone).toBe(true);
+		expect(node.tests).toEqual([]);
+		expect(node.core.needsNewKey).toBe(false);
 	});
 
 	it("of a prime whose second run disagrees is a mistake", () => {
 		const node = proving(PRIME, { isUnconfirmed: true });
 		node.finish(PRIME, { kind: "LL", res64: WRONG });
-		expect([node.events("own-mistake"), node.events("second-run-agrees")]).toMatchObject([[{ exponent: PRIME }], []]);
+		expect(node.events("own-mistake")).toMatchObject([{ exponent: PRIME }]);
+		expect(node.events("second-run-agrees")).toMatchObject([]);
 		expect(node.core.isResolved(PRIME)).toBe(false);
 	});
 });
@@ -596,7 +621,8 @@ describe("a piece of a proof", () => {
 		node.serves = "all";
 		node.pass(2 * SECOND);
 		node.expectFrom(node.now + 30 * SECOND, () => node.checks.length > 0);
-		expect([node.downloads, node.dropped]).toEqual([1, []]);
+		expect(node.downloads).toBe(1);
+		expect(node.dropped).toEqual([]);
 	});
 
 	it("is requested from the next partner that is still there, within a second after its source has left", () => {
@@ -654,7 +680,8 @@ describe("a piece of a proof", () => {
 		node.load();
 		node.connectSource();
 		node.pass(10 * SECOND);
-		expect([requests(node), node.checks]).toEqual([1, [A]]);
+		expect(requests(node)).toBe(1);
+		expect(node.checks).toEqual([A]);
 	});
 });
 
@@ -712,7 +739,8 @@ it("the check of a proof that replaces a test comes before one whose turn it is,
 	node.trusted("joe").publish(prp(FACTORABLE[4]!));
 	node.search();
 	node.pass(2 * SECOND);
-	expect([node.downloads, node.carrier.got("PIECE").at(-1).data.hash]).toEqual([3, disputed]);
+	expect(node.downloads).toBe(3);
+	expect(node.carrier.got("PIECE").at(-1).data.hash).toEqual(disputed);
 });
 
 it("a proof of an untrusted key that has held is not checked again, and the next one of that key follows", () => {
@@ -722,7 +750,8 @@ it("a proof of an untrusted key that has held is not checked again, and the next
 	node.judge("holds");
 	node.judge("false");
 	node.pass(SECOND);
-	expect([node.checks, node.author("ann").trust]).toEqual([[A, B], "untrusted"]);
+	expect(node.checks).toEqual([A, B]);
+	expect(node.author("ann").trust).toBe("untrusted");
 });
 
 it("two keys cannot make the node fetch one file twice at a time", () => {
@@ -776,7 +805,8 @@ it("a node whose own announced check has run out waits for a later one", () => {
 	node.connectSource();
 	node.author("bob").deliver();
 	node.pass(20 * SECOND);
-	expect([node.turns.length, node.checks]).toEqual([1, []]);
+	expect(node.turns).toHaveLength(1);
+	expect(node.checks).toEqual([]);
 });
 
 it("the oldest offer of a key gives way to its 1,025th", () => {
@@ -822,7 +852,8 @@ it("a node whose own residue is wrong checks the proof of the prime", () => {
 	node.offer(node.author("finder"), PRIME);
 	node.pass(5 * MINUTE);
 	node.judge("holds", PRIME);
-	expect([node.checks, node.events("own-mistake").length]).toEqual([[PRIME], 1]);
+	expect(node.checks).toEqual([PRIME]);
+	expect(node.events("own-mistake")).toHaveLength(1);
 });
 
 it("the check of an untrusted key's proof by a trusted key ends the turns", () => {
@@ -844,7 +875,8 @@ it("a dispute that a proof decides does not pause the next one", () => {
 	node.author("carl").publish(ll(B, WRONG));
 	node.jump(48 * HOUR);
 	node.pass(5 * SECOND);
-	expect([node.checks, node.tests]).toEqual([[A], [B]]);
+	expect(node.checks).toEqual([A]);
+	expect(node.tests).toEqual([B]);
 });
 
 it("a V record without a test behind it is double-checked like any other result", () => {
@@ -865,7 +897,8 @@ it("a double check is run as a test if the proof of another key that replaced it
 	expect(node.checks).toEqual([A]);
 	node.judge("false");
 	node.pass(MINUTE);
-	expect([node.author("mal").trust, node.tests]).toEqual(["rejected", [A]]);
+	expect(node.author("mal").trust).toBe("rejected");
+	expect(node.tests).toEqual([A]);
 });
 
 it("the proof of a prime that others have checked does not wait for other proofs", () => {
@@ -886,9 +919,11 @@ it.for([false, true])("a proof is checked once its checker has lost its trust; r
 	node.offer(dan, A);
 	bob.publish(checked(A));
 	node.pass(MINUTE);
-	expect([node.checks, node.core.isResolved(A)]).toEqual([[], true]);
+	expect(node.checks).toEqual([]);
+	expect(node.core.isResolved(A)).toBe(true);
 	ann.fork();
-	expect([bob.trust, node.core.isResolved(A)]).toEqual(["untrusted", false]);
+	expect(bob.trust).toBe("untrusted");
+	expect(node.core.isResolved(A)).toBe(false);
 	if (restarts) {
 		node.restart();
 		node.connectSource();

@@ -67,7 +67,8 @@ it("files that arrive slowly or never do not delay others", () => {
 	const outcomes = runFetcher([late, silent, honest], [3, 5, 7].map(proof), 60_000);
 	expect(outcomes.get(7)?.[0]).toBe("fetched");
 	expect(outcomes.get(7)![1]).toBeLessThan(WANT_TIMEOUT_MS + 400 * 51);
-	expect([outcomes.get(3)?.[0], outcomes.get(5)?.[0]]).toEqual(["failed", "failed"]);
+	expect(outcomes.get(3)?.[0]).toBe("failed");
+	expect(outcomes.get(5)?.[0]).toBe("failed");
 });
 
 it("a partner on a slow connection is given enough time", () => {
@@ -191,7 +192,8 @@ it("a wrong file from one partner is deleted, and that partner is not asked agai
 	fetcher.start(0, { ...proof(3), bytes: PROOF_PIECE_BYTES });
 	answer(1, true);
 	fetcher.onWrongFile(2, 3);
-	expect([requests(), outputs.at(-1)]).toEqual([[[0, 0]], { type: "drop-proof", hash: proof(3).hash }]);
+	expect(requests()).toEqual([[0, 0]]);
+	expect(outputs.at(-1)).toEqual({ type: "drop-proof", hash: proof(3).hash });
 });
 
 it("a complete file of an earlier run is checked without any partner, and is then kept", () => {
@@ -201,7 +203,8 @@ it("a complete file of an earlier run is checked without any partner, and is the
 	fetcher.start(0, proof(3));
 	fetcher.finish(3);
 	fetcher.discard(hash);
-	expect([requests(), outputs.at(-1)?.type]).toEqual([[], "check-proof"]);
+	expect(requests()).toEqual([]);
+	expect(outputs.at(-1)?.type).toBe("check-proof");
 });
 
 it("a download without any piece leaves nothing to delete", () => {

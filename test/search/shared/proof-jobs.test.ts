@@ -15,7 +15,8 @@ const [QUICK, SLOW] = [96, 32_000];
 const newParts = (seconds = QUICK, hasPartner = true): Parts => new Parts({ seconds, hasPartner }).trust("ann", "dan");
 
 function expectDownloadAfter(parts: Parts, ms: number, file: string): void {
-	expect([parts.tick(ms - 1), parts.tick(1)]).toEqual([[], [file]]);
+	expect(parts.tick(ms - 1)).toEqual([]);
+	expect(parts.tick(1)).toEqual([file]);
 }
 
 function offerOf(parts: Parts, name: string, fields: Partial<Offer> = {}): Offer {
@@ -53,9 +54,11 @@ describe("a proof that replaces a test", () => {
 		parts.evidence.checks.add(A, "double-check");
 		expect(parts.dueTests()).toEqual([]);
 		parts.tick(MINUTE - 1);
-		expect([parts.proofs.isBusy(parts.now), parts.dueTests()]).toEqual([true, []]);
+		expect(parts.proofs.isBusy(parts.now)).toBe(true);
+		expect(parts.dueTests()).toEqual([]);
 		parts.tick(1);
-		expect([parts.proofs.isBusy(parts.now), parts.dueTests()]).toEqual([false, [`double-check ${A}`]]);
+		expect(parts.proofs.isBusy(parts.now)).toBe(false);
+		expect(parts.dueTests()).toEqual([`double-check ${A}`]);
 	});
 
 	it("is requested at once if it is quick, even if its download has just failed", () => {
@@ -75,7 +78,8 @@ describe("a proof that replaces a test", () => {
 		expect(parts.dueTests()).toEqual([]);
 		parts.tick();
 		parts.judge("failed");
-		expect([parts.dueTests(), parts.tick()]).toEqual([[`dispute ${A}`, `double-check ${A}`], []]);
+		expect(parts.dueTests()).toEqual([`dispute ${A}`, `double-check ${A}`]);
+		expect(parts.tick()).toEqual([]);
 	});
 
 	it("and is missing is followed by a trusted key's proof, not by the test", () => {
@@ -86,7 +90,8 @@ describe("a proof that replaces a test", () => {
 		parts.tick();
 		parts.offer("dan");
 		parts.answer(false);
-		expect([parts.dueTests(), parts.tick()]).toEqual([[], [`dan ${A}`]]);
+		expect(parts.dueTests()).toEqual([]);
+		expect(parts.tick()).toEqual([`dan ${A}`]);
 	});
 
 	it.for<[string, boolean, (parts: Parts) => unknown]>([
@@ -155,7 +160,8 @@ describe("a download that has failed", () => {
 		parts.tick(5 * SECOND);
 		for (const hasFile of [true, false]) parts.answer(hasFile);
 		parts.forget("eve");
-		expect([parts.dropped, parts.proofs.isBusy(parts.now)]).toEqual([[`eve ${OPEN[0]}`], false]);
+		expect(parts.dropped).toEqual([`eve ${OPEN[0]}`]);
+		expect(parts.proofs.isBusy(parts.now)).toBe(false);
 	});
 });
 

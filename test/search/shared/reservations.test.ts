@@ -76,13 +76,15 @@ it("neither a restart nor another key restarts the timeout", () => {
 	const before = start();
 	for (const each of notices) before.reservations.onNotice(1_000 * each.time, each);
 	const { holdersAt } = start(notices, before.stop());
-	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[HONEST, LIAR], []]);
+	expect(holdersAt(NOW)).toEqual([HONEST, LIAR]);
+	expect(holdersAt(NOW + 2 * DAY_MS)).toEqual([]);
 });
 
 it("a key cannot restart the timeout by ending its reservation while the node is off", () => {
 	const ended = { ...notice(LIAR, NOW - DAY_MS), record: reservationToWire(EXPONENT, null) };
 	const { holdersAt } = start([notice(LIAR, NOW - 24 * DAY_MS), ended, notice(LIAR, NOW)]);
-	expect([holdersAt(NOW), holdersAt(NOW + 2 * DAY_MS)]).toEqual([[LIAR], []]);
+	expect(holdersAt(NOW)).toEqual([LIAR]);
+	expect(holdersAt(NOW + 2 * DAY_MS)).toEqual([]);
 });
 
 it.for([

@@ -52,7 +52,8 @@ it.for([false, true])(
 		node.feed({ type: "files-found", saves: [], downloads: [proofIn(proof(A, 9))!] });
 		node.load();
 		node.pass(10 * SECOND);
-		expect([work(node).proofChecks, node.of("drop-proof")]).toEqual([[A], []]);
+		expect(work(node).proofChecks).toEqual([A]);
+		expect(node.of("drop-proof")).toEqual([]);
 		node.feed({ type: "proof-checked", exponent: A, verdict: { type: "holds", res64: String(prp(A)[2]) } });
 		expect(node.events("proof-verified")).toHaveLength(1);
 	},
@@ -218,7 +219,8 @@ it("a run without workers keeps the waiting double checks, of which at most 256 
 	node.restart({ workers: 0 });
 	node.feed({ type: "stop" });
 	const { checks, failedProofs } = node.database.state.agenda!;
-	expect([checks.length, failedProofs]).toEqual([256, undefined]);
+	expect(checks).toHaveLength(256);
+	expect(failedProofs).toBeUndefined();
 });
 
 it("the pause after a dispute of untrusted keys outlasts a restart, and the end of another test", () => {
@@ -259,5 +261,6 @@ it("a stop during the start does not lose the announcement of an unwritten prime
 	node.restart({ loadsLate: true });
 	node.restart({ loadsLate: false, searches: true });
 	node.pass(10 * MINUTE);
-	expect([node.core.status().largest.exponent, node.tests]).toEqual([216_091, []]);
+	expect(node.core.status().largest.exponent).toBe(216_091);
+	expect(node.tests).toEqual([]);
 });

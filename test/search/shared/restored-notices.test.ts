@@ -18,7 +18,9 @@ test("at over 131,072 notices the longest lists share half of the room, with 128
 	add("trusted", 1);
 	expect(lengths()).toEqual([32_718, 100, 32_718]);
 	const kept = restored.byKey.get("flooding")!;
-	expect([kept[0]!.record[0], kept[127]!.record, kept.at(-1).time]).toEqual([2, [129, "A", 0], 90_843]);
+	expect(kept[0]!.record[0]).toBe(2);
+	expect(kept[127]!.record).toEqual([129, "A", 0]);
+	expect(kept.at(-1).time).toBe(90_843);
 	add("flooding", 65_536);
 	expect(lengths()).toEqual([98_254, 100, 32_718]);
 	add("flooding", 1);
@@ -39,6 +41,7 @@ test("a reservation outlasts its key's later notices, and those of a trusted key
 	}
 	for (let index = 0; index < 2 * MAX_RESTORED_NOTICES; index++) reserve(`flooding ${index % 5_000}`, index);
 	const reservedBy = (key: string): number => restored.byKey.get(key)!.filter(({ record }) => record[0] < 100).length;
-	expect([reservedBy("untrusted"), reservedBy("trusted")]).toEqual([1, 64]);
+	expect(reservedBy("untrusted")).toBe(1);
+	expect(reservedBy("trusted")).toBe(64);
 	expect([...restored.byKey.values()].flat().length).toBeLessThan(1.1 * MAX_RESTORED_NOTICES);
 });

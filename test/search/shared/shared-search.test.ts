@@ -39,7 +39,8 @@ it("a node that finds a mistake of its own cancels its tests at once", () => {
 	node.pass(0);
 	node.learn(A, WRONG);
 	node.learn(A);
-	expect([node.core.needsNewKey, node.tests]).toEqual([true, []]);
+	expect(node.core.needsNewKey).toBe(true);
+	expect(node.tests).toEqual([]);
 });
 
 it("the same residue from two tests of a peer's claim does not outweigh a trusted key", () => {
@@ -54,11 +55,9 @@ it("an imported factor of over 100 digits is not published", () => {
 	const node = new ScriptedNode({ searches: false });
 	const factors = [A, B].map((exponent, index) => ({ exponent, factor: "1".repeat(100 + index) }));
 	node.feed({ type: "factors-listed", factors });
-	expect([node.core.isResolved(A), node.core.isResolved(B), node.published]).toMatchObject([
-		true,
-		false,
-		[[A, "K", A, expect.any(String)]],
-	]);
+	expect(node.core.isResolved(A)).toBe(true);
+	expect(node.core.isResolved(B)).toBe(false);
+	expect(node.published).toMatchObject([[A, "K", A, expect.any(String)]]);
 });
 
 it("the keys are reported in the order of their arrival, with the confirmed results of untrusted ones", () => {

@@ -68,7 +68,8 @@ test("after a node's own mistake, the rejection of one key leaves the others tru
 	ann.publish(factor(factored));
 	node.restart();
 	eve.publish(LIE);
-	expect([ann.trust, eve.trust]).toEqual(["trusted", "rejected"]);
+	expect(ann.trust).toBe("trusted");
+	expect(eve.trust).toBe("rejected");
 });
 
 test("a long double check is dropped if a factor arrives before it starts", () => {

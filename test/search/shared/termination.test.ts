@@ -14,9 +14,11 @@ function lastTest(): ScriptedNode {
 
 it("a node without peers is done with its last test, and reports that once", () => {
 	const node = lastTest();
-	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+	expect(node.core.isDone).toBe(false);
+	expect(node.events("range-settled")).toEqual([]);
 	node.finish();
-	expect([node.core.isDone, node.published.length]).toEqual([true, 1]);
+	expect(node.core.isDone).toBe(true);
+	expect(node.published).toHaveLength(1);
 	node.pass(2 * SECOND);
 	expect(node.events("range-settled")).toEqual([{ from: A, to: A }]);
 });
@@ -51,7 +53,8 @@ it("a node that dials nobody waits for a first partner only if it has the journa
 it("a node is not done before it has loaded its results", () => {
 	const node = new ScriptedNode({ ...NO_WORK, loadsLate: true });
 	node.jump(SECOND);
-	expect([node.core.isDone, node.events("range-settled")]).toEqual([false, []]);
+	expect(node.core.isDone).toBe(false);
+	expect(node.events("range-settled")).toEqual([]);
 	node.load();
 	expect(node.core.isDone).toBe(true);
 });
@@ -142,7 +145,9 @@ it("a node does not report the end, or exit, while a result waits to be signed",
 	node.author("ann").publish(ll(B, PRIME_RESIDUE));
 	node.carrier.close();
 	node.finish(A);
-	expect([node.core.unpublishedRecords, node.core.isDone, node.events("range-settled")]).toEqual([1, false, []]);
+	expect(node.core.unpublishedRecords).toBe(1);
+	expect(node.core.isDone).toBe(false);
+	expect(node.events("range-settled")).toEqual([]);
 	node.pass(SECOND);
 	expect(node.events("range-settled")).toHaveLength(1);
 });
@@ -161,8 +166,10 @@ it("a node whose journal has forked does not exit", () => {
 	node.finish();
 	node.author("own").fork();
 	node.jump(2 * MINUTE);
-	expect([node.core.isDone, node.core.needsNewKey]).toEqual([false, true]);
-	expect([node.events("own-journal-forked"), node.events("key-wrong")]).toEqual([[{ seq: 1 }], []]);
+	expect(node.core.isDone).toBe(false);
+	expect(node.core.needsNewKey).toBe(true);
+	expect(node.events("own-journal-forked")).toEqual([{ seq: 1 }]);
+	expect(node.events("key-wrong")).toEqual([]);
 });
 
 it("a node without workers does not report a range of small exponents as settled", () => {
@@ -217,7 +224,8 @@ it("a node whose journal has forked does not exit before it has a new key", () =
 	node.author("own").fork();
 	node.jump(SECOND);
 	node.pass(2 * MINUTE);
-	expect([node.core.needsNewKey, node.core.isDone]).toEqual([true, false]);
+	expect(node.core.needsNewKey).toBe(true);
+	expect(node.core.isDone).toBe(false);
 });
 
 function beforeLongTestOfPrime() {
@@ -239,12 +247,14 @@ it("a node does not leave while it tests a trusted key's prime that a majority h
 	expect(node.tests).toEqual([216_091]);
 	cy.publish(ll(216_091, WRONG));
 	node.pass(2 * MINUTE);
-	expect([node.tests, node.core.isDone]).toEqual([[216_091], false]);
+	expect(node.tests).toEqual([216_091]);
+	expect(node.core.isDone).toBe(false);
 	node.finish();
 	node.pass(2 * MINUTE);
 	if (node.tests.length > 0) node.finish();
 	node.pass(2 * MINUTE);
-	expect([node.core.isDone, node.author("cy").trust]).toEqual([true, "rejected"]);
+	expect(node.core.isDone).toBe(true);
+	expect(node.author("cy").trust).toBe("rejected");
 });
 
 it("a node leaves although one key contradicts a prime that the majority has found", () => {
@@ -283,7 +293,8 @@ it("a restarted node does not exit before it has tested a prime of its range", (
 	const own = node.database.journals.find(({ key }) => key === node.key)!;
 	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
 	node.pass(SECOND);
-	expect([node.core.isResolved(216_091), node.core.status().largest.exponent]).toEqual([true, 2]);
+	expect(node.core.isResolved(216_091)).toBe(true);
+	expect(node.core.status().largest.exponent).toBe(2);
 	expect(node.core.isDone).toBe(false);
 });
 
@@ -293,7 +304,8 @@ it("Sleep does not make a node exit that has yet to test a prime of its range", 
 	ann.publish(ll(216_091));
 	const own = node.database.journals.find(({ key }) => key === node.key)!;
 	node.carrier.have({ heads: [[own.key, own.seq, own.hash.slice(0, 6)]] });
-	expect([node.tests, node.core.isDone]).toEqual([[216_091], false]);
+	expect(node.tests).toEqual([216_091]);
+	expect(node.core.isDone).toBe(false);
 	node.feed({ type: "sleep" });
 	expect(node.core.isDone).toBe(false);
 });
@@ -325,7 +337,8 @@ it("a node sends the batches that Sleep has held back before it exits", () => {
 	node.release();
 	node.feed({ type: "wake-up" });
 	node.pass(3 * SECOND);
-	expect([partner.got("RESULT").length, node.core.isDone]).toEqual([1, true]);
+	expect(partner.got("RESULT")).toHaveLength(1);
+	expect(node.core.isDone).toBe(true);
 });
 
 it("a node asks a partner whether its last batch has arrived, since that may give the partner more to check", () => {
@@ -338,7 +351,8 @@ it("a node asks a partner whether its last batch has arrived, since that may giv
 	node.pass(2 * SECOND);
 	expect(node.core.isDone).toBe(false);
 	ann.have({ heads: ann.got("HAVE").at(-1).data.heads });
-	expect([node.core.isDone, node.core.deliveredSeq]).toEqual([true, 1]);
+	expect(node.core.isDone).toBe(true);
+	expect(node.core.deliveredSeq).toBe(1);
 });
 
 it("a batch that was sent but never confirmed does not count as delivered", () => {
@@ -348,7 +362,8 @@ it("a batch that was sent but never confirmed does not count as delivered", () =
 	ann.send("WANT", [[node.key, 1, 1]]);
 	node.pass(SECOND);
 	node.feed({ type: "closed", link: ann.link, reason: "ECONNRESET" });
-	expect([ann.got("RESULT").length, node.core.deliveredSeq]).toEqual([1, 0]);
+	expect(ann.got("RESULT")).toHaveLength(1);
+	expect(node.core.deliveredSeq).toBe(0);
 });
 
 it("a node announces its last batch before it gives up its lease", () => {

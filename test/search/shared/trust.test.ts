@@ -37,7 +37,9 @@ describe("a key", () => {
 		eve.publish(ll(D), ll(E), ll(F));
 		bob.publish(...OPEN.slice(0, 6).map((exponent) => ll(exponent)));
 		ann.publish(ll(A), ll(B), ll(C));
-		expect([bob.trust, eve.trust, node.core.isResolved(F)]).toEqual(["trusted", "trusted", true]);
+		expect(bob.trust).toBe("trusted");
+		expect(eve.trust).toBe("trusted");
+		expect(node.core.isResolved(F)).toBe(true);
 		node.pass(SECOND);
 		ann.publish(LIE);
 		const trust = (): unknown[] => [ann.trust, bob.trust, eve.trust, dan.trust, node.core.isResolved(F)];
@@ -57,7 +59,8 @@ describe("a key", () => {
 		expect(ann.status!.records).toBe(1);
 		expect(node.core.isResolved(exponent)).toBe(false);
 		node.restart({ isCrash: true });
-		expect([ann.trust, node.core.isResolved(exponent)]).toEqual(["rejected", false]);
+		expect(ann.trust).toBe("rejected");
+		expect(node.core.isResolved(exponent)).toBe(false);
 	});
 
 	it("is rejected if it has called a number prime that has a factor", () => {
@@ -87,9 +90,11 @@ describe("a key", () => {
 		ann.fork();
 		expect(node.events("key-forked")).toEqual([{ key: ann.key }]);
 		expect(node.events("key-wrong")).toEqual([{ key: ann.key, fault: "two-histories", exponent: null }]);
-		expect([ann.trust, node.core.isResolved(A)]).toEqual(["forked", false]);
+		expect(ann.trust).toBe("forked");
+		expect(node.core.isResolved(A)).toBe(false);
 		node.restart({ isCrash: true });
-		expect([ann.trust, node.core.isResolved(A)]).toEqual(["forked", false]);
+		expect(ann.trust).toBe("forked");
+		expect(node.core.isResolved(A)).toBe(false);
 	});
 
 	it("is trusted at once by a node without workers, until it is rejected", () => {
@@ -100,11 +105,17 @@ describe("a key", () => {
 		node.restart();
 		eve.publish(LIE);
 		node.pass(SECOND);
-		expect([ann.trust, node.core.isResolved(A), node.core.isResolved(B)]).toEqual(["trusted", true, false]);
+		expect(ann.trust).toBe("trusted");
+		expect(node.core.isResolved(A)).toBe(true);
+		expect(node.core.isResolved(B)).toBe(false);
 		node.restart();
-		expect([ann.trust, eve.trust, node.core.isResolved(B)]).toEqual(["trusted", "rejected", false]);
+		expect(ann.trust).toBe("trusted");
+		expect(eve.trust).toBe("rejected");
+		expect(node.core.isResolved(B)).toBe(false);
 		node.restart({ workers: 1 });
-		expect([ann.trust, eve.trust, node.core.isResolved(A)]).toEqual(["untrusted", "rejected", false]);
+		expect(ann.trust).toBe("untrusted");
+		expect(eve.trust).toBe("rejected");
+		expect(node.core.isResolved(A)).toBe(false);
 	});
 
 	it.for([
@@ -129,7 +140,9 @@ describe("a key", () => {
 		const ann = node.trusted("ann");
 		ann.publish(ll(A));
 		node.restart({ isCrash: true });
-		expect([ann.trust, node.core.isResolved(A), node.events("key-known")]).toEqual(["trusted", true, []]);
+		expect(ann.trust).toBe("trusted");
+		expect(node.core.isResolved(A)).toBe(true);
+		expect(node.events("key-known")).toEqual([]);
 	});
 
 	it("earns credit for the link that delivers its batches only if it is trusted", () => {
@@ -235,9 +248,11 @@ describe("the number of trusted keys", () => {
 
 	it("is 16, plus 32 for each exponent that this node has checked", () => {
 		const trust = copiers(100);
-		expect([trust.trustedKeys.length, trust.confirmed(100)]).toEqual([16, 2]);
+		expect(trust.trustedKeys).toHaveLength(16);
+		expect(trust.confirmed(100)).toBe(2);
 		expect(trust.addAgreement(OWN, 100, D)).toHaveLength(32);
-		expect([trust.isTrusted(100), trust.confirmed(100)]).toEqual([true, 3]);
+		expect(trust.isTrusted(100)).toBe(true);
+		expect(trust.confirmed(100)).toBe(3);
 		expect(trust.addAgreement(OWN, 99, D)).toEqual([]);
 		expect(trust.addAgreements(OWN, [99], E)).toHaveLength(32);
 	});
@@ -254,8 +269,11 @@ describe("the number of trusted keys", () => {
 	it("does not shrink further when a key is rejected, and the keys that wait stay untrusted", () => {
 		const trust = copiers(18);
 		expect(trust.reject(1)).toEqual([1]);
-		expect([trust.reject(1), trust.reject(17), trust.reject(OWN)]).toEqual([[], [], []]);
-		expect([trust.trustedKeys.length, trust.rejectedKeys]).toEqual([15, [1, 17]]);
+		expect(trust.reject(1)).toEqual([]);
+		expect(trust.reject(17)).toEqual([]);
+		expect(trust.reject(OWN)).toEqual([]);
+		expect(trust.trustedKeys).toHaveLength(15);
+		expect(trust.rejectedKeys).toEqual([1, 17]);
 	});
 
 	it("owes nothing to a forgotten key whose number another key gets", () => {
@@ -305,7 +323,8 @@ describe("a result that many keys share", () => {
 		trust.addAgreements(51, trusted, B);
 		trust.trustUnchecked(50);
 		for (const key of trusted.slice(0, 7)) trust.reject(key);
-		expect([confirmed(trust, 20), trust.confirmed(51)]).toEqual([8, 1]);
+		expect(confirmed(trust, 20)).toBe(8);
+		expect(trust.confirmed(51)).toBe(1);
 		trust.reject(8);
 		expect(trust.confirmed(51)).toBe(0);
 	});
@@ -354,7 +373,8 @@ it("an untrusted key's results cancel no test if it is rejected by the batch tha
 	node.pass(10 * SECOND);
 	node.progress.set(OPEN[0]!, 0.9);
 	node.author("x").publish(ll(OPEN[0]!, WRONG), ...own.map((each) => ll(each)), LIE);
-	expect([node.of("cancel"), node.events("test-given-up")]).toEqual([[], []]);
+	expect(node.of("cancel")).toEqual([]);
+	expect(node.events("test-given-up")).toEqual([]);
 });
 
 it("imported factors are not reported as tests", () => {

@@ -48,7 +48,8 @@ it("after a restart it expects to need as many blocks as it had", () => {
 	node.finish();
 	const { length } = node.stores("lease").at(-1).change.lease!.cells;
 	node.restart({ afterMs: 10 * MINUTE, workers: 3 });
-	expect([length, node.window().length]).toEqual([2, 32]);
+	expect(length).toBe(2);
+	expect(node.window()).toHaveLength(32);
 });
 
 it("after a restart with a lease of 10 blocks it considers 40", () => {
@@ -114,7 +115,8 @@ it.for([
 			author.lease(BLOCKS.slice(16 * index, 16 * index + 16));
 		}
 		const window = node.window();
-		expect([window[0], node.blocks[0]! >= BLOCKS[96]!]).toEqual([BLOCKS[count], true]);
+		expect(window[0]).toEqual(BLOCKS[count]);
+		expect(node.blocks[0]!).toBeGreaterThanOrEqual(BLOCKS[96]!);
 	},
 );
 
@@ -151,8 +153,6 @@ it("a block that others have held for 10 minutes and 100 tests is free, and is n
 
 it("for very long tests it chooses a block of an untrusted key only if there is no other", () => {
 	const [free, contested] = [0, null].map((age, index) => ({ start: index, end: 0, open: [], age }));
-	expect([chooseAtRandom([contested!, free!], () => 0), chooseAtRandom([contested!], () => 0)]).toEqual([
-		free,
-		contested,
-	]);
+	expect(chooseAtRandom([contested!, free!], () => 0)).toEqual(free);
+	expect(chooseAtRandom([contested!], () => 0)).toEqual(contested);
 });

@@ -251,7 +251,8 @@ it("repeating the test of a prime for a dispute does not make the node its finde
 	node.pass(3 * MINUTE);
 	node.finish(PRIME);
 	node.pass(10 * SECOND);
-	expect([statements(node), node.core.status().largest.finder]).toEqual([[], 6001]);
+	expect(statements(node)).toEqual([]);
+	expect(node.core.status().largest.finder).toBe(6001);
 });
 
 it("the C record of an own prime is written once, although a dispute repeats its test", () => {
@@ -265,7 +266,8 @@ it("the C record of an own prime is written once, although a dispute repeats its
 	node.finish(PRIME);
 	node.pass(10 * SECOND);
 	const announced = peer.got("PRIME").filter(({ data, ttl }) => data === PRIME && ttl > 0);
-	expect([announced.length, statements(node).length]).toEqual([1, 1]);
+	expect(announced).toHaveLength(1);
+	expect(statements(node)).toHaveLength(1);
 });
 
 it("a finder gets its credit back when the witnesses' records arrive after a rival's", () => {

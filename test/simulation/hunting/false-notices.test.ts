@@ -80,5 +80,6 @@ it("the offer of a proof that never arrives does not hide a real proof of the sa
 	const proof = { exponent: ONLY, power: 9, bytes: 10 * Math.ceil(ONLY / 8) + 60, hash: "f".repeat(43) };
 	publish(world, liar, [[ONLY, "R", "A".repeat(16), 1], proofToWire(proof)]);
 	world.run(3 * DAY_MS);
-	expect([prover.tested.length, checker.checked.length]).toEqual([1, 1]);
+	expect(prover.tested).toHaveLength(1);
+	expect(checker.checked).toHaveLength(1);
 });

@@ -93,7 +93,8 @@ describe("a begun test", () => {
 		world.run(HOUR_MS);
 		const begun = runningOn(machine);
 		interrupt(world, machine);
-		expect([begun.length, runningOn(machine)]).toEqual([3, begun]);
+		expect(begun).toHaveLength(3);
+		expect(runningOn(machine)).toEqual(begun);
 	});
 
 	it("stays reserved outside a new range, and its result is published", () => {
@@ -153,7 +154,8 @@ describe("a begun test", () => {
 				machine.fail(exponent, { losesWork: true });
 				failures++;
 			}
-			expect([machine.tested.length, failures > 2]).toEqual([3, true]);
+			expect(machine.tested).toHaveLength(3);
+			expect(failures).toBeGreaterThan(2);
 		},
 	);
 
@@ -164,7 +166,8 @@ describe("a begun test", () => {
 		const begun = runningOn(machine);
 		machine.fail(begun[0]!);
 		world.run(HOUR_MS);
-		expect([machine.tested.length, runningOn(machine)]).toEqual([0, begun]);
+		expect(machine.tested).toHaveLength(0);
+		expect(runningOn(machine)).toEqual(begun);
 	});
 
 	it("continues if it is a double check, and so does one that is still waiting", () => {
@@ -248,7 +251,8 @@ describe("a reservation", () => {
 			restart(world, later, HOUR_MS);
 			earlier.start();
 			world.run(HOUR_MS);
-			expect([runningOn(earlier), runningOn(later)]).toEqual([[], [ONLY]]);
+			expect(runningOn(earlier)).toEqual([]);
+			expect(runningOn(later)).toEqual([ONLY]);
 		},
 	);
 
@@ -319,10 +323,13 @@ describe("a proof", () => {
 		world.run(WIDE.testMs + HOUR_MS);
 		expect(listener.search.evidence.knowledge.state(ONLY)).toBe("prime");
 		expect(listener.checked).toHaveLength(1);
-		expect([events.includes("prime-proved"), finder.search.isDone]).toEqual([true, false]);
+		expect(events.includes("prime-proved")).toBe(true);
+		expect(finder.search.isDone).toBe(false);
 		restart(world, finder, 40 * DAY_MS);
 		world.run(WIDE.testMs);
-		expect([events.at(-1), finder.tested.length, finder.search.isDone]).toEqual(["second-run-agrees", 2, true]);
+		expect(events.at(-1)).toBe("second-run-agrees");
+		expect(finder.tested).toHaveLength(2);
+		expect(finder.search.isDone).toBe(true);
 	});
 });
 
@@ -339,15 +346,15 @@ describe("a node that has computed a wrong residue", () => {
 		world.run(MINUTE_MS);
 		const other = start(world, options);
 		world.run(HOUR_MS);
-		expect([events.includes("own-mistake"), faulty.search.needsNewKey, faulty.tested.length]).toEqual([true, true, 2]);
+		expect(events.includes("own-mistake")).toBe(true);
+		expect(faulty.search.needsNewKey).toBe(true);
+		expect(faulty.tested).toHaveLength(2);
 		restart(world, faulty, 1_000);
 		world.run(HOUR_MS);
-		expect([faulty.key === oldKey, faulty.tested.length, faulty.search.isDone, other.search.isDone]).toEqual([
-			false,
-			2,
-			true,
-			true,
-		]);
+		expect(faulty.key === oldKey).toBe(false);
+		expect(faulty.tested).toHaveLength(2);
+		expect(faulty.search.isDone).toBe(true);
+		expect(other.search.isDone).toBe(true);
 		const { evidence, journals } = other.search;
 		const published = evidence.knowledge
 			.records(ONLY)
@@ -362,9 +369,11 @@ describe("a node that has computed a wrong residue", () => {
 			faulty.search.journals.writer.add(0, [ONLY, "R", res64, 1]);
 		}
 		restart(world, faulty, 1_000);
-		expect([faulty.search.needsNewKey, runningOn(faulty)]).toEqual([true, []]);
+		expect(faulty.search.needsNewKey).toBe(true);
+		expect(runningOn(faulty)).toEqual([]);
 		restart(world, faulty, 1_000);
-		expect([faulty.search.needsNewKey, runningOn(faulty).length]).toEqual([false, 1]);
+		expect(faulty.search.needsNewKey).toBe(false);
+		expect(runningOn(faulty)).toHaveLength(1);
 	});
 
 	it("stops searching after the third time", () => {
@@ -379,6 +388,7 @@ describe("a node that has computed a wrong residue", () => {
 		}
 		expect(events.filter((name) => name === "own-mistake")).toHaveLength(3);
 		faulty.feed({ type: "search" });
-		expect([runningOn(faulty), faulty.search.needsNewKey]).toEqual([[], false]);
+		expect(runningOn(faulty)).toEqual([]);
+		expect(faulty.search.needsNewKey).toBe(false);
 	});
 });

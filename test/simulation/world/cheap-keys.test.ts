@@ -88,7 +88,8 @@ test("a node that has repeated its test rejects all keys that contradict it, in 
 	const tests = victim.testsOfContested;
 	liars.push(...victim.receive([lie]));
 	expect(liars.map((key) => victim.trustIn(key))).toEqual(["rejected", "rejected", "rejected"]);
-	expect([tests <= 3, victim.testsOfContested]).toEqual([true, tests]);
+	expect(tests).toBeLessThanOrEqual(3);
+	expect(victim.testsOfContested).toEqual(tests);
 });
 
 test("false results for slow tests leave the search three quarters of its speed", () => {

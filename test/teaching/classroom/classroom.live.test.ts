@@ -85,7 +85,8 @@ afterEach(async () => {
 
 test("two students with the same name keep their ids when they return in another order, even after the teacher's program restarts", async () => {
 	const [one, other] = [await joinClass("ben", "machine 1"), await joinClass("ben", "machine 2")];
-	expect([one.id, other.id]).toEqual([11, 12]);
+	expect(one.id).toBe(11);
+	expect(other.id).toBe(12);
 	expect(classroom.students.map(({ name }) => name)).toEqual(["ben", "ben 2"]);
 	await Promise.all([one.leave(), other.leave()]);
 	expect((await joinClass("ben", "machine 2")).id).toBe(12);

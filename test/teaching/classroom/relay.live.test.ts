@@ -86,7 +86,8 @@ test("a node that floods the network with primes is reported; the others receive
 	const announced = Array.from({ length: 1_000 }, (_, msg_id) =>
 		relay.handleEvent({ type: "says", ...ends, text: prime(2, { msg_id, data: 2 }) }),
 	);
-	expect([announced[0], announced.at(-1)]).toEqual([true, false]);
+	expect(announced[0]).toBe(true);
+	expect(announced.at(-1)).toBe(false);
 	expect(received.length).toBeLessThan(100);
 	received.length = 0;
 	const ping = prime(2, { msg_type: "PING", ttl: 0, data: null });

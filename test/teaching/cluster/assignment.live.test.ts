@@ -41,7 +41,8 @@ test("with the starter the nodes stay apart, and a saved solution lets them meet
 	// Each node finds a prime every 3 s, which is longer than a redial would take.
 	const [linksBefore, primesBefore] = [count("link opened"), count("prime found")];
 	await expect.poll(() => count("prime found"), PATIENCE).toBeGreaterThan(primesBefore + 4);
-	expect([count("link opened"), await peerCounts()]).toEqual([linksBefore, [0, 0, 0, 0]]);
+	expect(count("link opened")).toEqual(linksBefore);
+	expect(await peerCounts()).toEqual([0, 0, 0, 0]);
 
 	writeFileSync(file, readFileSync(file, "utf8").replace("const actions = [];", "const actions = state.oops();"));
 	const at = `${file}:${readFileSync(file, "utf8").split("oops")[0]!.split("\n").length}`;

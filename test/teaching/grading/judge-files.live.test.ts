@@ -28,7 +28,8 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 		remark: remark === "" ? "" : expect.stringContaining(remark),
 	}));
 	expect(JSON.parse(stdout)).toMatchObject({ passed: false, files: rows });
-	expect([code, stderr]).toEqual([1, expect.stringContaining("no sandbox")]);
+	expect(code).toBe(1);
+	expect(stderr).toContain("no sandbox");
 });
 
 test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
@@ -40,7 +41,8 @@ test("a limit costs only one row or one bonus, and is named", { timeout: 300_000
 	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
 	const { code, stdout } = await judge("--csv", folder);
 	const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
-	expect([code, gradesIn(stdout)]).toEqual([1, [...expected, [8, 1, ""], [0, 0, expect.stringContaining("limit")]]]);
+	expect(code).toBe(1);
+	expect(gradesIn(stdout)).toEqual([...expected, [8, 1, ""], [0, 0, expect.stringContaining("limit")]]);
 });
 
 test("each student of a generated class has the grade of their own files alone", { timeout: 600_000 }, async () => {

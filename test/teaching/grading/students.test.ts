@@ -22,7 +22,8 @@ test("each student of a generated class has one row, with exactly their own code
 			const code = rows.map((row) => ("code" in row ? [row.code, ...Object.values(row.helpers)] : []));
 			expect(code, `seed ${seed}, student ${id}`).toEqual([Object.values(work)]);
 		}
-		expect([studentCount, submissions.length], `seed ${seed}`).toEqual([students.length, students.length]);
+		expect(studentCount, `seed ${seed}`).toEqual(students.length);
+		expect(submissions.length, `seed ${seed}`).toEqual(students.length);
 	}
 });
 

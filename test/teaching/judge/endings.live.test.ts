@@ -84,7 +84,8 @@ test.concurrent("if a node cannot be started, or ends at once, no check is reach
 	expect(failures(missing, "not reached")["pong"]).toMatch(/could not be started.*(not found|no file)/);
 	expect(failures(ending, "not reached")["pong"]).toBe("the node ended with exit code 3");
 	expect(ending.crashes[0]?.stderr).toBe("my last words\n");
-	expect([missing.code, ending.code]).toEqual([1, 1]);
+	expect(missing.code).toBe(1);
+	expect(ending.code).toBe(1);
 });
 
 /**

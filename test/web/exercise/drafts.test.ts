@@ -15,7 +15,8 @@ function browser(stored: string | null = null): () => Drafts {
 
 test("drafts of the first release open", () => {
 	const drafts = browser('{"language":"py","js":"old js","py":"old py"}')();
-	expect([drafts.code("exercise"), drafts.code("challenge")]).toEqual(["old py", startOf("challenge", "py")]);
+	expect(drafts.code("exercise")).toBe("old py");
+	expect(drafts.code("challenge")).toEqual(startOf("challenge", "py"));
 	drafts.language = "js";
 	expect(drafts.code("exercise")).toBe("old js");
 });
@@ -29,11 +30,9 @@ test("an example is only shown, and editing it sets the draft aside", () => {
 	const drafts = open();
 	drafts.edit("exercise", "mine");
 	drafts.show("exercise", solutionOf("js"));
-	expect([drafts.code("exercise"), drafts.hidesOwnCode("exercise"), open().code("exercise")]).toEqual([
-		solutionOf("js"),
-		true,
-		"mine",
-	]);
+	expect(drafts.code("exercise")).toEqual(solutionOf("js"));
+	expect(drafts.hidesOwnCode("exercise")).toBe(true);
+	expect(open().code("exercise")).toBe("mine");
 	drafts.edit("exercise", "edited example");
 	drafts.show("exercise", solutionOf("js"));
 	drafts.replace("exercise", "moved here");
@@ -51,7 +50,8 @@ test("a tab does not overwrite what another has saved for a different task", () 
 	const [first, second] = [open(), open()];
 	first.edit("challenge", "first");
 	second.edit("exercise", "second");
-	expect([open().code("challenge"), open().code("exercise")]).toEqual(["first", "second"]);
+	expect(open().code("challenge")).toBe("first");
+	expect(open().code("exercise")).toBe("second");
 });
 
 test("without storage a draft lasts as long as the page", () => {

@@ -214,7 +214,8 @@ describe.each(LANGUAGES)("%s", (language) => {
 		let code = startOf("exercise", language);
 		let { feedback } = await tryCode(code, language);
 		while (feedback.offer?.type === "step") ({ feedback } = await tryCode((code = feedback.offer.code), language));
-		expect([code, feedback.offer]).toEqual([solutionOf(language), { type: "hard mode" }]);
+		expect(code).toEqual(solutionOf(language));
+		expect(feedback.offer).toEqual({ type: "hard mode" });
 	});
 
 	test("empty routines break the rules of hard mode, and the network", async () => {
@@ -229,7 +230,9 @@ describe.each(LANGUAGES)("%s", (language) => {
 	test("correct routines lead to the challenge, and one can look inside their nodes", async () => {
 		const { outcome, feedback } = await tryCode(hardSolution(language), language);
 		const { grade, trace } = outcome as Result;
-		expect([grade.level, grade.next, feedback.offer]).toEqual([7, "", { type: "challenge" }]);
+		expect(grade.level).toBe(7);
+		expect(grade.next).toBe("");
+		expect(feedback.offer).toEqual({ type: "challenge" });
 		expect(headlineOf(outcome, "exercise")[0]).toBe("Your network survives change.");
 		const { peers, largest, log } = viewOfNode(trace, 5, 40_000);
 		expect(peers.length).toBeGreaterThan(1);
@@ -245,7 +248,8 @@ describe.each(LANGUAGES)("%s", (language) => {
 	test("code in the other language is recognised", async () => {
 		const other = language === "js" ? "py" : "js";
 		const { feedback } = await tryCode(solutionOf(other), language);
-		expect([feedback.tone, feedback.offer]).toEqual(["error", { type: "move", language: other }]);
+		expect(feedback.tone).toBe("error");
+		expect(feedback.offer).toEqual({ type: "move", language: other });
 	});
 
 	test("shows what the call printed, and keeps what each node printed", async () => {
@@ -314,7 +318,8 @@ test.each([
 ])("%s is no timestamp for the original's eviction", { tags: "long" }, async (value, says) => {
 	const code = change(solutionOf("py"), [PY_HEAR, `STATE["peers"][msg_forwarder] = ${value}`]);
 	const { outcome, text } = await tryCode(code, "py");
-	expect([(outcome as Result).statuses.alive, text]).toEqual(["fails", expect.stringMatching(says)]);
+	expect((outcome as Result).statuses.alive).toBe("fails");
+	expect(text).toMatch(says);
 });
 
 test("a copy with another msg_id breaks the rule in Python, too", { tags: "long" }, async () => {

@@ -18,11 +18,9 @@ it("one failing test waits alone, and a second one pauses the card", () => {
 	for (const ms of [2_000, 4_000, 8_000, 16_000]) {
 		expect(backOff.onTestFailure(0, 11, "", true)).toEqual({ test: expect.objectContaining({ ms }) });
 	}
-	expect([backOff.mustWait(15_999, 11), backOff.mustWait(16_000, 11), backOff.mustWait(0, 13)]).toEqual([
-		true,
-		false,
-		false,
-	]);
+	expect(backOff.mustWait(15_999, 11)).toBe(true);
+	expect(backOff.mustWait(16_000, 11)).toBe(false);
+	expect(backOff.mustWait(0, 13)).toBe(false);
 	expect(backOff.onTestFailure(0, 13, "", true).card).toMatchObject({ failures: 5 });
 	backOff.onResume();
 	expect(backOff.mustWait(0, 11)).toBe(false);

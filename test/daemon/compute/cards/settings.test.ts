@@ -50,7 +50,8 @@ it.each([
 ])("-fft %s for %d: %s", (transform, exponent, isKept) => {
 	writeFileSync(join(home, "config.txt"), `-fft ${transform}`);
 	const { args, files } = prpllSettings(runOf(exponent, `-fft ${transform}`));
-	expect([args.includes(transform), files["config.txt"]!.includes(transform)]).toEqual([isKept, isKept]);
+	expect(args.includes(transform)).toEqual(isKept);
+	expect(files["config.txt"]!.includes(transform)).toEqual(isKept);
 });
 
 it("finds settings through links and in a pool, as an editor on Windows has saved them", () => {

@@ -220,7 +220,8 @@ test("a proof also stays where a continued test looks for it, until that test is
 	await files.removeNew((exponent) => exponent !== EXPONENT);
 	expect(CONTENT.equals(await readFile(join(folder, name)))).toBe(true);
 	await files.removeNew((exponent) => exponent === EXPONENT);
-	expect([(await readdir(folder)).toSorted(), failures]).toEqual([[`${HASH}.own`, `${HASH}.proof`], []]);
+	expect((await readdir(folder)).toSorted()).toEqual([`${HASH}.own`, `${HASH}.proof`]);
+	expect(failures).toEqual([]);
 	expect(CONTENT.equals(await readFile(join(folder, `${HASH}.proof`)))).toBe(true);
 });
 

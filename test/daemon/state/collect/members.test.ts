@@ -41,7 +41,8 @@ test.each(["ab", "ba"])("two tests of the same second count alike, if the batche
 			summarize({ key, seq: 1, prev: "", sig: "", time: 1, records: [[9_697, "L", "0123456789ABCDEF", 0]] }),
 		);
 	}
-	expect([summaries.get("a")?.checks, summaries.get("b")?.checks]).toEqual([0, 1]);
+	expect(summaries.get("a")?.checks).toBe(0);
+	expect(summaries.get("b")?.checks).toBe(1);
 });
 
 test.each([

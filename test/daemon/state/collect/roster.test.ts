@@ -112,10 +112,8 @@ it("finds those who have stayed behind only while there is work for them", () =>
 it("reads a status as it was written, and no malformed one", () => {
 	const status = { activity: "paused", role: "job", from: 2, to: null } as const;
 	expect(statusIn(statusToWire(status))).toEqual(status);
-	expect([statusIn([3, "S", "dancing", "job", 2, 0]), statusIn([3, "S", "paused", "job", "2", 0])]).toEqual([
-		undefined,
-		undefined,
-	]);
+	expect(statusIn([3, "S", "dancing", "job", 2, 0])).toBeUndefined();
+	expect(statusIn([3, "S", "paused", "job", "2", 0])).toBeUndefined();
 });
 
 it("expects the end at the pace of the latest results, and before those at that of the running tests", () => {
@@ -144,14 +142,10 @@ it("takes a lease for a sign of life only if it may be newer than the last conne
 	const gone = { ...bob, isConnected: false };
 	const contacts = new Contacts();
 	const bobAt = (now: number, sighting: Sighting) => contacts.update(now, [anna, sighting]).get("bob");
-	expect([bobAt(1, bob), bobAt(100, gone), bobAt(102, gone), bobAt(1_800, { ...gone, leaseEnd: 5_400 })]).toMatchObject(
-		[
-			{ isPresent: true },
-			{ isPresent: false, lastContact: 1 },
-			{ isPresent: false, lastContact: 1 },
-			{ isPresent: true, lastContact: 1_800 },
-		],
-	);
+	expect(bobAt(1, bob)).toMatchObject({ isPresent: true });
+	expect(bobAt(100, gone)).toMatchObject({ isPresent: false, lastContact: 1 });
+	expect(bobAt(102, gone)).toMatchObject({ isPresent: false, lastContact: 1 });
+	expect(bobAt(1_800, { ...gone, leaseEnd: 5_400 })).toMatchObject({ isPresent: true, lastContact: 1_800 });
 	// After a restart, in a small club and in one with more members than connections.
 	expect(new Contacts().update(100, [anna, gone]).get("bob")?.isPresent).toBe(false);
 	expect(new Contacts().update(100, [anna, gone, { ...gone, key: "cleo" }]).get("bob")?.isPresent).toBe(true);
