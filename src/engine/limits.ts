@@ -26,8 +26,11 @@ export type KernelChoice = (typeof KERNEL_CHOICES)[number];
  * as fast.
  */
 export const MIN_TRANSFORM_EXPONENT = 600;
-/** The longest transform has 2^24 words, which suffices for slightly larger exponents. */
-export const MAX_TRANSFORM_EXPONENT = 280_000_000;
+/**
+ * This includes the numbers of 100 million digits, whose exponents begin at 332,192,807. The product
+ * of two residues must stay below V8's limit of 2^30 bits for a BigInt.
+ */
+export const MAX_TRANSFORM_EXPONENT = 400_000_000;
 
 /**
  * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the

@@ -120,12 +120,12 @@ describe("the commands test and factor", () => {
 		expect(none.stderr).toContain("M1000000007 has no factor below 2^50\n");
 		for (const args of [
 			["factor", "1000000007", "--b1", "1000"],
-			["test", "300000007"],
+			["test", "400000009"],
 			["test", "1000000007", "--type", "prp"],
 		]) {
 			const refused = await gimpsNode(args);
 			expect(refused.code).toBe(2);
-			expect(refused.stderr).toMatch(/^gimps-node: .* exponents up to 280000000; .*\n$/);
+			expect(refused.stderr).toMatch(/^gimps-node: .* exponents up to 400000000; .*\n$/);
 		}
 	});
 

@@ -135,7 +135,7 @@ describe("a line of a work file", () => {
 	it.each([
 		[`Cert=${AID},1,2,86243,-1`, "squarings"],
 		[`Cert=${AID},1,2,86243,-1,0`, "squarings"],
-		[`Cert=${AID},1,2,86243,-1,280000001`, "squarings"],
+		[`Cert=${AID},1,2,86243,-1,400000001`, "squarings"],
 		[`Cert=${AID},3,2,86243,-1,1000`, "Mersenne"],
 		["ECM2=N/A,1,2,86243,-1,50000,5000000,3", "this program does not do ECM2"],
 		["ECM=1,2,86243,-1,50000", "this program does not do ECM"],

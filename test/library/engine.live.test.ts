@@ -105,7 +105,7 @@ it("ignores the fields of a caller's own object, also those that resemble an opt
 
 it.each<[RegExp, () => Promise<unknown>]>([
 	[/^exponent must be a whole number from 2 .*not 1$/, () => engine.test(1)],
-	[/^exponent must be at most 280000000/, () => engine.test(2 ** 31 - 1)],
+	[/^exponent must be at most 400000000/, () => engine.test(2 ** 31 - 1)],
 	[/^kind must be "PRP"/, () => engine.test(127, { kind: "LL", proof: proofIn("a") })],
 	[/^proof.file must/, () => engine.test(127, { proof: { power: 3, file: dataDir } })],
 	[/^proof.file must/, () => engine.test(127, { proof: proofIn("a".repeat(300)) })],

@@ -114,8 +114,11 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 	return a.points === b.points && a.columnStages === b.columnStages && a.groupColumns === b.groupColumns;
 }
 
-/** The longest transform in words. */
-export const MAX_LENGTH = 2 ** 24;
+/**
+ * The longest transform in words. Even the largest exponent has longer ones than it needs, for
+ * recovering from an error and for confirming a prime.
+ */
+export const MAX_LENGTH = 28 * 2 ** 20;
 
 /**
  * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25 and further odd

@@ -357,7 +357,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		});
 
 		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {
-			const tooLarge = prp("A", 332_274_277);
+			const tooLarge = prp("A", 400_000_009);
 			const { calls } = await startServerFor(
 				{ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) },
 				real,

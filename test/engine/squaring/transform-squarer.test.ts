@@ -9,7 +9,8 @@ import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { tune } from "../../../src/engine/squaring/tune.ts";
-import { LENGTHS, shapesFor } from "../../../src/engine/transform/shape.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../../../src/engine/limits.ts";
+import { LENGTHS, MAX_LENGTH, shapesFor } from "../../../src/engine/transform/shape.ts";
 import { LaneSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { Transform } from "../../../src/engine/transform/transform.ts";
 import { createSquarer } from "./create-squarer.ts";
@@ -84,13 +85,13 @@ describe("the largest exponent of a length", () => {
 
 test("the shortest length that suffices is chosen", () => {
 	expect(nextLength(96)).toBe(128);
-	expect(nextLength(2 ** 24)).toBe(2 ** 24);
+	expect(nextLength(MAX_LENGTH)).toBe(MAX_LENGTH);
 	for (const length of LENGTHS) {
 		expect(largestExponent(nextLength(length))).toBeGreaterThanOrEqual(largestExponent(length));
 		if (length > 96) expect(lengthFor(largestExponent(length))).toBe(length);
 	}
-	expect(() => lengthFor(400_000_000)).toThrow(RangeError);
-	expect(largestExponent(2 ** 24)).toBeGreaterThan(280_000_000);
+	expect(() => lengthFor(2 * MAX_TRANSFORM_EXPONENT)).toThrow(RangeError);
+	expect(nextLength(lengthFor(MAX_TRANSFORM_EXPONENT, "wasm-128"))).toBeLessThan(MAX_LENGTH);
 });
 
 test("a number that is not a residue is refused", () => {
