@@ -157,7 +157,12 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	const nodeOptions = new Map(
 		Object.entries({ "data-dir": folder, links: "0", "max-links": String(2 * MAX_STUDENTS) }),
 	);
-	const access = { "public-url": publicUrl, "http-host": config["http-host"], "http-allow": config["http-allow"] };
+	const access = {
+		"public-url": publicUrl,
+		"http-host": config["http-host"],
+		"http-allow": config["http-allow"],
+		"http-password-file": config["http-password-file"],
+	};
 	const lesson = { ids, open, visitorsPorts, onReady: (chosenPort: number | null) => invitation.announce(chosenPort) };
 	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);
 }

@@ -13,6 +13,7 @@ import {
 import { gatherOptions, UsageError } from "../daemon/config/reading.ts";
 import type { WatchedNodes } from "../daemon/http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../daemon/http/serve.ts";
+import { withLocalhost } from "../daemon/http/server-url.ts";
 import type { Host, VisitorsOptions } from "../daemon/http/visitors.ts";
 import { Assignment } from "../teaching/cluster/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../teaching/cluster/cluster.ts";
@@ -128,7 +129,7 @@ export async function runCluster(
 		const studentProgram = classroom?.start(id, peers, events);
 		const program =
 			studentProgram ?? programs.start(isBuiltIn ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
-		return asNodeProcess(member, program, programs.relay);
+		return asNodeProcess(member, program, programs.relay, config["http-password-file"]);
 	};
 	const cluster = new Cluster(config, {
 		slots: await reserveSlots(
@@ -138,7 +139,8 @@ export async function runCluster(
 		onNodeAdded: (node) => dashboard.nodes.add(node),
 		onAllDone: requestStop,
 	});
-	const assignment = config.respond === null ? null : new Assignment(config.respond, cluster);
+	const assignment =
+		config.respond === null ? null : new Assignment(config.respond, cluster, config["http-password-file"]);
 	const classroom = programs === null ? undefined : await lesson?.open(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
@@ -220,7 +222,7 @@ async function openOutput(
 	view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">,
 	assignment: Assignment | null,
 ): Promise<ClusterOutput> {
-	const dashboardUrl = view.dashboard.url.replace("127.0.0.1", "localhost");
+	const dashboardUrl = await withLocalhost(view.dashboard.url);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
@@ -254,6 +256,7 @@ function startDashboard(config: ClusterConfig, cluster: Cluster, dataFolder: str
 	const options = {
 		host: config["http-host"],
 		allowedHosts: config["http-allow"],
+		password: config["http-password-file"],
 		port: config.http,
 		nodes: cluster.addresses,
 		cluster,
@@ -314,7 +317,12 @@ async function openVisitors(
 		attend,
 		classNetwork: classroom && (() => classroom.network),
 		connect: (id, request, socket, head) =>
-			forwardUpgrade(nodes.list.find((node) => node.id === id)!.url, request, socket, head),
+			forwardUpgrade(
+				nodes.list.find((node) => node.id === id)!,
+				request,
+				socket,
+				head,
+			),
 	};
 	const open = async (port: number) => ({ ...(await startVisitors({ ...options, port })), port });
 	for (const port of ports.slice(0, -1)) {

@@ -29,6 +29,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			host: config["http-host"],
 			port: config.http,
 			allowedHosts: config["http-allow"],
+			password: config["http-password-file"],
 			nodes: config.nodes.map((url) => ({ url })),
 		}).catch((error: NodeJS.ErrnoException) => {
 			throw new CommandError(

@@ -4,6 +4,7 @@ import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { fieldsOf, textOf } from "../common/schema.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import type { Password } from "../daemon/config/password.ts";
 
 /**
  * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
@@ -14,17 +15,23 @@ const ANSWER_TIMEOUT_MS = 8_000;
 const MAX_ANSWER_BYTES = 16 * 1_048_576;
 const MAX_NODES = 1_000;
 
+/** A server answers, but not without its password. */
+export class PasswordError extends CommandError {}
+
 /** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
-export async function fetchStates(root: string): Promise<{ states: unknown[]; silent: (number | string)[] }> {
-	const single = await fetchJson(`${root}/state`);
+export async function fetchStates(
+	root: string,
+	password: Password | null,
+): Promise<{ states: unknown[]; silent: (number | string)[] }> {
+	const single = await fetchJson(`${root}/state`, password);
 	if (single !== null) return { states: [single], silent: [] };
-	const list = (await fetchJson(`${root}/nodes`, true)) ?? [];
+	const list = (await fetchJson(`${root}/nodes`, password, true)) ?? [];
 	const nodes = (list as readonly unknown[]).slice(0, MAX_NODES).map((node) => {
 		const { id, url } = fieldsOf(node);
 		return { id: typeof id === "number" ? id : null, url: excerpt(textOf(url)) };
 	});
 	const answers = await Promise.all(
-		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`))),
+		nodes.map(async ({ id }) => (id === null ? null : fetchJson(`${root}/${id}/state`, password))),
 	);
 	const states = answers.filter((state) => state !== null);
 	if (states.length === 0) {
@@ -37,19 +44,25 @@ export async function fetchStates(root: string): Promise<{ states: unknown[]; si
  * Returns the state of a node, or the list, at a URL, or null if the server answers with an error status such
  * as 404.
  */
-async function fetchJson(url: string, isList = false): Promise<object | null> {
+async function fetchJson(url: string, password: Password | null, isList = false): Promise<object | null> {
 	const { origin } = new URL(url);
 	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
 	const chunks: Uint8Array[] = [];
 	let bytes = 0;
 	try {
-		const response = await fetch(url, { signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS) });
+		// fetch() drops the password if it is redirected to another origin.
+		const response = await fetch(url, {
+			headers: { ...password?.headers },
+			signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
+		});
+		if (response.status === 401 || response.status === 429) throw refusalOf(origin, response.status, password);
 		if (!response.ok) return null;
 		for await (const chunk of response.body ?? []) {
 			if ((bytes += chunk.length) > MAX_ANSWER_BYTES) break;
 			chunks.push(chunk);
 		}
 	} catch (error) {
+		if (error instanceof PasswordError) throw error;
 		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
 		throw new CommandError(`nothing answers at ${origin} (${cause}): ${remedy}`);
 	}
@@ -62,4 +75,14 @@ async function fetchJson(url: string, isList = false): Promise<object | null> {
 	// Every node reports its largest prime, also one that has only the base protocol.
 	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
 	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
+}
+
+function refusalOf(origin: string, status: number, password: Password | null): PasswordError {
+	if (status === 429) {
+		return new PasswordError(`${origin} has had too many wrong passwords: try again in a few seconds`);
+	}
+	if (password !== null) {
+		return new PasswordError(`${origin} has refused the password: give the one that it was started with`);
+	}
+	return new PasswordError(`${origin} needs a password: give --http ${origin} --http-password-file FILE`);
 }

@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { type Config, optionGroup, UsageError } from "../daemon/config/reading.ts";
+import { type Password, PASSWORD_OPTION } from "../daemon/config/password.ts";
 import { httpRoot, integer } from "../daemon/config/values.ts";
 import { hasChannel } from "../daemon/control/channel.ts";
 import { fieldsOf } from "../common/schema.ts";
@@ -22,7 +23,7 @@ import {
 	type Selection,
 	textOfAnswers,
 } from "./local-nodes.ts";
-import { fetchStates } from "./remote-nodes.ts";
+import { fetchStates, PasswordError } from "./remote-nodes.ts";
 import { withServiceProblems } from "./service/problems.ts";
 import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
@@ -34,6 +35,7 @@ const WATCH_INTERVAL_MS = 2_000;
 
 const STATUS_OPTIONS = optionGroup("Status:", {
 	http: { help: "HTTP port or address of a node or a dashboard", fallback: "8080", read: httpRoot },
+	"http-password-file": PASSWORD_OPTION,
 	...LOCAL_NODE_OPTIONS,
 	exponent: {
 		help: "ask the node in the data folder why this exponent is in its state",
@@ -142,24 +144,26 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 		throw new CommandError(`${describeNoNode(selection)}; ${message}`);
 	};
 	if (config.given.has("http") && (number === null || runningNodes.length === 0)) {
-		const report = askOverHttp(config.http, config.node);
+		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
+	// Any program may have the default port, so it does not get the password.
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	// The nodes of a cluster have no channel, and are shown by its dashboard.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
+	const askInstead = (error: unknown): Promise<Report> => {
+		if (!(error instanceof CommandError) || (error instanceof PasswordError && !haveChannels)) throw error;
+		return askLocally(selection);
+	};
 	if (node !== null) {
 		if (haveChannels) return askLocally(selection);
-		return askOverHttp(defaultRoot, node).catch(ifNoAnswer(() => askLocally(selection)));
+		return askOverHttp(defaultRoot, node).catch(askInstead);
 	}
 	if (isFolderNamed) return askLocally(selection);
 	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
 	// Programs that ask for JSON have always got the node on the default HTTP port.
 	if (haveChannels && !isJson) return askLocally(selection);
-	return askOverHttp(defaultRoot, null).then(
-		(report) => withOtherNodes(report, selection, defaultRoot),
-		ifNoAnswer(() => askLocally(selection)),
-	);
+	return askOverHttp(defaultRoot, null).then((report) => withOtherNodes(report, selection, defaultRoot), askInstead);
 }
 
 async function askLocally(selection: Selection): Promise<Report> {
@@ -167,8 +171,8 @@ async function askLocally(selection: Selection): Promise<Report> {
 	return { states: answers.flatMap(({ state }) => state ?? []), remarks: textOfAnswers(answers) };
 }
 
-async function askOverHttp(root: string, node: number | null): Promise<Report> {
-	const { states, silent } = await fetchStates(root);
+async function askOverHttp(root: string, node: number | null, password: Password | null = null): Promise<Report> {
+	const { states, silent } = await fetchStates(root, password);
 	if (node === null) return { states, remarks: silent.map((each) => `node ${each} does not answer\n`).join("") };
 	const chosen = states.map(fieldsOf).filter(({ id, port }) => id === node || port === node);
 	if (chosen.length === 0) throw new CommandError(`no node ${node} answers at ${root}: leave out --node to see all`);

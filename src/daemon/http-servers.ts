@@ -40,6 +40,7 @@ export class HttpServers {
 				host: config["http-host"],
 				port: config.http,
 				allowedHosts: config["http-allow"],
+				password: config["http-password-file"],
 				peerUrls: config["http-peers"],
 				findsFile: join(nodeFolder(config), "finds.jsonl"),
 				visitorsUrl: config["public-url"],

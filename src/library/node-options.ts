@@ -40,6 +40,8 @@ export interface TableOptions {
 	readonly httpHost?: string | undefined;
 	/** additional host names that the HTTP server accepts */
 	readonly httpAllow?: List<number | string> | undefined;
+	/** file with the password that the page and the HTTP API require; or set GIMPS_NODE_HTTP_PASSWORD to the password */
+	readonly httpPasswordFile?: string | URL | null | undefined;
 	/** HTTP addresses of other nodes to show on the page */
 	readonly httpPeers?: List<number | string> | undefined;
 	/** port of a page that lets browsers on your network join as nodes; default: off */

@@ -4,7 +4,14 @@ import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
-import { type Config, flagOption, gatherOptions, optionGroup, readConfig } from "../../daemon/config/reading.ts";
+import {
+	type Config,
+	flagOption,
+	gatherOptions,
+	optionGroup,
+	readConfig,
+	readSecrets,
+} from "../../daemon/config/reading.ts";
 import { integer } from "../../daemon/config/values.ts";
 import { KnownStore } from "../../gimps/known/known-store.ts";
 import { parseNetworkKey } from "../../net/network-key.ts";
@@ -66,7 +73,9 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 	if (bootstrap.length > 0) texts["dht-bootstrap"] = bootstrap;
 	for (const [name, { text }] of gatherOptions(JOIN_OPTIONS, argv, process.env)) texts[name] = text;
 	if ("job" in texts) texts["name"] ??= `job-${String(texts["job"])}`;
-	return readConfig(JOIN_OPTIONS, texts, {}, "network-key" in texts ? {} : { "network-key": parseNetworkKey(key) });
+	const secrets = readSecrets(JOIN_OPTIONS, argv, process.env);
+	if (!("network-key" in texts)) secrets["network-key"] = parseNetworkKey(key);
+	return readConfig(JOIN_OPTIONS, texts, {}, secrets);
 }
 
 /** Writes nothing if the folder has this invitation already. Its copy is written last, to show that. */

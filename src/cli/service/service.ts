@@ -3,7 +3,7 @@
 // (start.ts).
 import { resolve } from "node:path";
 import type { Argv } from "yargs";
-import { environmentName, gatherOptions, type Options } from "../../daemon/config/reading.ts";
+import { environmentName, gatherOptions, type Options, readSecrets, UsageError } from "../../daemon/config/reading.ts";
 import { switchOption } from "../command.ts";
 import type { Run, Service } from "./types.ts";
 
@@ -22,13 +22,18 @@ export function withServiceOption<T>(yargs: Argv<T>) {
 export async function runOrInstall(given: Service, argv: CommandLine, run: Run): Promise<void> {
 	const reportFile = argv[REPORT_OPTION];
 	if (argv["service"] !== true && typeof reportFile !== "string") return run(() => {});
-	const files = [argv["config"], argv["network-key"]].flatMap((file) =>
+	const files = [argv["config"], argv["network-key"], argv["http-password-file"]].flatMap((file) =>
 		typeof file === "string" ? resolve(file) : [],
 	);
 	const service = { ...given, files, ...(given.folder !== undefined && { folder: resolve(given.folder) }) };
 	if (typeof reportFile === "string") {
 		const { runAsService } = await import("./start.ts");
 		return runAsService(service, reportFile, run);
+	}
+	const [secret] = Object.keys(readSecrets(service.options, argv, process.env));
+	if (secret !== undefined) {
+		const { variable } = service.options[secret]!.secret!;
+		throw new UsageError(`a service does not store ${variable}: put it into a file, and give --${secret} FILE`);
 	}
 	const { installService } = await import("./install.ts");
 	const args = [...service.command, ...givenOptions(service.options, argv)];

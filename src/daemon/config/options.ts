@@ -4,6 +4,7 @@
 // checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
+import { PASSWORD_OPTION } from "./password.ts";
 import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
@@ -62,6 +63,7 @@ export const HTTP_ACCESS_OPTIONS = {
 		fallback: "",
 		read: parse.wordList,
 	},
+	"http-password-file": PASSWORD_OPTION,
 };
 
 /**

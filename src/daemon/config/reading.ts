@@ -6,6 +6,7 @@ import { closestMatch, didYouMean } from "../../common/closest-match.ts";
 import { excerpt } from "../../common/printable-name.ts";
 import { explainFileError } from "../../platform/file-error.ts";
 import * as parse from "./values.ts";
+import { PASSWORD_VARIABLE } from "./password.ts";
 
 /** Wrong use of the command line. The process ends with exit code 2. */
 export class UsageError extends Error {
@@ -26,6 +27,8 @@ interface Option<T> {
 	readonly separator?: string;
 	/** Parses the text: see values.ts. */
 	readonly read: (text: string) => T;
+	/** For an option that names a file with a secret: a variable that may hold the secret itself. */
+	readonly secret?: { readonly variable: string; readonly read: (text: string) => T };
 }
 
 export type Options = Readonly<Record<string, Option<unknown>>>;
@@ -86,13 +89,37 @@ export function gatherOptions(
 	return gathered;
 }
 
-/** `parsed` holds values that need no parsing, and that take precedence over all sources. */
+/**
+ * Parses the secrets that the environment holds, by the names of their options. A file that the
+ * command line or the environment names takes precedence. No error shows a secret.
+ */
+export function readSecrets(
+	table: Options,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+): Record<string, unknown> {
+	const secrets: Record<string, unknown> = {};
+	for (const [name, { secret }] of Object.entries(table)) {
+		const text = secret && environment[secret.variable];
+		if (secret === undefined || text === undefined) continue;
+		if ((commandLine[name] ?? fromEnvironment(environment, name)) !== undefined) continue;
+		try {
+			secrets[name] = secret.read(parse.withoutQuotes(text));
+		} catch (error) {
+			throw new UsageError(`${secret.variable}: ${(error as Error).message}; set it to one, or unset it`);
+		}
+	}
+	return secrets;
+}
+
+/** `overrides` holds values that need no parsing, and that take precedence over all sources. */
 export function readConfig<Table extends Options>(
 	table: Table,
 	commandLine: CommandLine,
 	environment: NodeJS.ProcessEnv,
-	parsed: Readonly<Record<string, unknown>> = {},
+	overrides: Readonly<Record<string, unknown>> = {},
 ): Config<Table> {
+	const parsed = { ...readSecrets(table, commandLine, environment), ...overrides };
 	const gathered = gatherOptions(table, commandLine, environment);
 	const given = new Set([...gathered.keys(), ...Object.keys(parsed)].filter((name) => parsed[name] !== null));
 	const values: Record<string, unknown> = { ...parsed, given };
@@ -170,8 +197,12 @@ const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 
 /** Whether there is a GIMPS_NODE_ variable that is none of these options. */
 export function hasOtherVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): boolean {
-	const variables = new Set(optionNames.map(environmentName));
+	const variables = variablesOf(optionNames);
 	return Object.keys(environment).some((name) => name.startsWith(PREFIX) && !variables.has(name));
+}
+
+function variablesOf(optionNames: readonly string[]): Set<string> {
+	return new Set([...optionNames.map(environmentName), PASSWORD_VARIABLE]);
 }
 
 function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string | undefined {
@@ -184,15 +215,17 @@ function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string
  * Throws UsageError if one looks like a misspelt option.
  */
 export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): string[] {
-	const variables = new Set(optionNames.map(environmentName));
+	const variables = variablesOf(optionNames);
 	return Object.entries(environment).flatMap(([name, text = ""]) => {
 		if (!name.startsWith(PREFIX)) return [];
 		if (SERVICE_ADDRESS.test(text)) return name;
 		if (variables.has(name)) return [];
 		const rest = name.slice(PREFIX.length);
+		// A misspelt variable for the password would leave the page open.
+		const candidates = [...optionNames, "http-password"];
 		const suggestion = SERVICE_VARIABLE.test(rest)
 			? undefined
-			: closestMatch(rest.toLowerCase().replaceAll("_", "-"), optionNames);
+			: closestMatch(rest.toLowerCase().replaceAll("_", "-"), candidates);
 		if (suggestion === undefined) return name;
 		throw new UsageError(`${name} in the environment is not an option (did you mean ${environmentName(suggestion)}?)`);
 	});

@@ -160,9 +160,10 @@ export class History {
 		return node.api?.view.state() ?? (await this.#fetch<NodeState>(node, "state"));
 	}
 
-	#fetch<Answer>({ url }: WatchedNode, path: string): Promise<Answer | null> {
+	#fetch<Answer>(node: WatchedNode, path: string): Promise<Answer | null> {
 		return fetchJson<Answer>(
-			`${url}/${path}`,
+			node,
+			path,
 			AbortSignal.any([this.#closing.signal, AbortSignal.timeout(REQUEST_TIMEOUT_MS)]),
 		);
 	}

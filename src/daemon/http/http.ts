@@ -4,10 +4,13 @@
 // can neither read nor change anything: the Host header is checked against DNS rebinding, the
 // Origin header against request forgery.
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
 import type { Duplex } from "node:stream";
-import { formatAddress, isLoopback } from "../../common/address.ts";
+import { isLoopback } from "../../common/address.ts";
+import type { Password } from "../config/password.ts";
+import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
+import { refuseSharedPort, urlOf } from "./server-url.ts";
 
 /**
  * Far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open
@@ -22,6 +25,11 @@ const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
  * stopped reading.
  */
 const IDLE_TIMEOUT_MS = 15_000;
+/**
+ * Pipelined requests that may wait for their turn, on all connections together. A connection that
+ * sends another is closed.
+ */
+const MAX_WAITING_REQUESTS = 2_048;
 
 export interface HttpRequest {
 	readonly method: string;
@@ -48,9 +56,18 @@ export function json(value: unknown, status = 200, headers: HttpResponse["header
 	return { status, headers: { "content-type": "application/json", ...headers }, body: JSON.stringify(value) };
 }
 
-export function text(body: string, status = 200): HttpResponse {
-	return { status, headers: { "content-type": "text/plain; charset=UTF-8" }, body };
+export function text(body: string, status = 200, headers: HttpResponse["headers"] = {}): HttpResponse {
+	return { status, headers: { "content-type": "text/plain; charset=UTF-8", ...headers }, body };
 }
+
+const PASSWORD_RESPONSES = {
+	wrong: text("the password is missing or wrong: give that of --http-password-file, with any user name\n", 401, {
+		"www-authenticate": 'Basic realm="gimps-node", charset="UTF-8"',
+	}),
+	"must-wait": text(`too many wrong passwords from this address: wait ${SECONDS_PER_GUESS} s\n`, 429, {
+		"retry-after": String(SECONDS_PER_GUESS),
+	}),
+};
 
 export interface ServerOptions {
 	/** Address to listen on, such as 127.0.0.1. */
@@ -64,6 +81,8 @@ export interface ServerOptions {
 	 * if a proxy has replaced their Host header.
 	 */
 	readonly publicUrl?: string | null;
+	/** Required for all but /healthz. A dashboard also sends it to its nodes. */
+	readonly password?: Password | null;
 	/** Replaces MAX_CONNECTIONS. */
 	readonly maxConnections?: number;
 	/**
@@ -96,20 +115,28 @@ export async function listen(
 	options: ServerOptions,
 	answer: (request: HttpRequest) => Promise<HttpResponse>,
 ): Promise<HttpServer> {
-	const { host, upgrade } = options;
+	const { host, upgrade, password } = options;
+	const passwordCheck = password && new PasswordCheck(password);
+	const checkPassword = ({ socket, headers }: IncomingMessage) =>
+		passwordCheck?.check(performance.now(), socket.remoteAddress ?? "", headers.authorization) ?? "right";
+	const answerIfPermitted = async (incoming: IncomingMessage): Promise<HttpResponse> => {
+		const request = parseRequest(incoming);
+		const reason = refusal(request, options);
+		if (reason !== null) return text(`${reason}\n`, 403);
+		const verdict = request.path.join("/") === "healthz" ? "right" : checkPassword(incoming);
+		return verdict === "right" ? answer(request) : PASSWORD_RESPONSES[verdict];
+	};
 	const server = createServer({
 		headersTimeout: HEADERS_TIMEOUT_MS,
 		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
 		// Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer.
 		shouldUpgradeCallback: ({ headers }) => headers.upgrade?.toLowerCase() === "websocket",
 	});
-	server.on("request", async (incoming, response) => {
+	onRequestInTurn(server, async (incoming, response) => {
 		// The client may disconnect at any time, which is not an error.
 		response.on("error", () => {});
 		try {
-			const request = parseRequest(incoming);
-			const reason = refusal(request, options);
-			writeResponse(response, reason === null ? await answer(request) : text(`${reason}\n`, 403));
+			writeResponse(response, await answerIfPermitted(incoming));
 		} catch (error) {
 			// For example, a build or a virus scanner may have locked a file of the page. The node keeps
 			// running.
@@ -128,6 +155,7 @@ export async function listen(
 		const reason = refusal({ ...request, method: "POST" }, options);
 		if (reason !== null) options.onUpgradeRefused?.(reason);
 		if (upgrade === undefined || reason !== null) return refuseUpgrade(socket, "403 Forbidden");
+		if (checkPassword(incoming) !== "right") return refuseUpgrade(socket, "401 Unauthorized");
 		// WebSockets must not use up the connection limit, or they would lock out other clients.
 		// `upgrade` limits their number.
 		server.maxConnections++;
@@ -137,17 +165,37 @@ export async function listen(
 	server.maxConnections = options.maxConnections ?? MAX_CONNECTIONS;
 	server.timeout = IDLE_TIMEOUT_MS;
 	server.on("drop", () => options.onRefused?.());
+	await refuseSharedPort(host, options.port);
 	server.listen(options.port, host);
 	await once(server, "listening");
-	const { port } = server.address() as AddressInfo;
-	// If the server listens on all addresses, its URL has the loopback address.
-	const urlHost = host === "::" ? "::1" : host.replace(/^(0\.0\.0\.0)?$/, "127.0.0.1");
 	const close = async (): Promise<void> => {
 		if (!server.listening) return;
 		server.close().closeAllConnections();
 		await once(server, "close");
 	};
-	return { url: `http://${formatAddress({ host: urlHost, port })}`, close };
+	return { url: await urlOf(host, server.address() as AddressInfo), close };
+}
+
+/**
+ * Handles a request only once the answers before it on its connection have been sent, so that a
+ * client which does not read has at most one answer in memory.
+ */
+function onRequestInTurn(
+	server: Server,
+	handle: (incoming: IncomingMessage, response: ServerResponse) => Promise<void>,
+): void {
+	const waiting = new Set<IncomingMessage>();
+	server.on("request", (incoming, response) => {
+		if (response.socket !== null) return void handle(incoming, response);
+		if (waiting.size >= MAX_WAITING_REQUESTS) return void incoming.socket.destroy();
+		waiting.add(incoming);
+		incoming.once("close", () => waiting.delete(incoming));
+		response.once("socket", () => {
+			waiting.delete(incoming);
+			// Lets peers and other clients have their turn between two answers.
+			setImmediate(() => void handle(incoming, response));
+		});
+	});
 }
 
 function writeResponse(response: ServerResponse, { status = 200, headers, body }: HttpResponse): void {

@@ -2,12 +2,13 @@
 // the terminal), this file subscribes to the events of each node, and merges them into one stream
 // for all watchers. A node in another process is read through its GET /events; if it does not
 // answer, we keep reconnecting, and it stays in the list.
-import { type IncomingMessage, request, type RequestOptions } from "node:http";
+import { type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
 import { type Fields, fieldsOf, listOf } from "../../common/schema.ts";
+import type { Password } from "../config/password.ts";
 
 export interface NodeAddress {
 	/** URL of the node's HTTP server, such as http://127.0.0.1:9001. */
@@ -24,6 +25,7 @@ export interface WatchedNode {
 	/** The node's position in the list, which identifies it in the merged stream. */
 	readonly index: number;
 	readonly url: string;
+	readonly password: Password | null;
 	readonly api: NodeApi | undefined;
 	id: number | null;
 	/** Null before the node's first answer. */
@@ -78,8 +80,11 @@ export class WatchedNodes {
 	readonly #subscribers = new Set<(event: MergedEvent) => void>();
 	/** Ends the streams from all nodes when the last subscriber leaves. */
 	#streams = new AbortController();
+	readonly #password: Password | null;
 
-	constructor(addresses: readonly NodeAddress[]) {
+	/** The password goes to the listed addresses only: redirects are not followed. */
+	constructor(addresses: readonly NodeAddress[], password: Password | null = null) {
+		this.#password = password;
 		for (const address of addresses) this.add(address);
 	}
 
@@ -87,6 +92,7 @@ export class WatchedNodes {
 		const node = {
 			index: this.list.length,
 			url: url.replace(/\/+$/, ""),
+			password: this.#password,
 			api,
 			id: port ?? null,
 			name: null,
@@ -106,7 +112,7 @@ export class WatchedNodes {
 	/** Requests the state of each node whose id is still unknown. */
 	async fetchMissingIds(): Promise<void> {
 		const fetchId = async (node: WatchedNode): Promise<void> =>
-			this.identify(node, await fetchJson(`${node.url}/state`, AbortSignal.timeout(ID_REQUEST_TIMEOUT_MS)));
+			this.identify(node, await fetchJson(node, "state", AbortSignal.timeout(ID_REQUEST_TIMEOUT_MS)));
 		await Promise.all(this.list.filter(({ id }) => id === null).map(fetchId));
 	}
 
@@ -167,7 +173,7 @@ export class WatchedNodes {
 					accept: "text/event-stream",
 					...(lastEventId === "" ? {} : { "last-event-id": lastEventId }),
 				};
-				const answer = await sendRequest(`${node.url}/events`, {
+				const answer = await sendRequest(node, "events", {
 					headers,
 					signal: AbortSignal.any([stop, connection.signal]),
 				});
@@ -220,19 +226,25 @@ export class WatchedNodes {
 
 /** Resolves when the headers of the answer arrive. The signal also aborts the body. */
 export async function sendRequest(
-	url: string,
-	options: RequestOptions & { readonly signal: AbortSignal },
+	{ url, password }: WatchedNode,
+	path: string,
+	options: { readonly method?: string; readonly headers?: OutgoingHttpHeaders; readonly signal: AbortSignal },
 ): Promise<IncomingMessage> {
 	const send = url.startsWith("https:") ? (await import("node:https")).request : request;
-	return new Promise((resolve, reject) => send(url, options, resolve).on("error", reject).end());
+	const headers = { ...options.headers, ...password?.headers };
+	return new Promise((resolve, reject) =>
+		send(`${url}/${path}`, { ...options, headers }, resolve)
+			.on("error", reject)
+			.end(),
+	);
 }
 
 /**
  * Returns null if the request fails in any way. A user's own node may not even have the endpoint.
  */
-export async function fetchJson<Answer>(url: string, signal: AbortSignal): Promise<Answer | null> {
+export async function fetchJson<Answer>(node: WatchedNode, path: string, signal: AbortSignal): Promise<Answer | null> {
 	try {
-		const answer = await sendRequest(url, { signal });
+		const answer = await sendRequest(node, path, { signal });
 		const value = await json(answer);
 		return answer.statusCode === 200 ? (value as Answer) : null;
 	} catch {

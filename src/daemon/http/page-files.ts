@@ -52,8 +52,8 @@ const SIMULATION_POLICY = contentPolicy({
 /** Valid file names. None of them leads out of the folder. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
-/** By path. It holds promises, so that requests at the same moment share one compression. */
-const compressedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
+/** All requests for a file share one copy and one compression, however slowly their clients read. */
+const sharedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
 
 /**
  * path: relative to the folder of the page; "" is the page itself. A missing file gives null,
@@ -84,14 +84,15 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 		"cache-control": path.startsWith("assets/") ? "public, max-age=31536000, immutable" : "no-cache",
 		...(acceptsGzip ? { "content-encoding": "gzip" } : {}),
 	};
-	return { headers, body: await (acceptsGzip ? readCompressed(file, etag) : readFile(file)) };
+	return { headers, body: await readShared(file, etag, acceptsGzip) };
 }
 
-function readCompressed(file: string, etag: string): Promise<Buffer> {
-	const known = compressedFiles.get(file);
+function readShared(file: string, etag: string, isCompressed: boolean): Promise<Buffer> {
+	const key = `${isCompressed} ${file}`;
+	const known = sharedFiles.get(key);
 	if (known?.etag === etag) return known.bytes;
-	const bytes = readFile(file).then((content) => promisify(gzip)(content));
-	compressedFiles.set(file, { etag, bytes });
-	bytes.catch(() => compressedFiles.delete(file));
+	const bytes = readFile(file).then((content) => (isCompressed ? promisify(gzip)(content) : content));
+	sharedFiles.set(key, { etag, bytes });
+	bytes.catch(() => sharedFiles.delete(key));
 	return bytes;
 }

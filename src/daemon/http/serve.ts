@@ -27,7 +27,7 @@ import {
 	text,
 } from "./http.ts";
 import { NodeApi, wrongMethodResponse } from "./node-api.ts";
-import { describeError, type NodeAddress, sendRequest, WatchedNodes } from "./nodes.ts";
+import { describeError, type NodeAddress, sendRequest, type WatchedNode, WatchedNodes } from "./nodes.ts";
 import { readPageFile } from "./page-files.ts";
 import type { Host } from "./visitors.ts";
 
@@ -86,9 +86,12 @@ export function startClusterHttp(
 
 /** Rejects with the system's error, such as EADDRINUSE. */
 async function start(options: HttpOptions, listNodes: (ownUrl: string) => readonly NodeAddress[]): Promise<Dashboard> {
-	// No request can arrive before `dashboard` is assigned, because there is no await in between.
-	const server = await listen(options, async (request) => (await dashboard.answer(request)) ?? notFound(request));
-	const dashboard = new Dashboard(server, listNodes(server.url), options);
+	const { promise: dashboard, resolve } = Promise.withResolvers<Dashboard>();
+	const server = await listen(
+		options,
+		async (request) => (await (await dashboard).answer(request)) ?? notFound(request),
+	);
+	resolve(new Dashboard(server, listNodes(server.url), options));
 	return dashboard;
 }
 
@@ -114,7 +117,7 @@ export class Dashboard {
 	constructor(server: HttpServer, nodes: readonly NodeAddress[], options: HttpOptions) {
 		this.url = server.url;
 		this.visitorsPort = options.visitors;
-		this.nodes = new WatchedNodes(nodes);
+		this.nodes = new WatchedNodes(nodes, options.password);
 		this.history = new History(this.nodes, options.findsFile);
 		this.#server = server;
 		this.#options = options;
@@ -183,7 +186,7 @@ export class Dashboard {
 		if (wrongMethod !== null) return wrongMethod;
 		const node = await this.nodes.find(id);
 		if (node === undefined) return json({ error: `no such node here: ${id}` }, 404);
-		const response = await (node.api?.answer(request, endpoint) ?? proxy(request, id, node.url, endpoint));
+		const response = await (node.api?.answer(request, endpoint) ?? proxy(request, node, endpoint));
 		// A user has started a test broadcast, and is waiting to see it.
 		if (endpoint === "rumour" && response.status === 200) void this.history.update(node);
 		return response;
@@ -236,8 +239,7 @@ export class Dashboard {
  */
 async function proxy(
 	{ method, query, headers }: HttpRequest,
-	id: number,
-	url: string,
+	node: WatchedNode,
 	endpoint: string,
 ): Promise<HttpResponse> {
 	const unbuffered = endpoint === "events" ? UNBUFFERED : {};
@@ -245,7 +247,12 @@ async function proxy(
 	const timer = setTimeout(() => timeout.abort(), PROXY_TIMEOUT_MS);
 	try {
 		const resume = headers["last-event-id"] === undefined ? {} : { "last-event-id": String(headers["last-event-id"]) };
-		const answer = await sendRequest(`${url}/${endpoint}${query}`, { method, headers: resume, signal: timeout.signal });
+		const answer = await sendRequest(node, `${endpoint}${query}`, { method, headers: resume, signal: timeout.signal });
+		// On a 401, a browser would forget the password of this dashboard.
+		if (answer.statusCode === 401) {
+			answer.destroy();
+			throw new Error("it needs its password, from --http-password-file");
+		}
 		const body = (response: ServerResponse): void => {
 			if (response.destroyed) return void answer.destroy();
 			// If either the node or the client disconnects, the connection to the other one is ended too.
@@ -256,7 +263,7 @@ async function proxy(
 		return { status: answer.statusCode ?? 502, headers: { "content-type": type, ...NO_STORE, ...unbuffered }, body };
 	} catch (error) {
 		const reason = timeout.signal.aborted ? `no answer in ${PROXY_TIMEOUT_MS / 1_000} s` : describeError(error);
-		return json({ error: `node ${id} does not answer: ${reason}` }, 502, unbuffered);
+		return json({ error: `node ${node.id} does not answer: ${reason}` }, 502, unbuffered);
 	} finally {
 		clearTimeout(timer);
 	}

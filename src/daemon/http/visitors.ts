@@ -17,6 +17,7 @@ import { clientAddress } from "./client-address.ts";
 import { NO_STORE, json, listen, refuseUpgrade, text } from "./http.ts";
 import { waitForBuiltFile } from "../../platform/built-files.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
+import type { WatchedNode } from "./nodes.ts";
 
 /** Files of the built page that visitors get. */
 const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets\/[\w.-]+)$/;
@@ -99,6 +100,7 @@ export async function startVisitors(options: VisitorsOptions) {
 		path.length > publicPath.length && publicPath.every((part, index) => part === path[index])
 			? path.slice(publicPath.length)
 			: path;
+	let kernel: Buffer | undefined;
 	const givenHints = new Set<string>();
 	const warnOnce = (hint: string): void => {
 		if (!givenHints.has(hint)) options.warn(hint);
@@ -149,7 +151,7 @@ export async function startVisitors(options: VisitorsOptions) {
 				return json(options.classNetwork(), 200, NO_STORE);
 			}
 			if (file === "kernel.wasm" && (await waitForBuiltFile(KERNEL))) {
-				return { headers: { "content-type": "application/wasm" }, body: await readFile(KERNEL) };
+				return { headers: { "content-type": "application/wasm" }, body: (kernel ??= await readFile(KERNEL)) };
 			}
 			const name = file === "" ? "join.html" : file;
 			const response = PUBLIC_FILES.test(name)
@@ -169,11 +171,22 @@ export async function startVisitors(options: VisitorsOptions) {
  * Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address
  * in x-forwarded-for.
  */
-export function forwardUpgrade(url: string, request: IncomingMessage, socket: Duplex, head: Buffer): void {
+export function forwardUpgrade(
+	{ url, password }: WatchedNode,
+	request: IncomingMessage,
+	socket: Duplex,
+	head: Buffer,
+): void {
 	const node = new URL(url);
 	const forwarded = connect(Number(node.port), node.hostname, () => {
 		// The node accepts WebSockets from its own origin only. This server has checked the real one.
-		const headers = { ...request.headers, host: node.host, origin: url, "x-forwarded-for": clientAddress(request) };
+		const headers = {
+			...request.headers,
+			...password?.headers,
+			host: node.host,
+			origin: url,
+			"x-forwarded-for": clientAddress(request),
+		};
 		const lines = Object.entries(headers).map(([name, value]) => `${name}: ${String(value)}`);
 		const [, query = ""] = (request.url ?? "").split("?");
 		forwarded.write(`GET /connect?${query} HTTP/1.1\r\n${lines.join("\r\n")}\r\n\r\n`);

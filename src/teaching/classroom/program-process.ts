@@ -7,6 +7,7 @@ import { connect, Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import { startProblem } from "./start-problem.ts";
+import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
 
 const POLL_INTERVAL_MS = 50;
 const IS_WINDOWS = process.platform === "win32";
@@ -41,7 +42,13 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 		detached: !IS_WINDOWS,
 		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is
 		// ended.
-		env: { ...process.env, PYTHONUNBUFFERED: "1", PORT: values.port, PEERS: values.peers },
+		env: {
+			...process.env,
+			[PASSWORD_VARIABLE]: undefined,
+			PYTHONUNBUFFERED: "1",
+			PORT: values.port,
+			PEERS: values.peers,
+		},
 	});
 	child.once("error", (error) => {
 		error.message = problem ?? `${error.message}: check that ${file} is installed, and built for this system`;

@@ -12,6 +12,7 @@ import type { LinkEvent } from "./messages.ts";
 import { explainUnreachable, startProgram, waitUntilListening } from "./program-process.ts";
 import type { ObservedNode } from "./observed-node.ts";
 import { Relay } from "./relay.ts";
+import type { Password } from "../../daemon/config/password.ts";
 
 /**
  * The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the
@@ -114,7 +115,12 @@ export class Programs {
  * Adapts a program to the interface that a cluster supervises. The relay applies the network
  * conditions for it, and this process serves its HTTP API.
  */
-export function asNodeProcess({ port: id, http }: Member, program: Program, relay: Relay): NodeProcess {
+export function asNodeProcess(
+	{ port: id, http }: Member,
+	program: Program,
+	relay: Relay,
+	password: Password | null,
+): NodeProcess {
 	const { node, ended, kill } = program;
 	const control = {
 		sleep: () => void (node.isAwake = false),
@@ -125,7 +131,7 @@ export function asNodeProcess({ port: id, http }: Member, program: Program, rela
 	};
 	const serveHttp = async (): Promise<boolean> => {
 		if (!(await program.listening)) return false;
-		const server = await startNodeHttp({ host: "127.0.0.1", port: http, view: node, control });
+		const server = await startNodeHttp({ host: "127.0.0.1", port: http, password, view: node, control });
 		void ended.then(() => server.close());
 		return true;
 	};

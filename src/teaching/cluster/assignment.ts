@@ -17,6 +17,7 @@ import { Grader } from "../grading/grader.ts";
 import type { RespondReport } from "../../daemon/respond/assignment-node.ts";
 import type { Cluster } from "./cluster.ts";
 import { addressOf } from "./conditions.ts";
+import type { Password } from "../../daemon/config/password.ts";
 
 const WATCH_INTERVAL_MS = 500;
 const MAX_ERRORS = 5;
@@ -44,13 +45,15 @@ export class Assignment {
 	onReport: (report: Report) => void = () => {};
 	onError: (error: NodeError) => void = () => {};
 	readonly #cluster: Cluster;
+	readonly #password: Password | null;
 	readonly #grader = new Grader();
 	/** For each node, its errors since it last read the file. */
 	readonly #errors = new Map<number, Omit<NodeError, "nodes">[]>();
 	/** The nodes that have loaded a version since the last reset. */
 	readonly #reloaded = new Set<number>();
 
-	constructor(file: string, cluster: Cluster) {
+	constructor(file: string, cluster: Cluster, password: Password | null) {
+		this.#password = password;
 		this.file = file;
 		this.#cluster = cluster;
 		cluster.assignment = () => this.#state();
@@ -121,7 +124,7 @@ export class Assignment {
 		for (const member of this.#cluster.running) {
 			const signal = AbortSignal.timeout(RESET_TIMEOUT_MS);
 			// A node that does not answer is shown as such, and one that restarts begins afresh anyway.
-			fetch(`${addressOf(member).url}/reset`, { method: "POST", signal }).then(
+			fetch(`${addressOf(member).url}/reset`, { method: "POST", headers: { ...this.#password?.headers }, signal }).then(
 				(response) => response.body?.cancel(),
 				() => {},
 			);

@@ -8,6 +8,7 @@ import { environmentName } from "../../daemon/config/reading.ts";
 import type { CheckAnswer, CheckRequest } from "../../daemon/compute/shared-checks.ts";
 import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
 import { ASSIGNMENT_VARIABLE, type RespondReport } from "../../daemon/respond/assignment-node.ts";
+import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {
@@ -117,6 +118,7 @@ export function startOwnNode(
 	// The GIMPS_NODE_* variables are meant for the cluster, so the child must not inherit them:
 	// GIMPS_NODE_HTTP, for example, is the dashboard's port.
 	const environment = Object.entries(process.env).filter(([name]) => !name.startsWith(environmentName("")));
+	const password = config["http-password-file"];
 	const child = fork(process.argv[1]!, ["run", ...args], {
 		stdio: ["ignore", "pipe", "pipe", "ipc"],
 		// Otherwise closing the console window would kill the node before it can save its work.
@@ -126,6 +128,8 @@ export function startOwnNode(
 			...LOW_MEMORY.environment,
 			...Object.fromEntries(environment),
 			[IN_CLUSTER_VARIABLE]: "yes",
+			// The node removes one pair of quotes, which must not be the password's own.
+			[PASSWORD_VARIABLE]: password === null ? undefined : `"${password.text}"`,
 			...(config.respond !== null && { [ASSIGNMENT_VARIABLE]: "yes" }),
 		},
 	});

@@ -7,6 +7,7 @@ import { Mersenne } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
 import { latestRecordReached, Records } from "./records.tsx";
+import { serverUrl } from "../common/server-url.ts";
 
 /** The URL changes when the server's machine joins another network. */
 const URL_CHECK_INTERVAL_MS = 5_000;
@@ -20,7 +21,7 @@ export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();
 	useEffect(() => {
 		const load = async (): Promise<void> => {
-			const response = await fetch("visitors");
+			const response = await fetch(serverUrl("visitors"));
 			if (response.status === 404) clearInterval(timer);
 			if (!response.ok) return;
 			const body = (await response.json()) as { readonly url: string | null; readonly visitors: readonly Host[] };

@@ -3,6 +3,7 @@
 // only six HTTP/1.1 connections to a host, so with one stream per tab the seventh tab would not
 // load.
 /* oxlint-disable unicorn/require-post-message-target-origin -- a port takes no origin */
+import { serverUrl } from "../common/server-url.ts";
 
 /** An event with its JSON text, or whether the connection to the server is lost. */
 type StreamUpdate = { readonly event: string; readonly data: string } | { readonly isLost: boolean };
@@ -41,7 +42,7 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
  * if the browser has SharedWorker.
  */
 export function followServer(onUpdate: (update: StreamUpdate) => void): void {
-	const url = new URL("nodes/events", location.href).href;
+	const url = serverUrl("nodes/events");
 	if (typeof SharedWorker === "undefined") return void openStream(url, onUpdate);
 	const worker = new SharedWorker(new URL("./event-stream-worker.ts", import.meta.url), { type: "module" });
 	worker.addEventListener("error", () => openStream(url, onUpdate), { once: true });

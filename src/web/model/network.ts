@@ -13,6 +13,7 @@ import { type LogLine, nameOfPeer, type ShownState } from "../../daemon/state/re
 import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../common/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
+import { serverUrl } from "../common/server-url.ts";
 
 export const NEWEST_PRIME = "newest";
 
@@ -105,7 +106,7 @@ export class Network {
 	 */
 	onChange: () => void = () => {};
 	/** Sends a command, such as 5001/rumour. The page without a server replaces this function. */
-	post = (path: string): Promise<Response> => fetch(path, { method: "POST" });
+	post = (path: string): Promise<Response> => fetch(serverUrl(path), { method: "POST" });
 
 	setServerLost(isLost: boolean): void {
 		this.isServerLost = isLost;

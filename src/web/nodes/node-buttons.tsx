@@ -3,6 +3,7 @@
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
+import { serverUrl } from "../common/server-url.ts";
 
 export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	const { send, error } = useCommands();
@@ -11,7 +12,7 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	const sendToNode = async (command: string): Promise<void> => {
 		if ((await send(`${id}/${command}`)) === null) return;
 		// Fetches the new state, so that the effect shows before the node's next event.
-		const response = await fetch(`${id}/state`).catch(() => null);
+		const response = await fetch(serverUrl(`${id}/state`)).catch(() => null);
 		if (response?.ok === true) network.apply("state", { node: node.index, state: await response.json() });
 		network.onChange();
 	};

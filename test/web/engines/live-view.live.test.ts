@@ -25,5 +25,18 @@ for (const engine of ENGINES) {
 			await tab.waitFor("#search-title");
 			expect(await tab.errors()).toEqual([]);
 		});
+
+		test("the live view works with a password", async () => {
+			const http = await room.port();
+			const args = ["cluster", "--nodes", 3, "--workers", 0, "--http", http, "--data-dir", room.folder()];
+			await room.run(args, { env: { GIMPS_NODE_HTTP_PASSWORD: "sesame" } }).printed("dashboard: ");
+			const tab = await room.browser(engine, "laptop");
+			await tab.resize(1280, 720);
+			await tab.goto(`http://me:sesame@127.0.0.1:${http}/#gossip`);
+			await tab.waitFor(".caption", "all 3 nodes");
+			await tab.click(".link[role=button]");
+			await tab.waitFor(".health", "1 link cut");
+			expect(await tab.errors()).toEqual([]);
+		});
 	});
 }

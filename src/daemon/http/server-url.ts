@@ -1,0 +1,52 @@
+// Chooses the URLs that are printed for a server, so that they do not lead to another program. One
+// port can have several owners: one for IPv4 and one for IPv6, and on macOS and Windows also one for
+// all addresses and one for a single address.
+import { once } from "node:events";
+import { type AddressInfo, connect } from "node:net";
+import { formatAddress, isLoopback, isName } from "../../common/address.ts";
+
+/** Loopback connects at once, but Windows takes two seconds to report that nobody listens. */
+const CONNECT_TIMEOUT_MS = 300;
+const LOCALHOST = ["127.0.0.1", "::1"];
+/** A server that listens on all addresses has the loopback address in its URL. */
+const LOOPBACK_OF_WILDCARD = new Map([
+	["", "127.0.0.1"],
+	["0.0.0.0", "127.0.0.1"],
+	["::", "::1"],
+]);
+
+/** Rejects with EADDRINUSE, as listening does on Linux, if another program would keep the URL. */
+export async function refuseSharedPort(host: string, port: number): Promise<void> {
+	const loopback = LOOPBACK_OF_WILDCARD.get(host);
+	if (loopback === undefined || port === 0 || !(await isListening(loopback, port))) return;
+	const error = new Error(`listen EADDRINUSE: address already in use ${formatAddress({ host, port })}`);
+	throw Object.assign(error, { code: "EADDRINUSE", syscall: "listen", port });
+}
+
+/** `host` is what the user gave. The URL has no slash at the end. */
+export async function urlOf(host: string, { address, port }: Omit<AddressInfo, "family">): Promise<string> {
+	const rivals = isName(host) && isLoopback(host) ? LOCALHOST.filter((each) => each !== address) : [];
+	const answers = await Promise.all(rivals.map((rival) => isListening(rival, port)));
+	const urlHost = answers.includes(true) ? address : (LOOPBACK_OF_WILDCARD.get(host) ?? host);
+	return `http://${formatAddress({ host: urlHost, port })}`;
+}
+
+/** Replaces 127.0.0.1 by localhost, unless browsers would then open another program. */
+export async function withLocalhost(url: string): Promise<string> {
+	const port = /^http:\/\/127\.0\.0\.1:(\d+)$/.exec(url)?.[1];
+	return port === undefined ? url : urlOf("localhost", { address: "127.0.0.1", port: Number(port) });
+}
+
+async function isListening(host: string, port: number): Promise<boolean> {
+	const socket = connect(port, host);
+	// A busy process runs its timers before it notices a connection that was made meanwhile.
+	socket.setTimeout(CONNECT_TIMEOUT_MS, () => setImmediate(() => socket.destroy(new Error("no answer"))));
+	try {
+		await once(socket, "connect");
+		return true;
+	} catch {
+		return false;
+	} finally {
+		socket.destroy();
+	}
+}

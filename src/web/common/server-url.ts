@@ -1,0 +1,6 @@
+// The URLs of the page's own server.
+
+/** If the page was opened as http://user:password@host, fetch() refuses a relative URL. */
+export function serverUrl(path: string): string {
+	return new URL(path, location.origin + location.pathname).href;
+}
