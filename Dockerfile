@@ -6,7 +6,7 @@ COPY package.json package-lock.json ./
 RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund
 COPY . .
 # A clone made under a strict umask has files that the image's user could not read.
-RUN node src/build/setup.js \
+RUN npm run build \
 	&& npm prune --omit=dev --no-audit --no-fund \
 	&& chmod -R a+rX package.json bin dist node_modules
 
@@ -28,7 +28,5 @@ WORKDIR /data
 # Listening on all addresses exposes the ports only to the container's network, unless `docker run -p` publishes them.
 ENV GIMPS_NODE_DATA_DIR=/data GIMPS_NODE_HOST=0.0.0.0 GIMPS_NODE_HTTP=8080 GIMPS_NODE_HTTP_HOST=0.0.0.0
 EXPOSE 5001 8080
-# Commands without an HTTP server count as healthy while they run. The check uses bash, because Node can take seconds to start on a busy machine.
-HEALTHCHECK --interval=30s --timeout=30s --retries=5 --start-period=30s \
-	CMD tr '\0' ' ' </proc/1/cmdline | grep -qE 'gimps-node (work|dht|judge|test|factor|certify|verify|bench|torture|known|status|results|class( .*)? --join)[ =]' || bash -c 'port=$(tr "\0" " " </proc/1/cmdline | grep -oP -m1 " --http[ =]\K[0-9]+"); exec 3<>/dev/tcp/127.0.0.1/${port:-$GIMPS_NODE_HTTP} && printf "GET /healthz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n" >&3 && read -r answer <&3 && [[ $answer == *" 200 "* ]]'
+HEALTHCHECK --interval=30s --timeout=30s --retries=5 --start-period=30s CMD ["bash", "/app/bin/healthcheck.sh"]
 ENTRYPOINT ["gimps-node"]

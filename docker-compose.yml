@@ -20,15 +20,7 @@ x-node: &node
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
   healthcheck:
-    # The check uses bash, because starting Node would cost as much as the daemon, and can take seconds on a busy machine.
-    test:
-      - CMD
-      - bash
-      - -c
-      - >-
-        exec 3<>/dev/tcp/127.0.0.1/8080 &&
-        printf 'GET /healthz HTTP/1.0\r\nHost: 127.0.0.1\r\n\r\n' >&3 &&
-        grep -q '^HTTP/1.. 200 ' <&3
+    test: [CMD, bash, /app/bin/healthcheck.sh]
     interval: 30s
     timeout: 30s
     retries: 5

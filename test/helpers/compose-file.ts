@@ -28,8 +28,7 @@ export function readComposeFile(): ComposeFile {
 
 export interface Image {
 	readonly entrypoint: readonly string[];
-	/** The shell command of HEALTHCHECK. */
-	readonly health: string;
+	readonly health: readonly string[];
 	readonly user: string;
 	readonly environment: Readonly<Record<string, string>>;
 }
@@ -43,7 +42,7 @@ export function readImage(): Image {
 	const assignments = [...stage.matchAll(/^ENV (.+)$/gm)].flatMap((match) => match[1]!.split(" "));
 	return {
 		entrypoint: JSON.parse(/^ENTRYPOINT (.+)$/m.exec(stage)![1]!),
-		health: /^HEALTHCHECK (?:.*\\\n)*\s*CMD (.+)$/m.exec(stage)![1]!,
+		health: JSON.parse(/^HEALTHCHECK .* CMD (.+)$/m.exec(stage)![1]!),
 		user: /^USER (.+)$/m.exec(stage)![1]!,
 		environment: Object.fromEntries(assignments.map((assignment) => assignment.split("=") as [string, string])),
 	};

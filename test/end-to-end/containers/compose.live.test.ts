@@ -1,14 +1,14 @@
 // Tests docker-compose.yml without Docker: runs its commands on four hosts in a virtual network.
-import { spawnSync } from "node:child_process";
-import { existsSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { dirname, join } from "node:path";
+import { spawn, spawnSync } from "node:child_process";
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { commandOf, readComposeFile, readImage, type Service } from "../../helpers/compose-file.ts";
 import { ROOT, type DaemonProcess } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
+import { freePorts } from "../../helpers/ports.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
 
@@ -43,7 +43,7 @@ describe("docker-compose.yml", () => {
 				stop_grace_period: expect.any(String),
 				user: image.user,
 			});
-			expect(service.healthcheck.test[0]).toBe("CMD");
+			expect(service.healthcheck.test).toEqual(["CMD", ...image.health]);
 			expect(service.volumes).toEqual([`${name}:${image.environment["GIMPS_NODE_DATA_DIR"]}`]);
 			expect(volumes).toHaveProperty(name);
 		}
@@ -67,14 +67,16 @@ describe("the image", () => {
 		["node /usr/local/bin/gimps-node class", "asked"],
 		["node /usr/local/bin/gimps-node run --name work", "asked"],
 		["node /usr/local/bin/gimps-node", "asked"],
-	])("with the command %s is %s", (command, health) => {
-		const line = join(mkdtempSync(join(tmpdir(), "image-")), "cmdline");
-		writeFileSync(line, `${command.replaceAll(" ", "\0")}\0`);
-		const check = image.health
-			.replace("/proc/1/cmdline", line)
-			.replace(/\|\| bash .*/, "&& echo healthy || echo asked");
-		expect(spawnSync("sh", ["-c", check], { encoding: "utf8" }).stdout).toBe(`${health}\n`);
-		rmSync(dirname(line), { recursive: true });
+	])("with the command %s is %s", async (command, health) => {
+		const first = spawn("cat", { argv0: command });
+		const env = { ...process.env, GIMPS_NODE_HTTP: String(await freePorts()) };
+		const { status, stderr } = spawnSync("bash", [`${ROOT}bin/healthcheck.sh`, String(first.pid)], {
+			env,
+			encoding: "utf8",
+		});
+		first.kill();
+		expect(status).toBe(health === "healthy" ? 0 : 1);
+		expect(stderr).toMatch(health === "healthy" ? /^$/ : `/127.0.0.1/${env.GIMPS_NODE_HTTP}`);
 	});
 });
 
@@ -160,7 +162,7 @@ class Host {
 			program: [...this.#on, process.execPath, `${ROOT}bin/gimps-node.js`],
 		});
 		this.#client = new HttpClient(this.#on);
-		this.#health = service.healthcheck.test.slice(1);
+		this.#health = service.healthcheck.test.slice(1).map((word) => word.replace("/app/", ROOT));
 	}
 
 	state(): Promise<NodeState> {
@@ -180,7 +182,10 @@ class Host {
 	health(): { status: number | null; stderr: string } {
 		const [program, ...args] = this.#health;
 		const [file, ...first] = this.#on;
-		const { status, stderr } = spawnSync(file, [...first, program!, ...args], { encoding: "utf8" });
+		const { status, stderr } = spawnSync(file, [...first, program!, ...args], {
+			env: { ...process.env, ...image.environment },
+			encoding: "utf8",
+		});
 		return { status, stderr };
 	}
 
