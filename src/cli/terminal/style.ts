@@ -1,5 +1,6 @@
 // Decides how output is shown: as JSON for programs, or as text for users, with or without colours.
 // Also defines the colours.
+import { spawnSync } from "node:child_process";
 import { styleText } from "node:util";
 import type { LOG_FORMATS } from "../../daemon/config/options.ts";
 import { processStat } from "../../platform/process-stat.ts";
@@ -32,13 +33,18 @@ export function canDraw({ isTerminal, environment = process.env, platform = proc
 	return isTerminal && terminal !== "dumb";
 }
 
-/**
- * Whether this process may take over the terminal on stdout. A background job must not, but that
- * can be detected only on systems with /proc.
- */
+/** Whether this process may take over the terminal on stdout. A background job must not. */
 export function canUseFullScreen(): boolean {
+	return canDraw({ isTerminal: process.stdout.isTTY }) && isInForeground();
+}
+
+function isInForeground(): boolean {
+	if (process.platform === "win32") return true;
 	const self = processStat("self");
-	return canDraw({ isTerminal: process.stdout.isTTY }) && self?.group === self?.foregroundGroup;
+	if (self !== undefined) return self.group === self.foregroundGroup;
+	// ps marks the processes of the terminal's foreground group with a plus sign.
+	const { status, stdout } = spawnSync("ps", ["-o", "stat=", "-p", String(process.pid)], { encoding: "utf8" });
+	return status === 0 && stdout.includes("+");
 }
 
 /** Functions that colour a text, or return it unchanged if colours are off. */

@@ -193,3 +193,23 @@ throw new Error("a bug");\n`,
 	expect(picture).toContain("a picture");
 	expect(after).toMatch(/Error: a bug[^]*isig icanon .* echo /);
 });
+
+test.skipIf(!hasScript).for([
+	["foreground", "", "true"],
+	["background", "& wait", "false"],
+] as const)("without /proc, a job knows that it is in the %s", async ([, ending, expected]) => {
+	const style = new URL("../../../src/cli/terminal/style.ts", import.meta.url);
+	const program = join(bed.folder(), "job.cjs");
+	writeFileSync(
+		program,
+		`const fs = require("node:fs"), read = fs.readFileSync;
+		fs.readFileSync = (path, ...rest) => read(String(path).startsWith("/proc/") ? "/absent" : path, ...rest);
+		require("node:module").syncBuiltinESMExports();
+		import("${style}").then((style) => console.log("full screen: " + style.canUseFullScreen()));`,
+	);
+	const line = `set -m; '${process.execPath}' '${program}' ${ending}`;
+	const env = { TERM: "xterm", SHELL: "/bin/sh" };
+	const shell = bed.run(["-qefc", line, "/dev/null"], { program: ["script"], tied: false, hasStdin: true, env });
+	await shell.ended;
+	expect(shell.stdout).toContain(`full screen: ${expected}`);
+});
