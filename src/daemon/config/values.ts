@@ -88,6 +88,7 @@ export const path = parser("string | URL", (given): string => {
 	if (given instanceof URL && given.protocol === "file:") return fileURLToPath(given);
 	const text = textOf(given, "a path");
 	const unquoted = withoutQuotes(text);
+	if (unquoted.trim() === "") throw new Error("must be a path");
 	// Earlier releases created a folder literally called ~, and its data must still be found.
 	if (existsSync(unquoted)) return unquoted;
 	if (/^~[^/\\]/.test(unquoted)) {

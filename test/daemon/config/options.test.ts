@@ -273,3 +273,19 @@ test("null in a config file means the default, and control characters are remove
 	expect(readConfig(NODE_OPTIONS, { name: "\u001b[2JEuclid\u202e\n" }, {}).name).toBe("[2JEuclid");
 	expect(readConfig(NODE_OPTIONS, { name: "\u{1F600}".repeat(70) }, {}).name).toBe("\u{1F600}".repeat(64));
 });
+
+test.for([
+	["data-dir", NODE_OPTIONS],
+	["network-key", NODE_OPTIONS],
+	["config", NODE_OPTIONS],
+	["respond", NODE_OPTIONS],
+	["data-dir", CLUSTER_OPTIONS],
+	["dir", WORK_OPTIONS],
+] as const)("an empty path for %s is refused by the name of its source", ([name, table]) => {
+	for (const empty of ["", " ", '""']) {
+		expect(() => readConfig(table, {}, { [environmentName(name)]: empty })).toThrow(
+			`${environmentName(name)}: must be`,
+		);
+		expect(() => readConfig(table, { [name]: empty }, {})).toThrow(`--${name}: must be`);
+	}
+});
