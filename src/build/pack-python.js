@@ -2,7 +2,7 @@
 //   python_stdlib.zip   Python's standard library with src/daemon/respond/python/gimps_node added, for --respond
 //   pyodide.js          that and the interpreter, for the pages. It is a script that defines a
 //                       global, because a page that is opened from disk may not fetch other files.
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
 import { writeAtomically } from "../platform/atomic-file.ts";
 
@@ -42,7 +42,7 @@ async function pack() {
 	const { loadPyodide, version } = await import("pyodide");
 	const pyodide = await loadPyodide();
 	pyodide.FS.mkdir("gimps_node");
-	for (const name of readdirSync(SOURCES).filter((file) => file.endsWith(".py"))) {
+	for (const name of globSync("*.py", { cwd: SOURCES }).toSorted()) {
 		pyodide.FS.writeFile(`gimps_node/${name}`, readFileSync(`${SOURCES}/${name}`));
 	}
 	pyodide.runPython(REPACK);

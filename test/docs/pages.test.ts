@@ -1,5 +1,5 @@
 // The documentation must be up to date: everything that it names exists.
-import { existsSync, readFileSync, readdirSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runInNewContext } from "node:vm";
@@ -9,12 +9,7 @@ import { surface } from "../promises/surface.ts";
 import { GENERATED } from "./reference/page.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const pages = [
-	"README.md",
-	...readdirSync(join(root, "docs"), { recursive: true, encoding: "utf8" }).map((file) => join("docs", file)),
-]
-	.map((file) => file.replaceAll("\\", "/"))
-	.filter((file) => file.endsWith(".md"));
+const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((file) => file.replaceAll("\\", "/"));
 const guides = pages.filter((page) => /^docs\/(running|hunting|course|troubleshooting|CONTRIBUTING)/.test(page));
 const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
 const { scripts } = JSON.parse(textOf("package.json")) as { readonly scripts: Readonly<Record<string, string>> };

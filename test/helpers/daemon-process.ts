@@ -151,9 +151,10 @@ export class DaemonProcess {
 		return fetch(`${this.url}/${method}`, { method: "POST", headers });
 	}
 
-	/** Sends the signal and waits for the end. */
+	/** Sends the signal and waits for the end. On Windows, where any signal kills, it closes the channel. */
 	async end(signal: NodeJS.Signals): Promise<Ended> {
-		this.child.kill(signal);
+		if (process.platform === "win32" && signal !== "SIGKILL" && this.child.connected) this.child.disconnect();
+		else this.child.kill(signal);
 		return this.ended;
 	}
 }

@@ -1,5 +1,5 @@
 // Reads the imports of TypeScript files, for the tests that check who may import what.
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync, globSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 
 export interface Import {
@@ -14,9 +14,9 @@ const IMPORT =
 	/^\s*(?:import|export)\s+(type\s)?(?:[^;"'`]*?\sfrom\s+)?["']([^"']+)["']|\bimport\(\s*["']([^"']+)["']/gm;
 
 export function typeScriptFiles(root: string): string[] {
-	return readdirSync(root, { recursive: true, encoding: "utf8" })
+	return globSync("**/*.{ts,tsx}", { cwd: root })
 		.map((file) => file.replaceAll("\\", "/"))
-		.filter((file) => /\.tsx?$/.test(file));
+		.toSorted();
 }
 
 export function readImports(root: string, file: string): Import[] {

@@ -37,7 +37,7 @@ describe("a transport", () => {
 			},
 		]);
 		const { bytesReceived, bytesSent } = endpoint.transport.stats();
-		expect(bytesReceived).toEqual(JSON.stringify(PING).length + 1);
+		expect(bytesReceived).toBe(peer.socket.bytesWritten);
 		expect(bytesSent).toEqual(JSON.stringify(PONG).length + 1);
 		peer.socket.end();
 		await endpoint.until(() => endpoint.closed.length === 1);

@@ -1,13 +1,13 @@
 // Golden conversations: the first lines of each file say which rule of the protocol it tests. After
 // a change of behaviour, GIMPS_WRITE_CONVERSATIONS=1 regenerates the files, so that the diff can be
 // reviewed.
-import { readFileSync, readdirSync, writeFileSync } from "node:fs";
+import { readFileSync, globSync, writeFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { runConversation } from "./conversation.ts";
 
 const folder = new URL("conversations/", import.meta.url);
 
-it.each(readdirSync(folder))("%s", (name) => {
+it.each(globSync("*", { cwd: folder }))("%s", (name) => {
 	const file = new URL(name, folder);
 	const text = readFileSync(file, "utf8");
 	const actual = runConversation(text);

@@ -1,6 +1,6 @@
 // Tests user functions in place of the respond routine. The sample solution behaves like the
 // built-in routine in the golden conversations.
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync, globSync } from "node:fs";
 import { expect, it } from "vitest";
 import { isReplaced, type UserRespond } from "../../src/protocol/custom-respond.ts";
 import type { Message, Respond, Routine, State } from "../../src/protocol/respond.ts";
@@ -17,7 +17,7 @@ const folder = new URL("conversations/", import.meta.url);
  */
 const BEYOND_THE_BASE_PROTOCOL = ["finder-settled.txt", "looked-up.txt", "prime-confirmed.txt", "signed-primes.txt"];
 
-it.each(readdirSync(folder).filter((name) => !BEYOND_THE_BASE_PROTOCOL.includes(name)))("%s", (name) => {
+it.each(globSync("*", { cwd: folder }).filter((name) => !BEYOND_THE_BASE_PROTOCOL.includes(name)))("%s", (name) => {
 	const text = readFileSync(new URL(name, folder), "utf8");
 	expect(runConversation(text, respond)).toBe(text);
 });

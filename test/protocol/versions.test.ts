@@ -1,6 +1,6 @@
 // Tests the compatibility of shared search messages: with recorded lines of released versions, and
 // with possible later versions.
-import { readFileSync, readdirSync } from "node:fs";
+import { readFileSync, globSync } from "node:fs";
 import { describe, expect, it } from "vitest";
 import type { NodeOutput } from "../../src/protocol/events.ts";
 import { LEASE_RATE } from "../../src/protocol/limits.ts";
@@ -69,7 +69,7 @@ function penaltiesIn(outputs: readonly NodeOutput[]): NodeOutput[] {
 	return outputs.filter(({ type }) => type === "fault" || type === "close-link" || type === "ban");
 }
 
-describe.each(readdirSync(RELEASES))("a node of %s", (release) => {
+describe.each(globSync("*", { cwd: RELEASES }))("a node of %s", (release) => {
 	const lines = linesOf(release);
 
 	it("is understood and not penalized", () => {

@@ -87,7 +87,9 @@ describe("pauses", () => {
 	it("begin while a program with a given file name is running", () => {
 		const machine = machineProbes();
 		expect(machine.firstRunning([])).toBeUndefined();
-		expect(machine.firstRunning(["no-such-game", `${basename(process.execPath).toUpperCase()}.exe`])).toBe("NODE.exe");
+		expect(machine.firstRunning(["no-such-game", `${basename(process.execPath, ".exe").toUpperCase()}.exe`])).toBe(
+			"NODE.exe",
+		);
 		program = "game";
 		create().check();
 		expect(logged).toEqual(["pausing: game is running"]);

@@ -44,6 +44,7 @@ try {
 	await runTest("a clone is built", build);
 	await runTest("the archive runs with its own Node, and a double click asks for name and workers", archive);
 	if (failed === 0) {
+		await runTest("npm test passes", npmTest);
 		await runTest("npm start: twelve nodes and the page; Ctrl-C or closing the window stops them cleanly", cluster);
 		await runTest("test gives the right residue with each kernel", kernels);
 		await runTest("work resumes after its window was closed, despite a virus scanner, and its proof is valid", work);
@@ -97,6 +98,12 @@ async function build(): Promise<void> {
 	execFileSync("sh", ["-c", `tar c --null -T - | tar x -C "$0"`, clone], { cwd: ROOT, input: present.join("\0") });
 	const { status, stderr } = await machine.run([NPM, "run", "build"], { folder: CLONE });
 	check(status === 0, stderr.slice(-2_000));
+}
+
+async function npmTest(): Promise<string> {
+	const { status, stdout, stderr } = await machine.run([NPM, "test"], { folder: CLONE });
+	check(status === 0, stderr.slice(-8_000));
+	return /Tests +(.*)/.exec(stdout)![1]!;
 }
 
 async function archive(): Promise<void> {
