@@ -3,9 +3,15 @@
 import { globSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
-import { BaseSequencer, type TestSpecification } from "vitest/node";
+import { BaseSequencer, disableDefaultColors, type TestSpecification } from "vitest/node";
 
 const root = import.meta.dirname;
+
+// Vitest would write colour codes to files and pipes, too. The programs under test ignore an empty NO_COLOR.
+if (!process.stdout.isTTY) {
+	disableDefaultColors();
+	process.env["NO_COLOR"] ??= "";
+}
 
 /** These files use processes, sockets, browsers or real time (test/setup/kinds.test.ts). */
 const LIVE = ["test/**/*.live.test.ts"];

@@ -1,11 +1,10 @@
 // Runs when a user double-clicks `start` in an archive: asks once for the name on mersenne.org and
 // the number of workers, then does work for GIMPS in the folder `work` of the archive.
-import { spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { passSignals, ROOT } from "./runtime.js";
+import { ROOT, runProgram } from "./runtime.js";
 
 const folder = join(ROOT, "work");
 const answersFile = join(folder, "answers.json");
@@ -60,8 +59,4 @@ const args = [
 	workers,
 	...(hasAutoPrimeNet ? ["--primenet"] : []),
 ];
-const child = spawn(process.execPath, [join(ROOT, "bin", "gimps-node.js"), ...args], {
-	stdio: ["inherit", "inherit", "inherit", "ipc"],
-});
-passSignals(child);
-child.on("exit", (code) => void (process.exitCode = code ?? 1));
+runProgram(process.execPath, args);

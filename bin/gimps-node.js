@@ -4,4 +4,4 @@
 // missing.
 const cli = new URL("../dist/cli/main.js", import.meta.url);
 const isReady = Number.parseInt(process.versions.node, 10) >= 24 && process.getBuiltinModule("node:fs").existsSync(cli);
-await import(isReady ? cli.href : "./launch.js");
+void import(isReady ? cli.href : "./launch.js");

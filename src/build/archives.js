@@ -1,6 +1,7 @@
 // `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They
 // need no installation: each contains Node, the packages, the built program, and scripts to start
 // it.
+import { execFileSync } from "node:child_process";
 import {
 	chmodSync,
 	copyFileSync,
@@ -15,7 +16,7 @@ import {
 import { writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import yazl from "yazl";
-import { installRuntime, npmCi, pinnedNodes, ROOT, run } from "../../bin/runtime.js";
+import { installRuntime, npmCi, pinnedNodes, ROOT } from "../../bin/runtime.js";
 
 const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"));
 const FOLDER = join(ROOT, "archives");
@@ -69,7 +70,7 @@ for (const os of ["linux", "win32"]) {
 
 	const archive = `${staging}.${isWindows ? "zip" : "tar.gz"}`;
 	if (isWindows) await zip(staging, name, archive);
-	else run("tar", ["-C", FOLDER, "-czf", archive, name]);
+	else execFileSync("tar", ["-C", FOLDER, "-czf", archive, name]);
 	rmSync(staging, { recursive: true });
 	process.stdout.write(`${archive}\n`);
 }

@@ -1,17 +1,16 @@
 // Installs the packages and runs the steps of the build that are out of date, one on each core. Only
-// one build runs in a clone at a time. setup.js starts this file in the root of the clone.
+// one build runs in a clone at a time. clone.js starts this file in the root of the clone.
 //
 // With --cluster-first it sends its parent a message as soon as a cluster can start, and then builds
 // the rest without output. It stops when its parent disconnects, and the next build continues.
 // With --only=kernels,python it builds only these folders of dist/, and with --only= none.
 import { type ChildProcess, spawn } from "node:child_process";
-import { createHash } from "node:crypto";
 import { once } from "node:events";
-import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { availableParallelism, constants, getPriority, setPriority } from "node:os";
-import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { attempt } from "../common/attempt.ts";
+import { hashInputs, stampOf } from "../platform/build-stamp.ts";
 import { lockBuild } from "../platform/built-files.ts";
 import { type Step, STEPS } from "./steps.ts";
 
@@ -21,6 +20,8 @@ const { values: options } = parseArgs({
 const children = new Set<ChildProcess>();
 process.on("exit", () => children.forEach((child) => child.kill()));
 for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(event, () => process.exit(1));
+
+if (process.connected === false) process.exit(1);
 
 mkdirSync("dist", { recursive: true });
 await lockBuild(() => report("waiting for another build in this folder"));
@@ -94,10 +95,10 @@ async function runSteps(steps: readonly Step[], onStart?: (step: Step) => void):
 }
 
 async function runStep(step: Step): Promise<void> {
-	const hash = hashInputs(step);
-	rmSync(stampOf(step), { force: true });
+	const hash = hashInputs(step.inputs);
+	rmSync(stampOf(step.id), { force: true });
 	await runScript(step.command, `building ${step.title}`);
-	writeFileSync(stampOf(step), hash);
+	writeFileSync(stampOf(step.id), hash);
 }
 
 /** Its output goes to stderr, since stdout is for the program. A failure ends the build. */
@@ -112,28 +113,8 @@ async function runScript(command: readonly string[], activity: string): Promise<
 }
 
 function isUpToDate(step: Step): boolean {
-	const isComplete = [stampOf(step), ...step.outputs].every((path) => existsSync(path));
-	return isComplete && readFileSync(stampOf(step), "utf8") === hashInputs(step);
-}
-
-function stampOf({ id }: Step): string {
-	return `dist/.built-${id}`;
-}
-
-/** Returns the SHA-256 hash of the names and contents of all input files. */
-function hashInputs({ inputs }: Step): string {
-	const hash = createHash("sha256");
-	for (const file of inputs.flatMap(filesBelow)) hash.update(file).update("\0").update(readFileSync(file)).update("\0");
-	return hash.digest("hex");
-}
-
-function filesBelow(path: string): string[] {
-	if (!existsSync(path)) return [];
-	if (!statSync(path).isDirectory()) return [path];
-	return readdirSync(path, { recursive: true, withFileTypes: true })
-		.filter((entry) => entry.isFile())
-		.map((entry) => join(entry.parentPath, entry.name))
-		.sort();
+	const isComplete = [stampOf(step.id), ...step.outputs].every((path) => existsSync(path));
+	return isComplete && readFileSync(stampOf(step.id), "utf8") === hashInputs(step.inputs);
 }
 
 function report(line: string): void {

@@ -5,6 +5,7 @@
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { build } from "rolldown";
+import { VERSION } from "../platform/version.ts";
 import { licensesOf } from "../web/licenses.ts";
 
 /** The entry points of processes and threads, and files that are loaded by their URL. */
@@ -62,6 +63,12 @@ const stubStringWidth = {
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
+/** After `git pull`, package.json no longer has the version of the built code. */
+const fixVersion = {
+	name: "fix the version",
+	load: (id) => (id === resolve("src/platform/version.ts") ? `export const VERSION = "${VERSION}";` : undefined),
+};
+
 const nodeModules = new Set();
 for (const name of readdirSync("dist")) {
 	if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
@@ -105,6 +112,7 @@ function bundle(file, ...others) {
 				transform: (code, id) => preserveModuleUrl(code, relative(resolve("src", folder), id)),
 			},
 			stubStringWidth,
+			fixVersion,
 		],
 		output: {
 			dir: join("dist", folder),

@@ -2,6 +2,7 @@
 // it. Paths are relative to the root of the clone.
 import { isBuiltin } from "node:module";
 import { FACTOR_VARIANTS, isNative, LANE_VARIANTS, VARIANTS } from "../engine/kernel/variants.ts";
+import { SOURCES } from "../platform/build-stamp.ts";
 
 export interface Step {
 	/** Names the file in dist/ that records the inputs of the last successful run. */
@@ -18,7 +19,6 @@ export interface Step {
 	readonly canWait?: boolean;
 }
 
-const SOURCES = ["src", "package-lock.json"];
 const VITE = ["node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn"];
 
 const hasFfi = isBuiltin("node:ffi") || process.allowedNodeEnvironmentFlags.has("--experimental-ffi");

@@ -5,8 +5,10 @@
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
+import { IN_CLUSTER_VARIABLE } from "../daemon/config/options.ts";
 import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../daemon/config/reading.ts";
 import { flag } from "../daemon/config/values.ts";
+import { warnIfBuildIsStale } from "../platform/build-stamp.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { exitAfterCleanUp, installProcessHandlers } from "../platform/shutdown.ts";
 import { VERSION } from "../platform/version.ts";
@@ -27,6 +29,7 @@ const HELP_WORDS = ["--help", "-h", "help"];
 const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
 
 installProcessHandlers();
+if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();
 await bypassProxyForLocalhost();
 
 // 1. Find the command, and load its module.

@@ -1,4 +1,4 @@
-// The version of this package.
+// The version of this package. The build replaces this file with a constant.
 import { readFileSync } from "node:fs";
 
 const manifest: { readonly version: string } = JSON.parse(

@@ -2,7 +2,7 @@
 // such as "http.state.links[].key": "gives null | string". Unlike a check of assignability, comparing
 // two tables names each broken field, and allows new events and kinds. The table of the last release
 // is declarations.json. At each release it is updated with
-//   node src/build/setup.js node test/promises/declarations.ts > test/promises/declarations.json
+//   node test/promises/declarations.ts > test/promises/declarations.json
 import { join } from "node:path";
 import { API, type Checker, SignatureKind, SymbolFlags, type Type, TypeFlags } from "typescript/sync";
 

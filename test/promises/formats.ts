@@ -1,6 +1,6 @@
 // Runs the commands whose output other programs read, and lists the fields of each kind of line with
 // their types. The list of the last release is formats.json. At each release it is updated with
-//   node src/build/setup.js node test/promises/formats.ts > test/promises/formats.json
+//   node test/promises/formats.ts > test/promises/formats.json
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePorts } from "../helpers/ports.ts";

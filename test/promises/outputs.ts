@@ -1,7 +1,7 @@
 // Runs the released commands for real, and lists what a script can observe of each: its exit code,
 // and the fields of its output with their types. outputs.json has the list of the releases. This
 // prints it for the present version, or for another built clone:
-//   node src/build/setup.js node test/promises/outputs.ts [CLONE]
+//   node test/promises/outputs.ts [CLONE]
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { type DaemonProcess, ROOT } from "../helpers/daemon-process.ts";

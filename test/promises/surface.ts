@@ -1,7 +1,7 @@
 // Collects everything that other programs can rely on: commands, options and their values, HTTP
 // routes, log lines and metrics. The table of the last release is surface.json. At each release it
 // is updated with
-//   node src/build/setup.js node test/promises/surface.ts > test/promises/surface.json
+//   node test/promises/surface.ts > test/promises/surface.json
 import { pathToFileURL } from "node:url";
 import yargs from "yargs";
 import { loadCommands } from "../../src/cli/commands.ts";

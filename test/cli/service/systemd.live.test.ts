@@ -203,6 +203,6 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 		`: >/home/member/prpll/events; sed -i 's/"version": "[^"]*"/"version": "9.0.0"/' /opt/program/package.json`,
 	);
 	await eventually("cat /home/member/prpll/events").toBe(`saved ${CARD_EXPONENT}\nresumed ${CARD_EXPONENT}\n`);
-	expect(await outputOf("member", "gimps-node status --data-dir /disk/data --json")).toContain('"version":"9.0.0"');
+	await eventually(MEMBER_LOG).toContain("has been upgraded");
 	expect(await outputOf("root", "cat /disk/data/node-5001/identity.pem")).toBe(key);
 });

@@ -1,9 +1,8 @@
 // A command succeeds if the reader of its output ends early, as in `gimps-node status | head`.
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { copyFileSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { pathToFileURL } from "node:url";
 import { afterAll, expect, test } from "vitest";
-import { CLI, ROOT } from "../../helpers/daemon-process.ts";
+import { ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 
 const bed = new TestBed();
@@ -30,7 +29,7 @@ test("the script `start` of an archive does its work although nobody reads its o
 	for (const file of ["package.json", "bin/ask.js", "bin/runtime.js"]) {
 		copyFileSync(join(ROOT, file), join(archive, file));
 	}
-	writeFileSync(join(archive, "bin", "gimps-node.js"), `import ${JSON.stringify(pathToFileURL(CLI).href)};`);
+	symlinkSync(join(ROOT, "dist"), join(archive, "dist"));
 	writeFileSync(join(archive, "work", "worktodo.txt"), "Test=4423\n");
 	const start = bed.run([], {
 		program: [process.execPath, join(archive, "bin", "ask.js")],

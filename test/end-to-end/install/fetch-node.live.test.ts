@@ -30,7 +30,7 @@ const FIRST_START = `
 import { spawnSync } from "node:child_process";
 import { setTimeout } from "node:timers/promises";
 import { fetchNode } from "./bin/runtime.js";
-const node = fetchNode(() => {});
+const node = fetchNode();
 for (let i = 0; i < 20; i++, await setTimeout(50)) process.stdout.write(String(spawnSync(node).stdout));
 `;
 
@@ -40,7 +40,7 @@ function copyProgram(): {
 	readonly start: (env?: Readonly<Record<string, string>>) => DaemonProcess;
 } {
 	const root = bed.folder();
-	mkdirSync(join(root, "bin"));
+	for (const folder of ["bin", "src/build"]) mkdirSync(join(root, folder), { recursive: true });
 	for (const file of ["bin/runtime.js", "bin/runtimes.json", "package.json"]) {
 		copyFileSync(`${ROOT}${file}`, join(root, file));
 	}

@@ -1,8 +1,8 @@
 // The command gimps-node on an old Node: it runs the program with the Node that set-up has fetched,
 // and ends together with it.
-import { spawnSync } from "node:child_process";
-import { existsSync } from "node:fs";
 import { afterEach, expect, test } from "vitest";
+import { fetchedNode } from "../../../bin/runtime.js";
+import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
@@ -12,34 +12,10 @@ import { until } from "../../helpers/until.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-/**
- * The Node of this machine's login shell, not that of the test, and the Node that the launcher
- * would use there.
- */
-const shell = spawnSync(
-	"bash",
-	[
-		"-lc",
-		`node -e 'import("${ROOT}bin/runtime.js").then((r) => console.log(JSON.stringify([process.execPath, r.findNode()])))'`,
-	],
-	{
-		encoding: "utf8",
-		env: { HOME: process.env["HOME"] ?? "/", PATH: "/usr/local/bin:/usr/bin:/bin" },
-	},
-);
-const [oldNode, chosenNode]: [string?, (string | null)?] = JSON.parse(shell.stdout || "[]");
-
-function findSkipReason(): string | false {
-	if (oldNode === undefined) return "a login shell finds no Node here";
-	if (chosenNode === oldNode) return "the Node of a login shell is new enough here";
-	if (chosenNode === null) return "set-up has fetched no Node here";
-	return !existsSync(`${ROOT}dist/cli/main.js`) && "the command line is not built";
-}
-
-const skipReason = findSkipReason();
+const skipReason = !(HAS_OLD_NODE && fetchedNode()) && "set-up has fetched no Node here";
 if (skipReason !== false) process.stderr.write(`skipped: the launcher on an old Node, because ${skipReason}\n`);
 
-const program = [oldNode ?? "", `${ROOT}bin/gimps-node.js`] as const;
+const program = [OLD_NODE, `${ROOT}bin/gimps-node.js`] as const;
 
 async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	const port = String(await freePorts());
@@ -79,3 +55,22 @@ test.skipIf(skipReason !== false || !HAS_PROC)("a node ends if its launcher is k
 	await launcher.end("SIGKILL");
 	await until("no process is left", () => !pids.some(isAlive));
 });
+
+test.skipIf(skipReason !== false)(
+	"the launcher ends with its child, also if a supervisor's code runs in it",
+	async () => {
+		const agent = 'data:text/javascript,process.on("message", () => {})';
+		const launcher = bed.run(["--prot", "1"], { program: [OLD_NODE, "--import", agent, program[1]] });
+		expect((await launcher.ended).code).toBe(2);
+	},
+);
+
+test.skipIf(skipReason !== false)(
+	"a node stops cleanly when its supervisor closes the launcher's channel",
+	async () => {
+		const launcher = await bed.node([], { program });
+		launcher.child.disconnect();
+		expect(await launcher.ended).toEqual({ code: 0, signal: null });
+		expect(launcher.log.at(-1)?.msg).toBe("node stopped");
+	},
+);

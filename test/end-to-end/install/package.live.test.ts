@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterAll, expect, test } from "vitest";
 import { ROOT } from "../../helpers/daemon-process.ts";
+import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 
@@ -118,20 +119,11 @@ test.skipIf(skipReason !== undefined)("has no build tools and no install script"
 	expect(Object.keys(scripts).filter((name) => name.endsWith("install"))).toEqual([]);
 });
 
-/** The Node of the login shell, if it is too old. */
-const shell = spawnSync("bash", ["-lc", "node -p '[process.versions.node, process.execPath].join()'"], {
-	encoding: "utf8",
-	env: { HOME: process.env["HOME"] ?? "/", PATH: "/usr/local/bin:/usr/bin:/bin" },
-});
-const [oldVersion = "", oldNode = ""] = (shell.stdout ?? "").trim().split(",");
-const isOld = Number.parseInt(oldVersion, 10) < 24;
-if (!isOld) process.stderr.write("skipped: the package on an old Node, because a login shell finds none here\n");
-
-test.skipIf(skipReason !== undefined || !isOld)(
+test.skipIf(skipReason !== undefined || !HAS_OLD_NODE)(
 	"on an old Node fetches a newer one, and explains what to do if npm cannot",
 	async () => {
 		const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
-		const command = bed.run([], { program: [oldNode, program[1]], tied: false, env });
+		const command = bed.run([], { program: [OLD_NODE, program[1]], tied: false, env });
 		expect(await command.ended).toEqual({ code: 1, signal: null });
 		expect(command.stderr).toMatch(
 			/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
@@ -142,21 +134,21 @@ test.skipIf(skipReason !== undefined || !isOld)(
 	},
 );
 
-test.skipIf(skipReason !== undefined || !isOld).for([
+test.skipIf(skipReason !== undefined || !HAS_OLD_NODE).for([
 	["gimps-node", /^Error: gimps-node needs Node 24/m],
 	["gimps-node/engine", /^Error: gimps-node needs Node 24/m],
 	["gimps-node/protocol", /^$/],
 	["gimps-node/simulation", /^$/],
 ] as const)("on an old Node, %s loads or says which Node it needs", ([name, message]) => {
 	const args = ["--input-type=module", "--eval", `import "${name}"`];
-	expect(spawnSync(oldNode, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
+	expect(spawnSync(OLD_NODE, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
 });
 
-test.skipIf(skipReason !== undefined || !isOld).for([
+test.skipIf(skipReason !== undefined || !HAS_OLD_NODE).for([
 	["the README", examples[0]!],
 	["the simulation", examples.find((code) => code.includes("createNetwork"))!],
 ] as const)("on an old Node, the example of %s runs or says which Node it needs", ([, code]) => {
-	const { stderr } = spawnSync(oldNode, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
+	const { stderr } = spawnSync(OLD_NODE, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
 	expect(stderr).toMatch(/^$|\nError: gimps-node\S* needs Node 24/);
 });
 

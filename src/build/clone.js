@@ -1,0 +1,68 @@
+// Gives a clone a Node that is new enough, for the build and for all tools that npm runs.
+import { spawn } from "child_process";
+import fs from "fs";
+import { basename, delimiter, join, relative } from "path";
+import * as runtime from "../../bin/runtime.js";
+
+const BIN = join(runtime.ROOT, "node_modules", ".bin");
+const NPM_CHECK_INTERVAL_MS = 500;
+
+const firstCallers = callers(process.ppid).join();
+export const node = chooseNode();
+
+/** The user's own Node if it is new enough, and otherwise a pinned one. */
+function chooseNode() {
+	const fetched = runtime.fetchedNode();
+	if (runtime.findNode() !== fetched) return process.execPath;
+	const { version } = fetched ? runtime.probe(fetched) : {};
+	const isPinned = runtime.pinnedNodes().some((pinned) => pinned.version === version);
+	return isPinned ? fetched : runtime.fetchNode(version && fetched);
+}
+
+/** npm and npx look for commands in node_modules/.bin first, so a link there replaces an old Node. */
+export function linkNode() {
+	const PATH = process.env.PATH.split(delimiter)
+		.filter((folder) => basename(folder) !== ".bin")
+		.join(delimiter);
+	const { version } = runtime.probe("node", { ...process.env, PATH });
+	const link = join(BIN, runtime.IS_WINDOWS ? "node.cmd" : "node");
+	fs.mkdirSync(BIN, { recursive: true });
+	// The scripts use the shell's `exec`, so that npm's signals reach their command. cmd.exe lacks it.
+	if (runtime.IS_WINDOWS) fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
+	if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
+	else if (runtime.IS_WINDOWS) fs.writeFileSync(link, `@"%~dp0${relative(BIN, node)}" %*\r\n`);
+	else if (!fs.existsSync(link)) {
+		fs.symlinkSync(relative(fs.realpathSync(BIN), node), `${link}.${process.pid}`);
+		fs.renameSync(`${link}.${process.pid}`, link);
+	}
+}
+
+/** Runs build.ts, which ends with this process at the latest. Exits if the build fails. */
+export async function build(options) {
+	hangUpWithNpm();
+	const builder = spawn(node, ["src/build/build.ts", ...options], {
+		cwd: runtime.ROOT,
+		stdio: ["ignore", 2, 2, "ipc"],
+	});
+	const code = await new Promise((resolve) => builder.on("exit", resolve).on("message", () => resolve(0)));
+	linkNode();
+	if (code !== 0) process.exit(1);
+}
+
+/** npm passes a signal only to its shell, which ends without passing it on. */
+function hangUpWithNpm() {
+	if (process.env.npm_lifecycle_event === undefined) return;
+	setInterval(() => {
+		if (callers(process.ppid).join() !== firstCallers) process.kill(process.pid, "SIGHUP");
+	}, NPM_CHECK_INTERVAL_MS).unref();
+}
+
+/** A process and, where /proc shows them, its ancestors up to the npm that the user started. */
+function callers(pid) {
+	try {
+		if (!fs.readFileSync(`/proc/${pid}/environ`, "utf8").includes("npm_package_name=gimps-node\0")) return [pid];
+		return [pid, ...callers(/^PPid:\s*(\d+)/m.exec(fs.readFileSync(`/proc/${pid}/status`, "utf8"))[1])];
+	} catch {
+		return [pid];
+	}
+}

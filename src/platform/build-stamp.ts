@@ -1,0 +1,33 @@
+// Each step of the build records a hash of its inputs in dist/. The next build skips a step whose
+// inputs are the same, and the program of a clone can tell that it is older than its sources.
+import { createHash } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { attempt } from "../common/attempt.ts";
+
+const ROOT = fileURLToPath(new URL("../../", import.meta.url));
+export const SOURCES: readonly string[] = ["src", "package.json", "package-lock.json"];
+
+export function stampOf(step: string): string {
+	return `${ROOT}dist/.built-${step}`;
+}
+
+/** The SHA-256 hash of the names and contents of these files and folders, without hidden files. */
+export function hashInputs(inputs: readonly string[]): string {
+	const hash = createHash("sha256");
+	const add = (path: string, isFolder: boolean): void => {
+		if (!isFolder) return void hash.update(`\0${path}\0`).update(readFileSync(ROOT + path));
+		for (const entry of readdirSync(ROOT + path, { withFileTypes: true })) {
+			if (!entry.name.startsWith(".")) add(`${path}/${entry.name}`, entry.isDirectory());
+		}
+	};
+	for (const path of inputs) if (existsSync(ROOT + path)) add(path, statSync(ROOT + path).isDirectory());
+	return hash.digest("hex");
+}
+
+export function warnIfBuildIsStale(): void {
+	const isBuiltClone = import.meta.url.endsWith(".js") && existsSync(`${ROOT}src/build`);
+	if (isBuiltClone && attempt(() => readFileSync(stampOf("program"), "utf8") !== hashInputs(SOURCES), false)) {
+		process.stderr.write(`gimps-node: this build is older than its sources: run \`npm run build\` in ${ROOT}\n`);
+	}
+}

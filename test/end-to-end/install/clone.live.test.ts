@@ -1,0 +1,85 @@
+// What npm's scripts and the standard tools do in a clone.
+import { execFileSync, spawnSync } from "node:child_process";
+import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { transformSync } from "rolldown/utils";
+import { afterEach, expect, test } from "vitest";
+import manifest from "../../../package.json" with { type: "json" };
+import { ROOT } from "../../helpers/daemon-process.ts";
+import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
+import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+import { until } from "../../helpers/until.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+const ENTRY_POINTS = ["bin/gimps-node.js", "src/build/setup.js", "src/build/start.js"];
+
+function copyClone(): string {
+	const clone = bed.folder();
+	for (const name of ["bin", "src", "dist", "package.json", "package-lock.json", "tsconfig.json"]) {
+		cpSync(ROOT + name, join(clone, name), { recursive: true, filter: (path) => !path.endsWith(".building") });
+	}
+	for (const name of ["node_modules", ".runtime"])
+		if (existsSync(ROOT + name)) symlinkSync(ROOT + name, join(clone, name));
+	return clone;
+}
+
+test("after a pull, the old build keeps its version, and says that it is old", () => {
+	const clone = copyClone();
+	const run = () => spawnSync(process.execPath, [join(clone, "bin/gimps-node.js"), "--version"], { encoding: "utf8" });
+	writeFileSync(join(clone, "src/.DS_Store"), "");
+	expect(run().stderr).toBe("");
+	appendFileSync(join(clone, "src/cli/main.ts"), "\n");
+	expect(run().stderr).toMatch(/^gimps-node: this build is older than its sources: run `npm run build` in .*\n$/);
+	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
+	expect(run()).toMatchObject({ status: 0, stdout: `${manifest.version}\n` });
+});
+
+test("npm link builds", async () => {
+	const [clone, prefix] = [copyClone(), bed.folder()];
+	mkdirSync(join(prefix, "lib"));
+	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
+	const env = { npm_config_prefix: prefix };
+	const npm = bed.run(["link", "--offline", "--no-audit"], { program: ["npm"], cwd: clone, env, tied: false });
+	expect((await npm.ended).code, npm.stderr).toBe(0);
+	expect(execFileSync(join(prefix, "bin/gimps-node"), ["--version"], { encoding: "utf8" })).toBe("99.0.0\n");
+});
+
+test("npx runs tools with the fetched Node", async ({ skip }) => {
+	skip(!HAS_OLD_NODE || !process.execPath.startsWith(`${ROOT}.runtime`), "these tests do not run on a fetched Node");
+	const env = { PATH: `${dirname(OLD_NODE)}:/usr/bin:/bin` };
+	const npx = bed.run(["--offline", "vitest", "--version"], { program: ["npx"], cwd: ROOT, env, tied: false });
+	await npx.ended;
+	expect(npx.stdout).toContain(`node-${process.version}`);
+});
+
+test.for([
+	["its build", "src/build/bundle.js"],
+	["its command", "test/soak/soak.ts"],
+] as const)("SIGTERM to npm ends a script during %s", async ([, file], { skip }) => {
+	skip(!HAS_PROC, "there is no /proc");
+	const clone = copyClone();
+	mkdirSync(dirname(join(clone, file)), { recursive: true });
+	writeFileSync(join(clone, file), 'console.error("under way"); setTimeout(() => {}, 300_000);');
+	const npm = await bed.run(["run", "soak"], { program: ["npm"], cwd: clone, tied: false }).printed("under way");
+	const pids = descendants(npm.pid);
+	npm.child.kill("SIGTERM");
+	await until("no process is left", () => !pids.some(isAlive));
+});
+
+test.each([...ENTRY_POINTS, "bin/launch.js", "bin/runtime.js", "src/build/clone.js"])(
+	"Node 12 can parse %s",
+	(file) => {
+		const compile = (target: string) => transformSync(file, readFileSync(ROOT + file, "utf8"), { target });
+		expect(compile("es2019")).toMatchObject({ code: compile("esnext").code, errors: [], warnings: [] });
+	},
+);
+
+test.each(ENTRY_POINTS)("%s tells Node 12 in one line what it needs", (file) => {
+	const pretend = 'data:text/javascript,Object.defineProperty(process.versions, "node", { value: "12.22.9" })';
+	const { status, stderr } = spawnSync(process.execPath, ["--import", pretend, ROOT + file], { encoding: "utf8" });
+	expect(stderr).toMatch(/^gimps-node: Node 12.22.9 is too old.* install Node 24.*\n$/);
+	expect(status).toBe(1);
+});

@@ -1,0 +1,74 @@
+// An ordinary user with an old Node installs the package, starts a service with a real systemd, and
+// installs the next version while offline.
+import { execFileSync, spawnSync } from "node:child_process";
+import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { pinnedNodes } from "../../../bin/runtime.js";
+import manifest from "../../../package.json" with { type: "json" };
+import { ROOT } from "../../helpers/daemon-process.ts";
+import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
+import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine.ts";
+
+const NODE = { name: `node-linux-${process.arch}`, version: pinnedNodes()[0].version };
+const REGISTRY = "http://127.0.0.1:4873";
+
+test("a service runs the next version, with the Node that it has fetched", async ({ skip, onTestFinished }) => {
+	const reason = HAS_OLD_NODE ? systemdSkipReason() : "there is no old Node";
+	if (reason !== undefined) skip(reason);
+	const machine = new SystemdMachine();
+	onTestFinished(() => machine.close());
+	await machine.boot();
+	const files = join(machine.root, "var/tmp");
+	const packed = spawnSync("npm", ["pack", "--offline", "--silent", `${NODE.name}@${NODE.version}`], {
+		cwd: files,
+		encoding: "utf8",
+	});
+	skip(packed.status !== 0, "npm's cache has no Node");
+	const versions = { [NODE.version]: { ...NODE, dist: { tarball: `${REGISTRY}/${packed.stdout.trim()}` } } };
+	writeFileSync(join(files, NODE.name), JSON.stringify({ name: NODE.name, versions }));
+	for (const path of ["bin/node", "bin/npm", "lib/node_modules/npm"]) {
+		cpSync(join(OLD_NODE, "../..", path), join(files, path), { recursive: true, verbatimSymlinks: true });
+	}
+	for (const version of ["98.0.0", "99.0.0"]) pack(files, version);
+	await machine.run(
+		"root",
+		"chmod -R a+rX /var/tmp; systemd-run --unit=registry python3 -m http.server -b 127.0.0.1 -d /var/tmp 4873",
+	);
+
+	const run = async (script: string): Promise<string> => {
+		const { code, out } = await machine.run(
+			"member",
+			`export PATH=~/.local/bin:/var/tmp/bin:/usr/bin npm_config_registry=${REGISTRY}; ${script}`,
+		);
+		expect(code, out).toBe(0);
+		return out;
+	};
+	const install = (version: string) =>
+		run(`npm install --global --offline --no-audit --prefix ~/.local /var/tmp/${version}.tgz`);
+	const eventually = (script: string) => expect.poll(() => run(script), { interval: 1_000 });
+	await install("98.0.0");
+	expect(await run("echo Test=4253 >worktodo.txt; gimps-node work --nice 0 --service")).toContain("fetching");
+	await eventually("cat results.json.txt").toContain('"version":"98.0.0"');
+
+	await machine.run("root", "systemctl stop registry");
+	await install("99.0.0");
+	expect(await run("gimps-node --version")).toBe("99.0.0\n");
+	await eventually("cat .local/state/gimps-node/*.json").toContain("99.0.0");
+	await run("echo Test=4423 >worktodo.txt");
+	await eventually("grep 4423 results.json.txt").toContain('"version":"99.0.0"');
+});
+
+/** Packs this build under another version. `work` needs none of the dependencies. */
+function pack(folder: string, version: string): void {
+	const content = join(folder, "package");
+	for (const name of ["bin", "dist"]) cpSync(ROOT + name, join(content, name), { recursive: true });
+	for (const file of globSync(`${content}/dist/cli/*.js`)) {
+		writeFileSync(file, readFileSync(file, "utf8").replaceAll(`"${manifest.version}"`, `"${version}"`));
+	}
+	writeFileSync(
+		join(content, "package.json"),
+		JSON.stringify({ ...manifest, version, dependencies: {}, optionalDependencies: {} }),
+	);
+	execFileSync("tar", ["cf", `${version}.tgz`, "package"], { cwd: folder });
+}
