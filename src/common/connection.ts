@@ -1,4 +1,4 @@
-// The types that the network layer (src/net) and the protocol (src/protocol) share, since neither
+// What the network layer (src/net) and the protocol (src/protocol) share, since neither
 // imports from the other.
 
 /** What is known about a connection when it opens. */
@@ -53,3 +53,12 @@ export type LinkInfo = ConnectionInfo & { readonly link: number; readonly loopba
  * it answered a PING in afterMs.
  */
 export type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
+
+/** The reason for the end of a link whose other end has said that it has no room for it. */
+export const PEER_IS_FULL = "the peer is full";
+
+/**
+ * How long a line may take while its bytes keep arriving. That is enough for the longest one if
+ * eight links share 32 kbit/s.
+ */
+export const SLOW_LINE_TIMEOUT_MS = 180_000;

@@ -1,20 +1,22 @@
 // The transport has a limited number of slots for inbound links. When another node connects and no
 // slot is free, this file decides which link is closed ("evicted") for it, or refuses it. The aim
 // is that an attacker cannot push out the honest peers. The rules resemble those of Bitcoin Core:
-// - Each source (an IPv4 address or IPv6 /64) and each network (a /24 or /48) has a limit. The
-//   network with the most links loses one first.
+// - Each source (an IPv4 address or IPv6 /64) and each public network (a /24 or /48) has a limit.
+//   The network with the most links loses one first.
 // - A new link has a few seconds to send its first message. Within a network, links that are still
 //   "silent" after that are evicted first.
 // - Some links are protected: the most recently useful, the fastest, and about half of the rest,
 //   preferring the oldest of each network.
+// - A source that was evicted cannot evict another at once (greylist.ts).
 // Visitors (browsers) come in crowds, which changes two rules:
 // - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to
 //   them, and they do not count towards those limits.
 // - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or
 //   a crowd that is too large would keep evicting itself.
-import { networkOf, sourceOf } from "../common/address.ts";
+import { networkOf, reachOf, sourceOf } from "../common/address.ts";
 import type { ConnectionInfo, Credit } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
+import { Greylist } from "./greylist.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "./limits.ts";
 
 interface Slot {
@@ -52,6 +54,7 @@ export class ConnectionSlots {
 	/** The oldest link first. */
 	readonly #slots = new Map<number, Slot>();
 	readonly #silent: PendingConnections<number>;
+	readonly #greylist = new Greylist();
 
 	constructor(limits: TransportLimits) {
 		this.#limits = limits;
@@ -74,20 +77,24 @@ export class ConnectionSlots {
 		const sameSource = sameNetwork.filter(({ source }) => source === newcomer.source);
 		const isLimited = isInRoom !== true && !isExempt(host, this.#limits);
 		if (isLimited && sameSource.length >= linksPerSource) return { refusal: "too many links of one address" };
-		const isNetworkFull = isLimited && sameNetwork.length >= linksPerNetwork;
+		const isNetworkFull = isLimited && reachOf(host) !== "private" && sameNetwork.length >= linksPerNetwork;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
-		const candidates =
-			isVisitor === true
-				? evictableForVisitor(isNetworkFull ? sameNetwork : all, newcomer, nowMs)
-				: evictable(isNetworkFull ? sameNetwork : all, newcomer, isNetworkFull ? "source" : "network", nowMs);
+		const rivals = isNetworkFull ? sameNetwork : all;
+		const mustYield = isVisitor === true || (isLimited && this.#greylist.defers(newcomer.source, nowMs));
+		const grouping = isNetworkFull ? "source" : "network";
+		const candidates = mustYield
+			? evictableForFairness(rivals, newcomer, nowMs)
+			: evictable(rivals, newcomer, grouping, nowMs);
 		const newest = candidates.toReversed().slice(0, MAX_CANDIDATES);
-		const evicted = newest[Math.floor(Math.random() * newest.length)]?.link;
+		const evicted = newest[Math.floor(Math.random() * newest.length)];
 		if (evicted === undefined) {
 			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
 		}
-		this.remove(evicted);
-		return { evicted };
+		this.remove(evicted.link);
+		// A silent link has not been introduced to other nodes, so its source has nowhere else to go.
+		if (!evicted.isSilent) this.#greylist.add(evicted.source, nowMs);
+		return { evicted: evicted.link };
 	}
 
 	/**
@@ -143,10 +150,10 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 }
 
 /**
- * Returns the links that a visitor may evict: silent ones, or those of a network or source that
- * would still have no fewer links than the visitor's.
+ * Returns the silent links, or else those of a network or source that would still have no fewer
+ * links than the newcomer's.
  */
-function evictableForVisitor(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
+function evictableForFairness(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
 	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));
 	if (overdue.length > 0) return overdue;
 	const ofLargerGroups = (among: readonly Slot[], grouping: Grouping): Slot[] => {

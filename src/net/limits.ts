@@ -48,7 +48,8 @@ export const DEFAULT_LIMITS = {
 	/** Inbound links from one address, which a whole household may share. */
 	linksPerSource: 8,
 	/**
-	 * Inbound links from one IPv4 /24 or IPv6 /48. Even three such networks cannot take all links.
+	 * Inbound links from one public IPv4 /24 or IPv6 /48. Even three such networks cannot take all
+	 * links.
 	 */
 	linksPerNetwork: 28,
 	/**

@@ -3,7 +3,7 @@
 // decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
 // line once it has begun to close, and leaves no timer or socket behind.
 import type { Duplex } from "node:stream";
-import type { ConnectionInfo, LinkInfo } from "../common/connection.ts";
+import { type ConnectionInfo, type LinkInfo, PEER_IS_FULL } from "../common/connection.ts";
 import { MAX_DISCARDED_BYTES, MAX_CHUNK_BYTES, type TransportLimits } from "./limits.ts";
 import { HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES, ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { SendQueue, type OutboundLine, type Traffic } from "./send-queue.ts";
@@ -24,10 +24,30 @@ interface LinkDependencies {
 	readonly traffic: Traffic;
 }
 
+interface LinkEvents extends LineSplitterSink {
+	/** Another part of a long line has arrived. */
+	receiving(): void;
+	closed(reason: string): void;
+}
+
+/**
+ * The last bytes on a connection for which a node has no room. They have no newline, so a peer that
+ * does not know them sees a line that was cut off.
+ */
+const FULL_BYTES = Buffer.from("full");
+/** A long line counts as arriving each time this much more of it is there. A mere trickle does not. */
+const PROGRESS_BYTES = 512;
+
+/** Call this just before the stream is destroyed. If the bytes are lost, the peer merely asks again. */
+export function sayFull(stream: Duplex, { isVisitor }: ConnectionInfo): void {
+	if (isVisitor !== true && stream.writable) stream.on("error", () => {}).write(FULL_BYTES);
+}
+
 export class Link implements Reader {
 	readonly info: LinkInfo;
 	readonly sendQueue: SendQueue;
 	readonly #dependencies: LinkDependencies;
+	readonly #events: LinkEvents;
 	readonly #socket: Duplex;
 	readonly #splitter: LineSplitter;
 	/**
@@ -36,6 +56,8 @@ export class Link implements Reader {
 	#closeReason: string | undefined;
 	#flushTimer: NodeJS.Timeout | undefined;
 	#discardedBytes = 0;
+	/** What has arrived since the last newline or report of progress. */
+	#unreportedBytes = 0;
 	/** Everything that the peer sent, if it never sent a newline. Set when the link closes. */
 	rest = "";
 	// For the read scheduler: see its interface Reader.
@@ -43,14 +65,10 @@ export class Link implements Reader {
 	virtualTimeMs = 0;
 	heavyUntilMs = 0;
 
-	constructor(
-		info: LinkInfo,
-		socket: Duplex,
-		dependencies: LinkDependencies,
-		events: LineSplitterSink & { closed(reason: string): void },
-	) {
+	constructor(info: LinkInfo, socket: Duplex, dependencies: LinkDependencies, events: LinkEvents) {
 		this.info = info;
 		this.#socket = socket;
+		this.#events = events;
 		this.#dependencies = dependencies;
 		const { limits, scheduler, traffic } = dependencies;
 		this.#splitter = new LineSplitter(Math.min(limits.untrustedLineLimitBytes, limits.lineLimitBytes), events);
@@ -95,6 +113,12 @@ export class Link implements Reader {
 		this.#socket.destroy();
 	}
 
+	/** Closes the connection at once, to make room for another. */
+	evict(reason: string): void {
+		sayFull(this.#socket, this.info);
+		this.destroy(reason);
+	}
+
 	readLine(): boolean {
 		return this.#splitter.take() || this.#feedSplitter();
 	}
@@ -112,7 +136,15 @@ export class Link implements Reader {
 			return false;
 		}
 		this.#splitter.feed(chunk);
+		this.#reportProgress(chunk);
 		return true;
+	}
+
+	#reportProgress(chunk: Buffer): void {
+		this.#unreportedBytes = chunk.includes("\n") ? 0 : this.#unreportedBytes + chunk.length;
+		if (this.#unreportedBytes < PROGRESS_BYTES) return;
+		this.#unreportedBytes = 0;
+		this.#events.receiving();
 	}
 
 	/**
@@ -142,10 +174,11 @@ export class Link implements Reader {
 
 	/** The first step of every way of closing. May be called repeatedly. */
 	#stopReading(reason: string): void {
-		this.#closeReason ??= reason;
-		this.#dependencies.scheduler.remove(this);
 		const { rest } = this.#splitter;
-		if (rest.length === this.bytesRead) this.rest ||= rest.toString();
+		const isPeerFull = FULL_BYTES.equals(rest);
+		this.#closeReason ??= isPeerFull ? PEER_IS_FULL : reason;
+		this.#dependencies.scheduler.remove(this);
+		if (!isPeerFull && rest.length === this.bytesRead) this.rest ||= rest.toString();
 		this.#splitter.close();
 	}
 }

@@ -4,6 +4,7 @@
 // bounded.
 import type { Duplex } from "node:stream";
 import { stringify } from "ndjson";
+import { SLOW_LINE_TIMEOUT_MS } from "../common/connection.ts";
 import { QUEUED_LINE_OVERHEAD_BYTES, type TransportLimits, WRITE_BATCH_BYTES } from "./limits.ts";
 
 /** A message as a line of JSON. It is serialised once, however many links it is sent to. */
@@ -50,6 +51,7 @@ export class SendQueue {
 	#isFlushing = false;
 	#isFinishing = false;
 	#isClosed = false;
+	#hasPacedSender = false;
 	#drainTimer: NodeJS.Timeout | undefined;
 	#drainCallbacks: (() => void)[] = [];
 
@@ -72,8 +74,13 @@ export class SendQueue {
 		this.#scheduleFlush();
 	}
 
-	/** Calls back once, asynchronously, when the queue is empty. Never calls back after close(). */
+	/**
+	 * Calls back once, asynchronously, when the queue is empty. Never calls back after close(). A
+	 * sender that waits like this adapts to a slow peer, and keeps the buffer of the operating system
+	 * full. So from now on a write may take longer.
+	 */
 	onceDrained(callback: () => void): void {
+		this.#hasPacedSender = true;
 		this.#drainCallbacks.push(callback);
 		this.#scheduleFlush();
 	}
@@ -143,11 +150,12 @@ export class SendQueue {
 	 * suspended, the peer may have read everything meanwhile.
 	 */
 	#startDrainTimer(): void {
+		const timeoutMs = this.#hasPacedSender ? SLOW_LINE_TIMEOUT_MS : this.#limits.drainTimeoutMs;
 		const timer = setTimeout(() => {
 			setImmediate(() => {
 				if (this.#drainTimer === timer && !this.#isClosed) this.#onStalled();
 			});
-		}, this.#limits.drainTimeoutMs);
+		}, timeoutMs);
 		this.#drainTimer = timer;
 	}
 

@@ -10,7 +10,7 @@ import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { DEFAULT_LIMITS, MEMBER_LIMITS, type TransportLimits } from "./limits.ts";
-import { type Connection, Link } from "./link.ts";
+import { type Connection, Link, sayFull } from "./link.ts";
 import { type ConnectorDependencies, Tcp } from "./tcp.ts";
 import type { NetworkKey } from "./network-key.ts";
 import { outboundLine, type Traffic } from "./send-queue.ts";
@@ -39,6 +39,8 @@ interface TransportEvents extends Pick<ConnectorDependencies, "dialFailed" | "re
 	opened(info: LinkInfo): void;
 	/** One complete line without its end. The string may share the memory of the received chunk. */
 	line(link: number, line: string): void;
+	/** Another part of a long line has arrived. */
+	receiving?(link: number): void;
 	/** "line-too-long" ends the link; after "invalid-utf8" the next line follows. */
 	fault(link: number, code: ByteFault): void;
 	/** Called before closed() if the peer sent some text but never a newline. rest is that text. */
@@ -206,8 +208,11 @@ export class Transport {
 		// dial() has already checked that there is room.
 		if (connection.direction === "dialled") return this.#open(connection);
 		const { refusal, evicted } = this.#slots.makeRoom(connection, this.#inboundSlotCount, performance.now());
-		if (refusal !== undefined) return this.#refuse(connection, refusal);
-		if (evicted !== undefined) this.#links.get(evicted)?.destroy("gives way to a newcomer");
+		if (refusal !== undefined) {
+			sayFull(connection.stream, connection);
+			return this.#refuse(connection, refusal);
+		}
+		if (evicted !== undefined) this.#links.get(evicted)?.evict("gives way to a newcomer");
 		this.#open(connection);
 	}
 
@@ -222,6 +227,7 @@ export class Transport {
 		const dependencies = { limits: this.#limits, scheduler: this.#scheduler, traffic: this.#traffic };
 		const link: Link = new Link(info, stream, dependencies, {
 			line: (text) => this.#events.line(info.link, text),
+			receiving: () => this.#events.receiving?.(info.link),
 			fault: (code) => {
 				this.#events.fault(info.link, code);
 				if (code === "line-too-long") link.destroy(code);

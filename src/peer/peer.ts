@@ -17,7 +17,10 @@ import { LinkConditioner } from "./link-conditioner.ts";
 import type { SystemClock } from "./system-clock.ts";
 
 /** The inputs that the peer produces. A "link" is one connection. */
-type PeerInput = Extract<NodeInput, { readonly type: "opened" | "received" | "closed" | "dial-failed" | "timer" }>;
+type PeerInput = Extract<
+	NodeInput,
+	{ readonly type: "opened" | "receiving" | "received" | "closed" | "dial-failed" | "timer" }
+>;
 
 export interface PeerDependencies<Input, Output extends AnyOutput> {
 	readonly core: StateMachine<Input | PeerInput, Output> & { status(): ProtocolStatus };
@@ -72,6 +75,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 		opened: (opened) => feed({ type: "opened", opened }),
 		dialFailed: (address, reason) => feed({ type: "dial-failed", address, reason }),
 		line: onLine,
+		receiving: (link) => feed({ type: "receiving", link }),
 		fault: (link, code) => feed({ type: "received", link, received: { kind: "fault", fault: { code } } }),
 		closed: (link, reason) => {
 			observer?.onLinkClosed();

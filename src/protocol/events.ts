@@ -77,6 +77,8 @@ export type NodeInput =
 	| { readonly type: "addresses-found"; readonly addresses: readonly string[]; readonly isBack: boolean }
 	/** Replaces the option `advertise`. */
 	| { readonly type: "address-changed"; readonly address: string }
+	/** Another part of a long line has arrived. */
+	| { readonly type: "receiving"; readonly link: number }
 	| { readonly type: "received"; readonly link: number; readonly received: Received }
 	| { readonly type: "closed"; readonly link: number; readonly reason: string }
 	/** Answers "verify". */

@@ -130,6 +130,8 @@ export class Node {
 				if (link === undefined) return;
 				return awake ? this.#onReceived(now, link, input.received) : this.#holdGreeting(link, input.received);
 			}
+			case "receiving":
+				return awake ? this.links.onReceiving(now, this.links.get(input.link)) : undefined;
 			case "dial-failed":
 				return this.links.onDialFailed(now, input.address, input.reason);
 			case "addresses-found":
@@ -427,7 +429,11 @@ export class Node {
 			peer !== null && this.base.peers.has(peer) && this.links.allTo(peer).length === 1;
 		if (routine === "evict") this.links.evict(now, (link) => isUsers && isLastOfPeer(link));
 		else if (routine === "catchUp") this.#catchUp(now);
-		else if (routine === "ping" && !this.#isRespondInCharge) this.#finds.settleContested(now);
+		else if (routine === "ping" && !this.#isRespondInCharge) {
+			this.#finds.settleContested(now);
+			// A user's function decides for itself what is passed on.
+			if (respond === undefined) this.#outbox.spreadLargest();
+		}
 	}
 
 	/** Runs every 30 s by default. */

@@ -6,7 +6,7 @@
 // for 2^2 - 1.
 import { isKnownMersenne } from "../common/known-primes.ts";
 import type { SharedPayload } from "./messages/shared.ts";
-import { CATCH_UP_INTERVAL_MS } from "./base/limits.ts";
+import { CATCH_UP_INTERVAL_MS, PRIME_TTL } from "./base/limits.ts";
 import type { Message, Prime } from "./base/messages.ts";
 import type { BaseNode } from "./base/node.ts";
 import type { NodeOptions, NodeOutput, Recipient } from "./events.ts";
@@ -31,8 +31,8 @@ interface OutboxDependencies {
 /** A peer counts as new for this long after its link opened. */
 const NEW_PEER_MS = 2 * CATCH_UP_INTERVAL_MS;
 
-/** By default only a member of a private network has more peers than this. */
-const LARGE_FLEET_PEERS = 128;
+/** Multiplying by it scatters consecutive ids (Knuth's multiplicative hash). */
+const GOLDEN_RATIO_32 = 0x9e37_79b1;
 
 export class Outbox {
 	readonly #options: NodeOptions;
@@ -91,6 +91,8 @@ export class Outbox {
 
 	/** Peers that have not proved a key get the PRIME without its signature. */
 	#sendPrime(links: readonly PeerLink[], message: PrimeMessage): void {
+		const { exponent } = this.#dependencies.base.primes.largest;
+		if (message.data >= exponent) for (const link of links) link.largestOffered = message;
 		const keyless = isSigned(message) ? links.filter(({ provedKey }) => provedKey === null) : [];
 		const others = links.filter((link) => !keyless.includes(link));
 		const recipientOf = ({ recipient }: PeerLink): Recipient => recipient;
@@ -147,6 +149,23 @@ export class Outbox {
 		}
 	}
 
+	/**
+	 * Sends the largest prime once to each peer with a key that may lack it, because the flood ended
+	 * before it or the network was split. A user who has lowered the ttl wants to see it end.
+	 */
+	spreadLargest(): void {
+		const { base, links } = this.#dependencies;
+		const { message } = base.primes.largest;
+		if (message === null || this.#options.primeTtl < PRIME_TTL) return;
+		for (const peer of base.peers.values()) {
+			const link = links.linkTo(peer.id);
+			if (link === undefined || link.provedKey === null || base.hasLargest(peer)) continue;
+			const offered = link.largestOffered;
+			const wasOffered = offered?.data === message.data && offered.msg_originator === message.msg_originator;
+			if (!wasOffered && peer.id !== message.msg_originator) this.#replay(link, message);
+		}
+	}
+
 	// Introductions
 
 	/**
@@ -197,16 +216,17 @@ export class Outbox {
 
 	/**
 	 * Up to MAX_INTRODUCTIONS introductions of the other connected peers, except those that this peer
-	 * forwarded itself. The oldest peers come first, but not in a large fleet, all of whose jobs would
-	 * then dial the same few.
+	 * forwarded itself. If there are more, each peer gets another selection, or all would dial the
+	 * same few.
 	 */
 	#introductionsFor(peer: number): Prime[] {
 		const messages = this.#dependencies.base.peers
 			.linked({ except: [peer] })
 			.flatMap((id) => this.introductions.get(id) ?? []);
 		const candidates = messages.filter((message) => message.msg_forwarder !== peer);
-		const start = candidates.length > LARGE_FLEET_PEERS ? Math.abs(peer) % (candidates.length - MAX_INTRODUCTIONS) : 0;
-		return candidates.slice(start, start + MAX_INTRODUCTIONS);
+		if (candidates.length <= MAX_INTRODUCTIONS) return candidates;
+		const start = (Math.imul(peer, GOLDEN_RATIO_32) >>> 0) % candidates.length;
+		return [...candidates.slice(start), ...candidates].slice(0, MAX_INTRODUCTIONS);
 	}
 
 	/** Sends a stored PRIME with ttl 0, so that it is not forwarded. */

@@ -162,12 +162,13 @@ export class BaseNode {
 	 * because the flood ends after three hops.
 	 */
 	#catchUp(): void {
-		const others = [...this.peers.values()].filter((peer) => peer.isLinked && !this.#hasLargest(peer));
+		const others = [...this.peers.values()].filter((peer) => peer.isLinked && !this.hasLargest(peer));
 		const peer = others[Math.floor(this.#dependencies.random() * others.length)];
 		if (peer !== undefined) this.#sendLargest(peer.id);
 	}
 
-	#hasLargest({ largestSent }: Peer): boolean {
+	/** Whether the peer has sent this node's largest prime, with the same finder. */
+	hasLargest({ largestSent }: Peer): boolean {
 		const { exponent, finder } = this.primes.largest;
 		return largestSent?.data === exponent && largestSent.msg_originator === finder;
 	}
@@ -275,7 +276,7 @@ export class BaseNode {
 		const peer = this.peers.get(id);
 		if (peer === undefined) return;
 		peer.isLinked = isLinked;
-		if (isLinked && !this.#hasLargest(peer)) this.#sendLargest(id);
+		if (isLinked && !this.hasLargest(peer)) this.#sendLargest(id);
 	}
 
 	/** Sends the largest prime: the original message with ttl 0, so that it is not forwarded. */

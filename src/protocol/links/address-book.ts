@@ -22,6 +22,11 @@ import { TcpAddresses } from "./tcp-addresses.ts";
 /** Whether there is a link to the node with this id, or to the DHT node with this address. */
 type IsLinked = (id: number | null, address: string) => boolean;
 
+/** With links to this many peers, a node leaves those alone that are full. */
+const ENOUGH_PEERS = 3;
+/** A restart dials stored addresses without the limit for unproven ones, so few of those are stored. */
+const MAX_STORED_UNPROVEN = 16;
+
 export class AddressBook {
 	readonly tcp: TcpAddresses;
 	readonly dht: DhtAddresses;
@@ -38,12 +43,13 @@ export class AddressBook {
 	}
 
 	/** Returns the addresses to dial now, and marks them as being dialled. */
-	takeDueAddresses(now: number, isLinked: IsLinked): string[] {
+	takeDueAddresses(now: number, isLinked: IsLinked, linkedPeers = 0): string[] {
 		if (now < this.nextDueAt) return [];
 		// Addresses that are passed over are all reconsidered at the next full second, instead of at
 		// hundreds of different times.
 		const retryAt = (Math.floor(now / 1_000) + 1) * 1_000;
-		const tcp = this.tcp.takeDue(now, retryAt, this.#wantedTcpLinks(isLinked), isLinked);
+		const hasEnoughPeers = linkedPeers >= Math.min(ENOUGH_PEERS, Math.max(1, this.#targetTcpLinks));
+		const tcp = this.tcp.takeDue(now, retryAt, this.#wantedTcpLinks(isLinked), isLinked, hasEnoughPeers);
 		return [...tcp, ...this.dht.takeDue(now, retryAt, (address) => isLinked(null, address))];
 	}
 
@@ -145,15 +151,18 @@ export class AddressBook {
 	}
 
 	/**
-	 * The TCP addresses to store for a restart: those that answered in this run, or in an earlier one
-	 * if none did, as without a network. Host names from internet peers are left out, because they
-	 * may soon point elsewhere.
+	 * The TCP addresses to store for a restart: those that answered in this run, and those of the latest
+	 * peers that dialled this node. If there are none, as without a network, those of the earlier run
+	 * remain. Host names from internet peers are left out, because they may soon point elsewhere.
 	 */
 	addressesToStore(): { readonly address: string; readonly id: number }[] {
 		const entries = [...this.tcp.entries.values()];
-		const wanted = entries.some(({ contact }) => contact === "answered") ? "answered" : "outdated";
-		return entries
-			.filter(({ contact }) => contact === wanted)
+		const answered = entries.filter(({ contact }) => contact === "answered");
+		const answeredIds = new Set(answered.map(({ id }) => id));
+		const inbound = entries.filter(({ id, linkedAt }) => linkedAt > -Infinity && !answeredIds.has(id));
+		const met = [...answered, ...inbound.sort((a, b) => b.linkedAt - a.linkedAt).slice(0, MAX_STORED_UNPROVEN)];
+		const wanted = met.length > 0 ? met : entries.filter(({ contact }) => contact === "outdated");
+		return wanted
 			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))
 			.flatMap(({ address, id }) => (id === null ? [] : { address, id }));
 	}

@@ -10,6 +10,7 @@
 // 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts),
 //    or is a second link to the same node (duplicate-links.ts).
 import { formatAddress, isLoopback, keyOfAddress, parseAddress } from "../../common/address.ts";
+import { PEER_IS_FULL, SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
 import {
@@ -115,7 +116,7 @@ export class Links extends Map<number, PeerLink> {
 		const isUnwanted = (id: number | null, address: string): boolean =>
 			this.#isLinked(id, address) ||
 			(this.#isRespondInCharge && !this.#base.peers.has(id ?? parseAddress(address)?.port ?? 0));
-		for (const address of this.addressBook.takeDueAddresses(now, isUnwanted)) {
+		for (const address of this.addressBook.takeDueAddresses(now, isUnwanted, this.#duplicates.active.size)) {
 			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
 		}
 	}
@@ -154,6 +155,7 @@ export class Links extends Map<number, PeerLink> {
 		else if (sender !== link.peer) this.penalise(now, link, { code: "wrong-forwarder", forwarder: sender });
 		if (sender !== link.peer) return false;
 		link.markSeen(now);
+		link.lastMessageAt = now;
 		this.#duplicates.onMessage(now, link);
 		// Only nodes that take part in the shared search send HAVE. They all have keys, so this is the
 		// moment to ask for a proof.
@@ -164,6 +166,13 @@ export class Links extends Map<number, PeerLink> {
 			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
 		}
 		return true;
+	}
+
+	/** On a slow link, PINGs wait behind a long line, so its parts are signs of life for a while. */
+	onReceiving(now: number, link: PeerLink | undefined): void {
+		if (link === undefined || link.peer === null || now - link.lastMessageAt > SLOW_LINE_TIMEOUT_MS) return;
+		link.markSeen(now);
+		this.#base.peers.get(link.peer)?.markSeen(now);
 	}
 
 	/**
@@ -350,6 +359,7 @@ export class Links extends Map<number, PeerLink> {
 		const { link: linkNumber, address } = link.opened;
 		this.delete(linkNumber);
 		link.isOpen = false;
+		if (reason === PEER_IS_FULL && link.redialAddress !== null) this.addressBook.tcp.onFull(now, link.redialAddress);
 		const isFirstFailure = link.redialAddress !== null && this.#reportLost(now, link.redialAddress);
 		if (link.peer === null) {
 			// A configured peer that accepts the connection but sends no valid message is reported like

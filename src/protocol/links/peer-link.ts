@@ -3,6 +3,7 @@
 // decisions.
 import { addressOfKey, parseAddress } from "../../common/address.ts";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
+import type { Prime } from "../base/messages.ts";
 import { Liveness } from "../base/peers.ts";
 import type { LinkOpened, Recipient, LinkPath } from "../events.ts";
 import { FIRST_MESSAGE_TIMEOUT_MS } from "../limits.ts";
@@ -42,9 +43,13 @@ export class PeerLink extends Liveness {
 	faults = 0;
 	/** The shortest time in which the peer has answered a PING; infinity before the first answer. */
 	roundTripMs = Infinity;
+	/** When the latest valid message arrived. */
+	lastMessageAt = -Infinity;
 	pingedAt: number | null = null;
 	/** The exponent of the largest known Mersenne prime that this node has forwarded on the link. */
 	largestForwarded = 2;
+	/** The latest PRIME that this node has sent on the link and that was not below its largest prime. */
+	largestOffered: Prime | null = null;
 	/** By exponent: the finder of a contested prime whose PRIME this node has sent on the link. */
 	findersSent: Map<number, number> | null = null;
 	readonly #buckets = new Map<MessageType | "forward", TokenBucket>();

@@ -7,7 +7,7 @@
 //   node answers.
 // The first nodes that a node learns of are its neighbours' neighbours, among which messages do not
 // spread far. So a node with enough links still replaces its oldest learned link with a random new
-// one from time to time. This is called "rotation".
+// one a few times after its start. This is called "rotation".
 import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
 
@@ -34,11 +34,13 @@ export const MAX_FAILURES = 4;
  * after a pause of the same length.
  */
 export const GIVE_UP_MS = 600_000;
-/**
- * The interval between rotations starts here and doubles each time, so most of them happen while a
- * network forms.
- */
+/** The interval between rotations starts here and doubles each time. */
 const FIRST_ROTATION_INTERVAL_MS = 2_000;
+/** Rotations end this long after the first one, so that the links of a network come to rest. */
+const ROTATION_PERIOD_MS = 45_000;
+const BEFORE_ROTATIONS = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS, endsAt: Infinity };
+/** A node with enough peers asks a full one again after one to two times this long. */
+export const FULL_PAUSE_MS = 600_000;
 
 /**
  * What is going on at an address. A failed dial and a closed link both lead back to "idle":
@@ -78,6 +80,10 @@ class Entry {
 	absentSince: number;
 	dialledAt = -Infinity;
 	openedAt = -Infinity;
+	/** When a connected peer last gave this as its own address, or was guessed to be here. */
+	linkedAt = -Infinity;
+	/** Until then the node at this address is taken to have no room. */
+	fullUntil = -Infinity;
 	/**
 	 * Failed dials and closed links since a node last answered here, or since the address was last
 	 * given up.
@@ -102,7 +108,7 @@ export class TcpAddresses {
 	/** As given to takeDue(). */
 	#wantedLinks = Infinity;
 	#unprovenDials: readonly number[] = [];
-	#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
+	#rotation = BEFORE_ROTATIONS;
 
 	constructor(random: () => number) {
 		this.#random = random;
@@ -119,7 +125,7 @@ export class TcpAddresses {
 	 */
 	addRestored(now: number, address: string, id: number): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
-		this.addLearned(now, address, { id, wasLinked: true, learnedFrom: "private" });
+		this.addLearned(now, address, { id, wasLinked: false, learnedFrom: "private" });
 		const entry = this.entries.get(address)!;
 		if (entry.contact !== "answered") entry.contact = "outdated";
 	}
@@ -135,6 +141,7 @@ export class TcpAddresses {
 		}
 		const entry = this.entries.get(address)!;
 		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
+		if (wasLinked) entry.linkedAt = now;
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
 		// A configured address is not dialled while its node is linked. So what peers say about that
 		// node counts only if its id is the port, as usual.
@@ -215,7 +222,7 @@ export class TcpAddresses {
 		for (const { address, kind, state } of this.entries.values()) {
 			if (kind === "learned" || state !== "dialling") this.entries.delete(address);
 		}
-		this.#rotation = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS };
+		this.#rotation = BEFORE_ROTATIONS;
 		this.#updateNextDue();
 	}
 
@@ -230,6 +237,7 @@ export class TcpAddresses {
 		retryAt: number,
 		wantedLinks: number,
 		isLinked: (id: number | null, address: string) => boolean,
+		hasEnoughPeers = false,
 	): string[] {
 		this.#wantedLinks = wantedLinks;
 		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
@@ -244,7 +252,8 @@ export class TcpAddresses {
 		);
 		// These nodes are connected over another link, so they are not absent.
 		for (const entry of linked) entry.absentSince = now;
-		const addresses = this.#choose(now, unlinked, wantedLinks);
+		const candidates = hasEnoughPeers ? unlinked.filter(({ fullUntil }) => now >= fullUntil) : unlinked;
+		const addresses = this.#choose(now, candidates, wantedLinks);
 		for (const entry of due) if (entry.state === "idle") entry.dueAt = retryAt;
 		this.#updateNextDue();
 		return addresses;
@@ -294,9 +303,13 @@ export class TcpAddresses {
 	): { readonly from: Entry; readonly to: Entry } | null {
 		const oldest = oldestLearned(active);
 		const learned = candidates.filter(({ kind }) => kind === "learned");
-		const { nextAt, intervalMs } = this.#rotation;
-		if (now < nextAt || oldest === undefined || learned.length === 0) return null;
-		this.#rotation = { nextAt: now + intervalMs, intervalMs: 2 * intervalMs };
+		const { nextAt, intervalMs, endsAt } = this.#rotation;
+		if (now < nextAt || now > endsAt || oldest === undefined || learned.length === 0) return null;
+		this.#rotation = {
+			nextAt: now + intervalMs,
+			intervalMs: 2 * intervalMs,
+			endsAt: Math.min(endsAt, now + ROTATION_PERIOD_MS),
+		};
 		return { from: oldest, to: learned[Math.floor(this.#random() * learned.length)]! };
 	}
 
@@ -327,11 +340,18 @@ export class TcpAddresses {
 		if (entry === undefined) return null;
 		this.#setId(entry, id);
 		entry.contact = "answered";
+		entry.fullUntil = -Infinity;
 		entry.failures = 0;
 		if (entry.replaces !== null) return entry.replaces;
 		const answered = this.#where(({ state, failures }) => state === "open" && failures === 0);
 		if (entry.kind === "configured" || answered.length <= this.#wantedLinks) return null;
 		return oldestLearned(answered.filter((other) => other !== entry))?.address ?? null;
+	}
+
+	/** The node at this address has no room. Call this before onLost(). */
+	onFull(now: number, address: string): void {
+		const entry = this.entries.get(address);
+		if (entry !== undefined) entry.fullUntil = now + (1 + this.#random()) * FULL_PAUSE_MS;
 	}
 
 	/**
@@ -341,7 +361,8 @@ export class TcpAddresses {
 	onLost(now: number, address: string): boolean {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return false;
-		if (entry.state === "open" && now - entry.openedAt >= STABLE_LINK_MS) entry.absentSince = now;
+		const wasStable = entry.state === "open" && now - entry.openedAt >= STABLE_LINK_MS;
+		if (wasStable && now >= entry.fullUntil) entry.absentSince = now;
 		entry.state = "idle";
 		entry.failures++;
 		const isHopeless =

@@ -227,6 +227,7 @@ export class Core {
 				if (this.#outputs.some(({ type }) => type === "dial")) this.#toSearch(now, { type: "peers-expected" });
 				return;
 			case "timer":
+			case "receiving":
 				this.#toNode(now, input);
 				return this.#node.base.awake ? this.#toSearch(now, input) : undefined;
 			case "opened":

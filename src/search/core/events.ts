@@ -32,7 +32,7 @@ export type Input =
 	| Only<SharedInput, "leave" | "hold" | "drop-test" | "take-over" | "download-proof">
 	// Connections
 	| Only<NodeInput, "opened" | "received" | "closed" | "dial-failed" | "addresses-found" | "address-changed">
-	| Only<SharedInput, "drained">
+	| Only<SharedInput, "drained" | "receiving">
 	// Storage, proof files, and imported lists of known factors
 	| Only<SharedInput, "storage" | "batches-read" | "piece-read" | "proof-checked" | "proof-kept" | "factors-listed">
 	// The name and the status to publish

@@ -3,6 +3,7 @@
 // that it has more of a journal, the key is queued. In each round of requests, queued journals are
 // requested with WANT, each from a single partner. A batch that arrives in a RESULT is appended
 // only if its signature is valid and it has the hash of the previous one.
+import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
 import { EVICTION_FRACTION, MAX_BATCHES_PER_WANT, WANT_TIMEOUT_MS } from "../limits.ts";
@@ -72,6 +73,8 @@ export class Fetcher {
 	 */
 	readonly #unresponsive = new Set<number>();
 	readonly #rateByLink = new Map<number, TokenBucket>();
+	/** By link: when a part of a long line last arrived. */
+	readonly #receivingAt = new Map<number, number>();
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
 	readonly rounds = new Throttle(ROUND_TIMING);
@@ -99,12 +102,28 @@ export class Fetcher {
 	onTimer(now: number): void {
 		this.#timeoutAt = Number.POSITIVE_INFINITY;
 		for (const request of this.#requests.values()) {
-			if (now >= request.activeAt + WANT_TIMEOUT_MS) {
+			const deadline = this.#deadlineOf(request);
+			if (now >= deadline) {
 				this.#unresponsive.add(request.link);
 				this.#fail(request);
-			} else this.#timeoutAt = Math.min(this.#timeoutAt, request.activeAt + WANT_TIMEOUT_MS);
+			} else this.#timeoutAt = Math.min(this.#timeoutAt, deadline);
 		}
 		this.#sendRequests(now);
+	}
+
+	/** A line that is still arriving may be the answer. */
+	#deadlineOf({ link, activeAt }: Request): number {
+		const lastSignAt = Math.max(activeAt, this.#receivingAt.get(link) ?? activeAt);
+		return Math.min(lastSignAt + WANT_TIMEOUT_MS, activeAt + SLOW_LINE_TIMEOUT_MS);
+	}
+
+	onReceiving(now: number, link: number): void {
+		if (this.#dependencies.partners.get(link) !== undefined) this.#receivingAt.set(link, now);
+	}
+
+	/** Whether a long line has lately been arriving on this link. */
+	isReceiving(now: number, link: number): boolean {
+		return now < (this.#receivingAt.get(link) ?? Number.NEGATIVE_INFINITY) + WANT_TIMEOUT_MS;
 	}
 
 	onUnlinked(now: number, link: number): void {
@@ -117,6 +136,7 @@ export class Fetcher {
 		}
 		this.#unresponsive.delete(link);
 		this.#rateByLink.delete(link);
+		this.#receivingAt.delete(link);
 		this.#sendRequests(now);
 	}
 
@@ -272,12 +292,13 @@ export class Fetcher {
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
 		// A partner answers in order, so its later requests get more time too, unless another partner
-		// could answer them.
+		// is free to answer them.
 		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
 		const answered = new Set(expected.map(({ request }) => request));
 		for (const request of onLink.slice(onLink.findIndex((each) => answered.has(each)))) {
 			const sources = this.#dependencies.partners.withBatch(request.key, request.nextSeq);
-			if (answered.has(request) || sources.length <= 1) request.activeAt = now;
+			const hasAlternative = sources.length > 1 && sources.some(({ link }) => !this.isReceiving(now, link));
+			if (answered.has(request) || !hasAlternative) request.activeAt = now;
 		}
 		const toVerify = expected.map(({ batch }) => batch);
 		this.#dependencies.verify(toVerify, (later, answers) => {

@@ -6,6 +6,7 @@
 // unlike that after a known loss (recovery.ts). Tests run meanwhile, and their results are stored
 // unsigned. If the peers with the later batches are switched off, the journal does fork, and
 // forked-journals.ts saves its results.
+import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
@@ -17,6 +18,7 @@ const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
 const POLL_INTERVAL_MS = 250;
 
 interface Dependencies extends Pick<Common, "partners" | "table"> {
+	readonly isReceiving: (now: number, link: number) => boolean;
 	/** The node may sign batches. `hasGrown`: the peers had more of its journal. */
 	readonly onEnded: (now: number, hasGrown: boolean) => void;
 }
@@ -50,13 +52,16 @@ export class HeadCheck {
 		if (isFirstPartner || seq > this.#lastSeq) this.#endsAt = now + ANSWER_MS;
 		this.#hasPartner ||= isFirstPartner;
 		this.#lastSeq = seq;
-		this.isWaiting = now < this.#endsAt + (this.#isBehind ? DELIVERY_MS : 0);
+		this.isWaiting = now < this.#endsAt + this.#deliveryMs(now);
 		this.timerAt = this.isWaiting ? now + POLL_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		if (!this.isWaiting) onEnded(now, seq > this.#storedSeq);
 	}
 
-	get #isBehind(): boolean {
-		const { partners, table } = this.#dependencies;
-		return partners.withBatch(table.own.key, table.own.seq + 1).length > 0;
+	/** How long to wait for the next batch. */
+	#deliveryMs(now: number): number {
+		const { isReceiving, partners, table } = this.#dependencies;
+		const sources = partners.withBatch(table.own.key, table.own.seq + 1);
+		if (sources.length === 0) return 0;
+		return sources.some(({ link }) => isReceiving(now, link)) ? SLOW_LINE_TIMEOUT_MS : DELIVERY_MS;
 	}
 }

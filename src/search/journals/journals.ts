@@ -85,6 +85,7 @@ export class Journals {
 		});
 		this.#headCheck = new HeadCheck({
 			...common,
+			isReceiving: (now, link) => this.fetcher.isReceiving(now, link),
 			onEnded: (now, hasGrown) => {
 				if (hasGrown) dependencies.emit(event("journal-recovered", { seq: this.table.own.seq }));
 				this.writer.write(now);

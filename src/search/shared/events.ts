@@ -205,6 +205,8 @@ export type SharedInput =
 	| { readonly type: "loaded" }
 	/** The node has begun to dial its peers. */
 	| { readonly type: "peers-expected" }
+	/** Another part of a long line has arrived. */
+	| { readonly type: "receiving"; readonly link: number }
 	| { readonly type: "timer" }
 	/** Starts or resumes the search. */
 	| { readonly type: "search" }

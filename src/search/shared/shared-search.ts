@@ -378,6 +378,8 @@ export class SharedSearch {
 			case "storage":
 				journals.fetcher.isStorageWorking = input.works;
 				return journals.fetcher.rounds.request(now);
+			case "receiving":
+				return journals.fetcher.onReceiving(now, input.link);
 			case "drained":
 				return journals.server.onDrained(now, input.link);
 			default: {

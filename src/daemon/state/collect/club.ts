@@ -62,6 +62,11 @@ export class Club {
 		this.#ownStatus = ownStatus;
 	}
 
+	/** Every invitation has a network key. Without one, nodes need not agree on a range. */
+	get #isClub(): boolean {
+		return this.#config["network-key"] !== null;
+	}
+
 	/** Null unless the search is shared. */
 	observe(): ClubView | null {
 		const { clock, core } = this.#node;
@@ -74,11 +79,12 @@ export class Club {
 
 	/** The machines that have this node's network key; none if it has no such key. */
 	invitedMachines(): readonly Machine[] {
-		return this.#config["network-key"] === null ? [] : (this.observe()?.machines ?? []);
+		return this.#isClub ? (this.observe()?.machines ?? []) : [];
 	}
 
 	/** Logs the members that are in another range, each once. */
 	report({ machines, range }: ClubView): void {
+		if (!this.#isClub) return;
 		const { recorder } = this.#node;
 		const [searching, idle] = [searchingElsewhere(machines, range), idleElsewhere(machines, range)];
 		const isNew = ({ machine }: Elsewhere): boolean => !this.#reported.has(machine.key);
@@ -93,6 +99,7 @@ export class Club {
 	}
 
 	warnings({ machines, range }: ClubView): string[] {
+		if (!this.#isClub) return [];
 		const [searching] = searchingElsewhere(machines, range);
 		if (searching !== undefined) {
 			const name = machineNames(machines)(searching.machine);
@@ -133,7 +140,7 @@ export class Club {
 			})
 			.sort((a, b) => Number(b.activity === "silent") - Number(a.activity === "silent"));
 		return {
-			is_private: this.#config["network-key"] !== null,
+			is_private: this.#isClub,
 			...this.#expectedEnd(view, testing),
 			members: rows.slice(0, MAX_MEMBERS),
 			members_omitted: Math.max(0, rows.length - MAX_MEMBERS),

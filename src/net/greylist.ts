@@ -1,0 +1,28 @@
+// The sources whose links a full node has evicted. If each could evict another on its return, the
+// links would never come to rest. As in the greylisting of mail, only one that keeps trying gets
+// through. A node with other peers asks rarely, and so waits for a free slot.
+import { dropOldest } from "../common/drop-oldest.ts";
+
+/** How long a source must keep trying. A node without peers never pauses this long between two dials. */
+export const GREYLIST_MS = 45_000;
+/** Enough for a campus, in about 1 MiB. */
+const MAX_SOURCES = 10_000;
+
+export class Greylist {
+	/** The first and the latest of each source's current series of attempts. */
+	readonly #attempts = new Map<string, { firstAtMs: number; latestAtMs: number }>();
+
+	add(source: string, nowMs: number): void {
+		this.#attempts.set(source, { firstAtMs: nowMs, latestAtMs: nowMs });
+		dropOldest(this.#attempts, MAX_SOURCES);
+	}
+
+	/** Counts an attempt to connect. Returns true if the source may not evict a link yet. */
+	defers(source: string, nowMs: number): boolean {
+		const attempts = this.#attempts.get(source);
+		if (attempts === undefined) return false;
+		if (nowMs - attempts.latestAtMs > GREYLIST_MS) attempts.firstAtMs = nowMs;
+		attempts.latestAtMs = nowMs;
+		return nowMs - attempts.firstAtMs < GREYLIST_MS;
+	}
+}
