@@ -99,6 +99,7 @@ declare module "hyperdht" {
 		readonly defaultKeyPair: KeyPair;
 		/** Once this is true, lookups throw. */
 		readonly destroyed: boolean;
+		readonly io: { readonly networkInterfaces: { destroy(): unknown } };
 		/** Whether the router maps each connection to a different port. */
 		readonly randomized: boolean;
 		/** The address at which everybody can reach the node; null behind a router. */

@@ -79,7 +79,7 @@ export class Rendezvous {
 		const { package: Dht, seed, isDiscoverable, admits, onAccepted } = this.#options;
 		const bootstrap = this.#options.bootstrap && (await Promise.all(this.#options.bootstrap.map(asOthersReachIt)));
 		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
-		await this.#dht?.destroy({ force: true });
+		if (this.#dht !== undefined) await destroy(this.#dht);
 		if (this.#isClosed) return;
 		// If all bootstrap nodes are on this machine, nothing is sent beyond it.
 		const isLocal = bootstrap?.every(({ host }) => isLoopback(host)) === true;
@@ -167,7 +167,17 @@ export class Rendezvous {
 			relay?.unannounce(),
 		]);
 		await Promise.race([unannounced, sleep(UNANNOUNCE_TIMEOUT_MS, undefined, { ref: false })]);
+		await destroy(dht);
+	}
+}
+
+/** A DHT that got no UDP port repeats that error here, and leaves its watcher of the interfaces open. */
+async function destroy(dht: HyperDHT): Promise<void> {
+	try {
 		await dht.destroy({ force: true });
+	} catch (error) {
+		if ((error as NodeJS.ErrnoException).code === undefined) throw error;
+		await dht.io.networkInterfaces.destroy();
 	}
 }
 

@@ -51,3 +51,16 @@ test.skipIf(skipReason !== undefined)("gimps-node dht ends if the ports run out 
 	expect(await dht.ended).toEqual({ code: 1, signal: null });
 	expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: end a program that holds many\n");
 });
+
+test.skipIf(skipReason !== undefined)(
+	"a node that gets no UDP port reports that it finds nobody, and stops as usual",
+	async () => {
+		await openHost("50000 50003");
+		await startDht().printed("DHT bootstrap node on");
+		const args = ["--join", "lab", "--dht-bootstrap", "127.0.0.1:49737", "--workers", "0", "--data-dir", bed.folder()];
+		const node = bed.run(args, { program: [...lab!.onNetworkOf("host"), process.execPath, CLI] });
+		await node.logged("table unreachable");
+		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
+		expect(node.stderr).toBe("");
+	},
+);
