@@ -15,7 +15,12 @@ describe.skipIf(skipReason !== undefined).concurrent("real daemons live through 
 			"leave-unstored@Bob,broken-pipe@Ada,logout@Bob,absent-disk@Cem,recreate@Dee,held-terminal@Eve,kill@Eve",
 		],
 		[2, "club", "restore@Ada,new-addresses,absent-disk@Eve,logout@Eve,pause@Eve"],
-		[3, "one-name", "full-disk@Ada,clock@Bob,kill@Cem,suspend@Dee,held-terminal@Cem,partition@Dee,full-disk@Eve"],
+		[
+			3,
+			"one-name",
+			"full-disk@Ada,slow-link@Ada,clock@Bob,kill@Cem,suspend@Dee,held-terminal@Cem,partition@Dee,full-disk@Eve",
+		],
+		[4, "chain", "lossy-link@Cem,restore@Ada"],
 	] as const)("seed %i, %s", { timeout: 900_000 }, async ([seed, mode, events], { expect }) => {
 		expect(await runSeed({ seed, mode, events: events.split(","), clone: ROOT })).toBe("");
 	});

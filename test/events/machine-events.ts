@@ -4,6 +4,7 @@ import { closeSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, sy
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { SeededRandom } from "../../src/simulation/random.ts";
+import { backUp, restoreBackup } from "../helpers/backup-guide.ts";
 import { type Machine, shell } from "./machine.ts";
 import { openPipe, openTerminal, type Output } from "./outputs.ts";
 import type { Site } from "./site.ts";
@@ -101,6 +102,23 @@ export async function oneWayLoss(context: Context): Promise<void> {
 	repair();
 }
 
+export async function lossyLink(context: Context): Promise<void> {
+	const { site, machine, random } = context;
+	const repair = site.dropPackets(site.othersThan(machine), [machine], random.pick([5, 20, 40]));
+	await makeBusy(context);
+	await lastFor(context, 10, 25);
+	repair();
+}
+
+export async function slowLink(context: Context): Promise<void> {
+	const { machine, random } = context;
+	const device = `dev port${machine.number} root`;
+	shell(`tc qdisc add ${device} tbf rate ${random.pick([32, 128])}kbit burst 4kb latency 1s`);
+	await makeBusy(context);
+	await lastFor(context, 10, 25);
+	shell(`tc qdisc delete ${device}`);
+}
+
 /** DHCP gives new addresses to all but the founder. They can meet again only by advertising these. */
 export async function newAddresses({ site, random }: Context): Promise<void> {
 	const members = site.nodes.slice(1);
@@ -152,13 +170,12 @@ export async function absentDisk(context: Context): Promise<void> {
 /** The node gets a backup that lacks its latest batches. Its peers are on, but reach it only later. */
 export async function restore(context: Context): Promise<void> {
 	const { site, machine } = context;
-	const backup = join(machine.home, "backup");
 	await site.expectLinks();
 	const { key } = (await machine.state())!;
 	const headAt = (node: Machine): number =>
 		node.query<{ seq: number }>(`SELECT seq FROM journals WHERE key = '${key}'`)[0]?.seq ?? 0;
+	backUp(machine.folder, machine.home);
 	await machine.stop();
-	shell(`cp -a ${machine.folder} ${backup}`);
 	const headOfBackup = headAt(machine);
 	site.addWork(machine);
 	await machine.start();
@@ -166,7 +183,10 @@ export async function restore(context: Context): Promise<void> {
 	await machine.stop();
 	await site.expect("the peers agree", () => new Set(site.othersThan(machine).map(headAt)).size === 1);
 	for (const exponent of proofsIn(machine.folder).values()) site.deletedProofs.add(exponent);
-	shell(`rm -r ${machine.folder}; mv ${backup} ${machine.folder}`);
+	restoreBackup(machine.folder, machine.home);
+	const backup = join(machine.home, "BACKUP");
+	if (site.isClub && !existsSync(join(backup, "invitation.txt"))) site.fault("the backup lacks the club's key");
+	rmSync(backup, { recursive: true });
 	const repair = site.cutOff([machine]);
 	site.addWork(machine);
 	await machine.start();

@@ -8,6 +8,7 @@ import { jsonLines, type Machine } from "./machine.ts";
 import type { EventName } from "./schedule.ts";
 import type { Site } from "./site.ts";
 
+const LOST_OUTPUT: readonly EventName[] = ["logout", "held-terminal", "broken-pipe"];
 const DISK_TROUBLE: readonly EventName[] = ["full-disk", "absent-disk", "leave-unstored"];
 /** A warning or an error is true only on a machine that had one of these events. Any other is a fault. */
 const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[] = [
@@ -19,7 +20,8 @@ const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[]
 	[/compute process/, ["restart"]],
 ];
 /** Nearly every event can interrupt a test, or leave the nodes with different ranges for a while. */
-const HARMLESS = /its stored residues are right|club moved on|members idle/;
+const HARMLESS = /its stored residues are right/;
+const HARMLESS_IN_CLUB = /club moved on|members idle/;
 
 /** The facts that all nodes must state alike, in GET /state and in `status`. */
 function accountOf(state: NodeState): Record<string, unknown> {
@@ -59,17 +61,32 @@ export async function disagreements(site: Site): Promise<string[]> {
 	for (const node of site.nodes) {
 		const state = await node.state();
 		if (state === undefined) return [`${node.name} does not answer`];
-		const ledger = node.query(
-			"SELECT substr(key, 1, 8) || ' ' || seq || ' ' || substr(hash, 1, 8) AS head FROM journals WHERE seq > 0 ORDER BY key",
-		);
-		accounts.push({ ...accountOf(state), ledger });
+		accounts.push({ ...accountOf(state), ledger: headsOf(node) });
 	}
 	const problems = Object.keys(accounts[0]!).flatMap((fact) => {
 		const values = accounts.map((account) => JSON.stringify(account[fact]));
 		const expected = fact in known ? JSON.stringify(known[fact]) : values[0];
 		return values.every((value) => value === expected) ? [] : `${fact}: ${values.join(" | ")}`;
 	});
+	const finders = findersOf(site, known["largest prime"]);
+	const finder = Number(accounts[0]!["finder"]);
+	if (!finders.includes(finder)) problems.push(`${finder} has the credit for a find of ${finders.join(" and ")}`);
 	return problems.length > 0 ? problems : (await Promise.all(site.nodes.map(contradictions))).flat();
+}
+
+/** The ids of the nodes that have logged the find, or whose log has gaps. */
+function findersOf(site: Site, exponent: unknown): number[] {
+	return site.nodes.flatMap(({ history, log }) => {
+		const hasFound = log.some((line) => line.msg === "prime found" && line["exponent"] === exponent);
+		return hasFound || LOST_OUTPUT.some((name) => history.has(name)) ? log.at(-1)!.node : [];
+	});
+}
+
+/** The last batch of each journal in the node's database. */
+export function headsOf(node: Machine): string[] {
+	const sql =
+		"SELECT substr(key, 1, 8) || ' ' || seq || ' ' || substr(hash, 1, 8) AS head FROM journals WHERE seq > 0 ORDER BY key";
+	return node.query<{ head: string }>(sql).map(({ head }) => head);
 }
 
 /** Compares a node's HTTP state with its `status`, as JSON and as text, and with its log. */
@@ -151,7 +168,8 @@ export function checkWarnings(site: Site): void {
 		if (stray !== undefined) site.fault(`${node.name} prints: ${stray}`);
 		const hasCause = (text: string): boolean =>
 			CAUSES.some(([pattern, events]) => pattern.test(text) && events.some((name) => node.history.has(name)));
-		const warnings = node.log.filter((line) => line.level !== "info" && !HARMLESS.test(JSON.stringify(line)));
+		const isHarmless = (text: string): boolean => HARMLESS.test(text) || (site.isClub && HARMLESS_IN_CLUB.test(text));
+		const warnings = node.log.filter((line) => line.level !== "info" && !isHarmless(JSON.stringify(line)));
 		const unfounded = warnings.filter((line) => !hasCause(JSON.stringify(line)));
 		for (const [first] of Map.groupBy(unfounded, ({ msg }) => msg).values()) {
 			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);

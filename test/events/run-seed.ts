@@ -25,8 +25,8 @@ const NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--fork", "--kill-chil
 
 /** The reason if this machine cannot run the test, otherwise undefined. */
 export function eventsSkipReason(): string | undefined {
-	const missing = ["nft", "script"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);
-	if (missing !== undefined) return `there is no ${missing} here (nftables, util-linux)`;
+	const missing = ["nft", "script", "sqlite3", "tc"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);
+	if (missing !== undefined) return `there is no ${missing} here (nftables, util-linux, sqlite3, iproute2)`;
 	return FAKETIME === undefined ? "there is no libfaketime (faketime)" : labSkipReason();
 }
 

@@ -20,6 +20,7 @@ interface Kind {
 }
 
 const NODES: readonly Role[] = ["searcher", "relay"];
+const CLUBS: readonly Mode[] = ["club", "long", "one-name"];
 
 const KINDS = {
 	kill: { happen: machineEvents.kill, weight: 5 },
@@ -30,11 +31,13 @@ const KINDS = {
 	recreate: { happen: machineEvents.recreate, weight: 2 },
 	partition: { happen: machineEvents.partition, weight: 4, roles: NODES },
 	"one-way-loss": { happen: machineEvents.oneWayLoss, weight: 2, roles: NODES },
+	"lossy-link": { happen: machineEvents.lossyLink, weight: 2, roles: NODES },
+	"slow-link": { happen: machineEvents.slowLink, weight: 2, roles: NODES, modes: CLUBS },
 	"new-addresses": {
 		happen: machineEvents.newAddresses,
 		weight: 1,
 		roles: ["relay"],
-		modes: ["club", "long", "one-name"],
+		modes: CLUBS,
 		needsAllNodes: true,
 	},
 	"full-disk": { happen: machineEvents.fullDisk, weight: 4 },

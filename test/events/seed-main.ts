@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResultLine } from "./arithmetic.ts";
+import { checkForwarding, checkNewcomer, checkPlainPeers, checkTieOfNodes } from "./gossip.ts";
 import { shell } from "./machine.ts";
 import { checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
 import type { SeedOptions } from "./run-seed.ts";
@@ -20,6 +21,7 @@ const results: ResultLine[] = [];
 async function start(): Promise<void> {
 	for (const { name, machine } of planned) machine.hasOwnClock ||= name === "clock";
 	await site.build();
+	if (mode === "chain") await checkTieOfNodes(site);
 	site.addWork(site.work);
 	await Promise.all(site.machines.map((machine) => machine.start()));
 	await site.expectLinks();
@@ -44,6 +46,10 @@ const steps = [
 	() => site.expectLinks(),
 	finishRange,
 	async () => results.push(...(await checkResults(site)), ...(await checkWork(site))),
+	() => checkForwarding(site),
+	() => checkNewcomer(site),
+	// A club lets no plain peer in.
+	...(site.isClub ? [] : [() => checkPlainPeers(site)]),
 	() => Promise.all(site.machines.map((machine) => machine.stop())),
 ];
 for (const step of steps) {

@@ -8,17 +8,19 @@ import { FIRST_GROUP, Machine, shell } from "./machine.ts";
 
 /**
  * - plain: nodes on one machine, with --port and --peers as in the README.
+ * - chain: the same, but each node dials only the one before it, and searches at its default pace.
  * - club: machines with an invitation that has the address of the founder, who has no workers.
  * - one-name: the same, but the invitation has a name that resolves to all machines.
  * - long: a club whose tests are throttled so much that they are reserved.
  */
-export const MODES = ["plain", "club", "long", "one-name"] as const;
+export const MODES = ["plain", "club", "long", "one-name", "chain"] as const;
 export type Mode = (typeof MODES)[number];
 
 /** Two rounds of redialling and of anti-entropy, on a busy machine. Only a failing seed waits this long. */
 const PATIENCE_SECONDS = 120;
 const POLL_INTERVAL_MS = 400;
-const PLAIN_PEERS: Readonly<Record<number, string>> = { 2: "5001", 3: "5001,5002", 4: "5003" };
+const PLAIN_PEERS: Readonly<Record<number, string>> = { 2: "5001", 3: "5001,5002", 4: "5003", 6: "5004" };
+const CHAIN_PEERS = { ...PLAIN_PEERS, 3: "5002" };
 /** The range grows during a run, so that there is always new work, and never much. */
 const RANGES = {
 	short: { from: 4_200, first: 4_270, last: 7_000 },
@@ -33,12 +35,14 @@ export class Site {
 	readonly program: readonly string[];
 	readonly nodes: readonly Machine[];
 	readonly work: Machine;
+	/** It joins only after the events. */
+	readonly newcomer: Machine;
 	readonly faults: string[] = [];
 	/** The exponents that `work` was given. */
 	readonly assignments: number[] = [];
 	/** The exponents whose proofs the test itself may have destroyed. */
 	readonly deletedProofs = new Set<number>();
-	readonly from: number;
+	from: number;
 	/** A node searches up to the value that this had at its start. */
 	to: number;
 	isThrottled = true;
@@ -55,10 +59,11 @@ export class Site {
 			(name, index) => new Machine(this, index + 1, name, this.isClub && index === 0 ? "relay" : "searcher"),
 		);
 		this.work = new Machine(this, 5, "Eve", "work");
+		this.newcomer = new Machine(this, 6, "Fay", "relay");
 	}
 
 	get isClub(): boolean {
-		return this.mode !== "plain";
+		return this.mode !== "plain" && this.mode !== "chain";
 	}
 
 	get machines(): Machine[] {
@@ -95,12 +100,15 @@ export class Site {
 		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
 		const words = [
 			this.isClub ? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0` : `--port ${port}`,
-			`--from ${this.from} --to ${this.to} --generate-every 1 --nice 0`,
+			`--from ${this.from} --to ${this.to} --nice 0`,
 			`--data-dir ${dataDir} --http ${httpPort} --log-format json`,
 		];
-		if (!this.isClub && number in PLAIN_PEERS) words.push(`--peers ${PLAIN_PEERS[number]}`);
+		const isChain = this.mode === "chain";
+		const peers: typeof PLAIN_PEERS = isChain ? CHAIN_PEERS : PLAIN_PEERS;
+		if (!this.isClub && number in peers) words.push(`--peers ${peers[number]}`);
+		words.push(isChain ? "--links 0" : "--generate-every 1");
 		if (role === "relay") words.push("--workers 0");
-		else if (this.isThrottled) words.push(`--throttle ${this.mode === "long" ? 1 : 3}`);
+		else if (this.isThrottled && !isChain) words.push(`--throttle ${this.mode === "long" ? 1 : 3}`);
 		return words.join(" ").split(" ");
 	}
 
@@ -116,14 +124,18 @@ export class Site {
 		appendFileSync(join(machine.disk, "worktodo.add"), exponents.map((each) => `PRP=1,2,${each},-1\n`).join(""));
 	}
 
-	/** Drops the packets from each of `senders` to each of `receivers`, until the result is called. */
-	dropPackets(senders: readonly Machine[], receivers: readonly Machine[]): () => void {
+	/** Drops packets from each of `senders` to each of `receivers`, until the result is called. */
+	dropPackets(senders: readonly Machine[], receivers: readonly Machine[], percent = 100): () => void {
+		const drop = percent === 100 ? "drop" : `numgen random mod 100 < ${percent} drop`;
 		const table = `loss${this.#firewallTables++}`;
 		for (const to of receivers) {
 			const rules = senders.flatMap((from) =>
 				this.isClub
-					? `ip saddr 10.9.${from.number}.0/24 drop`
-					: [`ct mark ${from.number} tcp dport ${to.port} drop`, `ct mark ${to.number} tcp sport ${from.port} drop`],
+					? `ip saddr 10.9.${from.number}.0/24 ${drop}`
+					: [
+							`ct mark ${from.number} tcp dport ${to.port} ${drop}`,
+							`ct mark ${to.number} tcp sport ${from.port} ${drop}`,
+						],
 			);
 			to.shell(addTable(table + to.name, "input", rules));
 		}
@@ -137,17 +149,18 @@ export class Site {
 		return () => repairs.forEach((repair) => repair());
 	}
 
-	/** Waits until each node has a link to each other one. */
+	/** Waits until each node has a link to each other one or, in a chain, to its neighbours. */
 	async expectLinks(): Promise<void> {
 		await this.expectNone(async () => {
 			const states = await Promise.all(this.nodes.map((node) => node.state()));
-			const peers = states.map((state) =>
-				states.filter((other) => state?.links.some(({ peer }) => peer === other?.id)),
-			);
-			const counts = peers.map(({ length }) => length);
-			return counts.every((count) => count === this.nodes.length - 1)
-				? []
-				: [`the nodes have ${counts.join(", ")} links`];
+			return this.nodes.flatMap((node, index) => {
+				const linked = new Set(states[index]?.links.map(({ peer }) => peer));
+				const wanted = this.othersThan(node).filter(
+					({ number }) => this.mode !== "chain" || Math.abs(number - node.number) === 1,
+				);
+				const missing = wanted.filter(({ number }) => !linked.has(states[number - 1]?.id ?? -1));
+				return missing.map(({ name }) => `${node.name} has no link to ${name}`);
+			});
 		});
 	}
 
