@@ -24,6 +24,7 @@ import { type Computation, createComputation, type Engines } from "./create-comp
 import { createStorage } from "./create-storage.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
 import type { CreateSwarm } from "./optional-parts.ts";
+import { PeerMemory } from "./peer-memory.ts";
 import { SoleCopies } from "./sole-copies.ts";
 import { ClubResults } from "./state/collect/club-results.ts";
 import { OwnResults } from "./state/collect/own-results.ts";
@@ -108,6 +109,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		afterInput: () => conditions.check(),
 	});
 	const conditions = new Conditions(peer.driver);
+	const peerMemory = new PeerMemory({ core, database }, identity.publicKey, nodeFolder(config));
 	const clubResults = new ClubResults({ database }, nodeFolder(config));
 
 	return {
@@ -119,8 +121,17 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		conditions,
 		recorder,
 		ownResults,
+		peerMemory,
 		soleCopies: new SoleCopies(
-			{ clock, clubResults, core, database, proofs: computing.proofs, untilStored: () => conditions.untilStored() },
+			{
+				clock,
+				clubResults,
+				core,
+				database,
+				peerMemory,
+				proofs: computing.proofs,
+				untilStored: () => conditions.untilStored(),
+			},
 			identity.publicKey,
 			nodeFolder(config),
 		),

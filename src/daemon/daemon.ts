@@ -37,6 +37,7 @@ import type { RecentEvents } from "./logging/recent-events.ts";
 import { SAMPLE_INTERVAL_MS } from "./logging/search-rate.ts";
 import { foldersLeftBehind } from "./left-behind.ts";
 import { loadSwarm, protectRespond } from "./optional-parts.ts";
+import { PEER_MEMORY_INTERVAL_MS } from "./peer-memory.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
 import type { CheckAnswer, CheckRequest } from "./compute/shared-checks.ts";
 
@@ -226,6 +227,7 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 	const logProgress = createProgressLog(recorder, node.clock.now());
 	timers.push(
 		setInterval(() => members.onTimer(), MEMBERS_INTERVAL_MS).unref(),
+		setInterval(() => node.peerMemory.save(), PEER_MEMORY_INTERVAL_MS).unref(),
 		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	);
@@ -277,7 +279,10 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 		/**
 		 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
 		 */
-		stop,
+		stop: (): Promise<void> => {
+			if (!isStopping()) node.peerMemory.save();
+			return stop();
+		},
 	};
 }
 
@@ -288,8 +293,11 @@ async function startNode(config: NodeConfig, dependencies: Dependencies, resourc
 async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngine }: Resources): Promise<void> {
 	const { database, driver } = node;
 	const restored = restoreCore(database.restored, identity.publicKey, readKeysSinceLastMistake(nodeFolder(config)));
+	// Times that were assigned to the records of an earlier release must outlast the next batch.
+	const { unwrittenTimes = [] } = database.restored;
+	if (unwrittenTimes.length > 0) database.write({ unwrittenTimes }, { durable: false }).catch(() => {});
 	node.start({ type: "start", restored });
-	if (node.soleCopies.hasDelivered) driver.feed({ type: "peers-expected" });
+	if (node.peerMemory.deliveredSeq > 0) driver.feed({ type: "peers-expected" });
 	node.transport.join();
 	await node.lists.read();
 	await database.records((records) => driver.feed({ type: "restored-records", records }));
@@ -322,7 +330,6 @@ async function warnOfCopiesOfClub({ recorder, soleCopies }: DaemonNode, club: Cl
 /** The core stores its last results when it receives "stop", so the database is closed last. */
 async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: string): Promise<void> {
 	node.lists.stop();
-	node.soleCopies.save();
 	node.driver.feed({ type: "stop" });
 	await new Promise((resolve) => setImmediate(resolve));
 	const linksClosed = node.stop();
@@ -343,7 +350,7 @@ async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: stri
 }
 
 function maintain(
-	{ core, clock, driver, engines, database, tests, proofs, recorder, soleCopies, workDone }: DaemonNode,
+	{ core, clock, driver, engines, tests, proofs, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
 	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
@@ -356,9 +363,6 @@ function maintain(
 	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
 		void proofs.removeNew((exponent) => core.isSuperseded(exponent));
 	}
-	soleCopies.save();
-	// These addresses only help to find peers faster after a restart, so a failure does not matter.
-	database.write({ peers: core.addressesToStore() }, { durable: false }).catch(() => {});
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
 	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
 	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });

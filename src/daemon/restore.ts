@@ -12,7 +12,7 @@ export function restoreCore(stored: StoredState, ownKey: string, formerKeys: rea
 	// was lost: peers must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
 	// Any database that has been used could be a restored copy.
-	const mayBeBackup = stored.journals.length > 0 || stored.lease !== null;
+	const mayBeBackup = stored.journals.length > 0 || stored.lease !== null || peers.length > 0;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },
 		search: { ...search, ...standing, needsRecovery: lostKey === ownKey, mayBeBackup, formerKeys },

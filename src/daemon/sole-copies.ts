@@ -1,20 +1,17 @@
 // Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
-// delete their only copy. delivered.json remembers how much of the journal a peer has confirmed as
+// delete their only copy. peer-memory.ts remembers how much of the journal a peer has confirmed as
 // stored, and proof-files.ts marks such proofs. What was only sent does not count. In a club the
 // peers that had a copy may have gone since, so the members who remain count too.
-import { join, resolve } from "node:path";
-import { attempt } from "../common/attempt.ts";
-import { isCount } from "../common/json-values.ts";
+import { resolve } from "node:path";
 import { isComputedByOthers } from "../gimps/result.ts";
 import type { ProofFiles } from "./compute/proofs/proof-files.ts";
 import type { Core } from "../search/core/core.ts";
-import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import { readTextSync } from "../platform/locked-files.ts";
 import { isOutOfReach } from "../platform/write-fence.ts";
 import { recordsOf } from "../search/batch.ts";
 import { MAX_BATCHES_PER_WANT } from "../search/limits.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
+import type { PeerMemory } from "./peer-memory.ts";
 import type { ClubResults } from "./state/collect/club-results.ts";
 import type { Machine } from "./state/collect/roster.ts";
 
@@ -23,6 +20,7 @@ const MAX_NAMED = 10;
 interface Dependencies {
 	readonly clock: { readonly now: () => number };
 	readonly core: Core;
+	readonly peerMemory: Pick<PeerMemory, "deliveredSeq">;
 	readonly untilStored: () => Promise<unknown>;
 	readonly database: Pick<NodeDatabase, "batches">;
 	readonly proofs: Pick<ProofFiles, "unexported" | "unsent">;
@@ -40,22 +38,11 @@ export class SoleCopies {
 	readonly #node: Dependencies;
 	readonly #key: string;
 	readonly #folder: string;
-	readonly #file: string;
-	/** The last batch that a peer has confirmed, according to the file. */
-	#storedSeq: number;
 
 	constructor(node: Dependencies, key: string, folder: string) {
 		this.#node = node;
 		this.#key = key;
 		this.#folder = folder;
-		this.#file = join(folder, "delivered.json");
-		const seq: unknown = attempt(() => JSON.parse(readTextSync(this.#file))[key], 0);
-		this.#storedSeq = isCount(seq) ? seq : 0;
-	}
-
-	/** Whether peers have had a part of this node's journal before this run. */
-	get hasDelivered(): boolean {
-		return this.#storedSeq > 0;
 	}
 
 	get remedy(): string {
@@ -64,14 +51,6 @@ export class SoleCopies {
 
 	get clubRemedy(): string {
 		return `keep ${resolve(this.#folder)}, or report them with gimps-node results --export FOLDER --all`;
-	}
-
-	/** If this fails, a later run names too many results, and never too few. */
-	save(): void {
-		const seq = this.#node.core.deliveredSeq;
-		if (seq <= this.#storedSeq) return;
-		this.#storedSeq = seq;
-		attempt(() => writeAtomicallySync(this.#file, Buffer.from(JSON.stringify({ [this.#key]: seq }))), undefined);
 	}
 
 	/** Null if peers have everything. */
@@ -114,12 +93,12 @@ export class SoleCopies {
 
 	/** `isComplete` is false if batches that no peer has confirmed cannot be read, or are not written yet. */
 	async #results(): Promise<{ readonly results: ResultRecord[]; readonly isComplete: boolean }> {
-		const { core, database, untilStored } = this.#node;
+		const { core, database, peerMemory, untilStored } = this.#node;
 		const unsigned = core.unpublishedResults.filter((record) => !isComputedByOthers(record));
 		const lastSeq = core.ownBatchCount;
 		await untilStored();
 		const results: ResultRecord[] = [];
-		let seq = Math.max(this.#storedSeq, core.deliveredSeq) + 1;
+		let seq = peerMemory.deliveredSeq + 1;
 		while (seq <= lastSeq) {
 			const count = Math.min(MAX_BATCHES_PER_WANT, lastSeq + 1 - seq);
 			// The database reports its own failures.

@@ -28,7 +28,7 @@ import {
 } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { openSqlite, query, rowByRow, toStorageError } from "./sqlite.ts";
-import { isBatchOf, Store } from "./store.ts";
+import { isBatchOf, Store, withUnwrittenTimes } from "./store.ts";
 
 /**
  * How long to wait if another process, such as one of SQLite's own tools, has locked the database.
@@ -209,8 +209,6 @@ export function readState(database: DatabaseSync): StoredState {
 	const throwDamaged = (table: string): never => {
 		throw new StorageError("damaged", `the database is damaged: the table ${table} has an entry that is not JSON`);
 	};
-	return {
-		...readSmallTables((table) => query<Row>(database, `SELECT * FROM ${table} ORDER BY 1`), throwDamaged),
-		journals,
-	};
+	const values = readSmallTables((table) => query<Row>(database, `SELECT * FROM ${table} ORDER BY 1`), throwDamaged);
+	return { ...withUnwrittenTimes(values, (text) => query<Row>(database, text)), journals };
 }

@@ -32,7 +32,7 @@ export class MergedReader {
 	/** Why databases were left out. */
 	readonly problems: StorageError[] = [];
 	readonly #sources: Source[] = [];
-	readonly #unsigned = new Map<string, Batch>();
+	readonly #unsigned = new Map<string, readonly Batch[]>();
 	readonly #lastSeqs = new Map<string, number>();
 
 	/** Batches that are stored later are not seen. Throws StorageError if no database can be read. */
@@ -57,7 +57,7 @@ export class MergedReader {
 				if (part !== undefined && batch.seq > part.after && batch.seq <= part.last) yield batch;
 			}
 		}
-		yield* this.#unsigned.values().filter(({ key }) => key === (range.key ?? key));
+		for (const [key, batches] of this.#unsigned) if (key === (range.key ?? key)) yield* batches;
 	}
 
 	close(): void {
@@ -79,8 +79,8 @@ export class MergedReader {
 			// A copy of the database alone has no key.
 			const ownKey = attempt(() => readPublicKey(folder), undefined);
 			if (ownKey !== undefined) this.ownKeys.add(ownKey);
-			const unsigned = reader.unsignedBatch();
-			if (unsigned !== undefined) this.#unsigned.set(unsigned.key, unsigned);
+			const unsigned = reader.unsignedBatches();
+			if (unsigned.length > 0) this.#unsigned.set(unsigned[0]!.key, unsigned);
 			for (const { key } of agenda?.mistakes ?? []) this.mistakenKeys.add(key);
 			for (const key of standing.known) this.trustedKeys.add(key);
 			for (const key of standing.wrong) this.rejectedKeys.add(key);

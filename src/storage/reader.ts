@@ -16,7 +16,7 @@ import { readPublicKey } from "./identity.ts";
 import { StorageError, type StoredState } from "./types.ts";
 import { readSmallTables } from "./schema.ts";
 import { query, toStorageError } from "./sqlite.ts";
-import { assertIntact, toBatch } from "./store.ts";
+import { assertIntact, toBatch, withUnwrittenTimes } from "./store.ts";
 
 /** Short queries let a running node truncate its write-ahead log in between. */
 const BATCHES_PER_QUERY = 64;
@@ -54,7 +54,7 @@ export class DatabaseReader {
 
 	/**
 	 * Yields the signed batches of results in the order in which they were stored, including those
-	 * that are stored meanwhile, and then unsignedBatch(). Throws StorageError.
+	 * that are stored meanwhile, and then unsignedBatches(). Throws StorageError.
 	 */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
@@ -68,19 +68,20 @@ export class DatabaseReader {
 			}
 			afterId = rows.at(-1)?.[0];
 		}
-		const unsigned = this.unsignedBatch();
-		if (unsigned !== undefined && (key === undefined || key === unsigned.key)) yield unsigned;
+		yield* this.unsignedBatches().filter((batch) => batch.key === (key ?? batch.key));
 	}
 
 	/**
-	 * The node's own results that wait for its signature (search/journals/head-check.ts), as a batch with
-	 * the number 0. Undefined if there are none, or the folder has no key. Throws StorageError.
+	 * The node's own results that wait for its signature (search/journals/head-check.ts), as batches with
+	 * the number 0 and the times that they will be signed with. None if the folder has no key. Throws
+	 * StorageError.
 	 */
-	unsignedBatch(): Batch | undefined {
-		const records = this.values().unwritten;
-		const key = records.length === 0 ? undefined : attempt(() => readPublicKey(dirname(this.#path)), undefined);
-		if (key === undefined) return undefined;
-		return { key, seq: 0, prev: "", sig: "", time: Math.floor(Date.now() / 1_000), records };
+	unsignedBatches(): Batch[] {
+		const { unwritten, unwrittenTimes = [] } = withUnwrittenTimes(this.values(), (sql) => this.#query<unknown[]>(sql));
+		const key = unwritten.length === 0 ? undefined : attempt(() => readPublicKey(dirname(this.#path)), undefined);
+		if (key === undefined) return [];
+		const byTime = Map.groupBy(unwritten, (_, index) => unwrittenTimes[index]!);
+		return Array.from(byTime, ([time, records]) => ({ key, seq: 0, prev: "", sig: "", time, records }));
 	}
 
 	/** Reads the other content, such as the primes and the trusted keys. Throws StorageError. */

@@ -56,6 +56,8 @@ export const NOTES = {
 	standing: "standing",
 	trustsAllKeys: "trusts-all-keys",
 	unwritten: "unwritten",
+	unwrittenTimes: "unwritten-times",
+	delivered: "delivered",
 	agenda: "agenda",
 } as const;
 
@@ -132,6 +134,8 @@ const withFields =
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),
 	unwritten: listOf(isWireRecord),
+	unwrittenTimes: listOf(isCount),
+	delivered: withFields({ key: isText, seq: isCount }),
 	agenda: withFields({
 		tests: listOf(withFields({ exponent: isCount })),
 		checks: listOf(
@@ -176,6 +180,12 @@ export function readSmallTables(
 			...(notes.get(NOTES.trustsAllKeys) === "true" && { trustsAllKeys: true }),
 		},
 		unwritten: (parseJson("notes", notes.get(NOTES.unwritten), SHAPES.unwritten) ?? []) as readonly WireRecord[],
+		unwrittenTimes: parseJson(
+			"notes",
+			notes.get(NOTES.unwrittenTimes),
+			SHAPES.unwrittenTimes,
+		) as StoredState["unwrittenTimes"],
+		delivered: parseJson("notes", notes.get(NOTES.delivered), SHAPES.delivered) as StoredState["delivered"],
 		agenda: parseJson("notes", notes.get(NOTES.agenda), SHAPES.agenda) as StoredState["agenda"],
 		lostKey: notes.get(NOTES.lostKey) ?? "",
 		givenUpKey: notes.get(NOTES.givenUpKey) ?? "",

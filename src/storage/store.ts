@@ -4,6 +4,7 @@
 // a row of the table "pages". It is stored as the exact text that was signed, with a checksum,
 // because SQLite does not notice a flipped bit in a text.
 import type { DatabaseSync } from "node:sqlite";
+import { isCount } from "../common/json-values.ts";
 import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
 import { type BatchSummary, summarize } from "../search/journal-summaries.ts";
 import type { PackedRecords } from "../search/knowledge/table.ts";
@@ -11,7 +12,7 @@ import { FULL_RESULT_BYTES, MAX_BATCHES_PER_MESSAGE } from "../search/limits.ts"
 import { isNotice, type Notice } from "../search/notices.ts";
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packRecord, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
-import { type Change, StorageError } from "./types.ts";
+import { type Change, StorageError, type StoredState } from "./types.ts";
 import { NOTES, REJECTED_PREFIX, SCHEMA_VERSION } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { query, rowByRow } from "./sqlite.ts";
@@ -204,6 +205,8 @@ export class Store {
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
 		if (change.agenda !== undefined) this.#setNote(NOTES.agenda, JSON.stringify(change.agenda));
 		if (change.unwritten !== undefined) this.#setNote(NOTES.unwritten, JSON.stringify(change.unwritten));
+		if (change.unwrittenTimes !== undefined) this.#setNote(NOTES.unwrittenTimes, JSON.stringify(change.unwrittenTimes));
+		if (change.delivered !== undefined) this.#setNote(NOTES.delivered, JSON.stringify(change.delivered));
 		if (change.isJournalRecovered === true) {
 			for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
 		}
@@ -278,6 +281,21 @@ export function toRow({ batch, hash }: HashedBatch): BatchRow {
 export function toBatch({ text, sig }: SignedText): Batch {
 	const [, key, seq, prev, time, records] = JSON.parse(text) as [string, string, number, string, number, WireRecord[]];
 	return { key, seq, prev, time, records, sig };
+}
+
+/**
+ * Releases up to 1.3.0 stored unsigned records without their times. Those get the time of the latest
+ * batch, which is the same at every reading, and which the next start stores with them.
+ */
+export function withUnwrittenTimes<Values extends Omit<StoredState, "journals">>(
+	values: Values,
+	readRows: (sql: string) => readonly (readonly unknown[])[],
+): Values {
+	const { unwritten, unwrittenTimes = [] } = values;
+	if (unwrittenTimes.length === unwritten.length) return values;
+	const [latest] = readRows("SELECT text ->> 4 FROM pages WHERE json_valid(text) ORDER BY id DESC LIMIT 1");
+	const time = isCount(latest?.[0]) ? latest[0] : Math.floor(Date.now() / 1_000);
+	return { ...values, unwrittenTimes: unwritten.map(() => time) };
 }
 
 export function checksum({ text, sig }: SignedText): string {

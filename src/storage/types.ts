@@ -12,12 +12,18 @@ export interface Change extends SearchChange {
 	readonly primes?: readonly StoredPrime[];
 	/** Addresses at which nodes have answered, with their ids. Replaces the whole list. */
 	readonly peers?: StoredState["peers"];
+	readonly delivered?: StoredState["delivered"];
 }
 
 /** What the database contained when it was opened, apart from the batches. */
-export interface StoredState extends Pick<RestoredSearch, "journals" | "forks" | "unwritten" | "lease" | "agenda"> {
+export interface StoredState extends Pick<
+	RestoredSearch,
+	"journals" | "forks" | "unwritten" | "unwrittenTimes" | "lease" | "agenda"
+> {
 	readonly primes: readonly StoredPrime[];
 	readonly peers: readonly { readonly address: string; readonly id: number }[];
+	/** The last batch of the node's own journal that a peer has confirmed as stored. */
+	readonly delivered?: { readonly key: string; readonly seq: number } | undefined;
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
 	readonly standing: Pick<RestoredSearch, "known" | "wrong" | "isKnownOutdated" | "trustsAllKeys">;
 	/**

@@ -3,6 +3,7 @@
 import type { Duplex } from "node:stream";
 import * as fc from "fast-check";
 import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
+import { GREYLIST_MS } from "../../src/net/greylist.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "../../src/net/limits.ts";
 import { type Endpoint, Endpoints } from "./endpoint.ts";
 
@@ -204,6 +205,28 @@ describe("inbound links", () => {
 		}
 		expect(arrivals / visits).toBeGreaterThan(3);
 	});
+
+	it("of a private network may take all slots", async () => {
+		const listener = await listen();
+		listener.connectAll(Array.from({ length: LIMIT }, (_, host) => `192.168.0.${host}`));
+		expect(listener.open).toHaveLength(LIMIT);
+	});
+
+	it.for(["192.168.0", "192.0.2"])(
+		"of %s.0/24 are evicted for an evicted source only if it keeps trying",
+		async (network) => {
+			const listener = await listen({ linksPerNetwork: LIMIT });
+			listener.connectAll(Array.from({ length: LIMIT }, (_, host) => `${network}.${host + 1}`));
+			const [evicted] = listener.closedFor(`${network}.100`);
+			const host = `${network}.${evicted}`;
+			for (const pauseMs of [0, 10 * GREYLIST_MS, 10 * GREYLIST_MS, GREYLIST_MS / 2]) {
+				nowMs += pauseMs;
+				expect(listener.connect(host)).toBe("too many links");
+			}
+			nowMs += GREYLIST_MS / 2;
+			expect(listener.closedFor(host)).toHaveLength(1);
+		},
+	);
 
 	it("never exceed the link limit", async () => {
 		const step = fc.record({ host: fc.nat(40), network: fc.nat(6), isSilent: fc.boolean(), linkToClose: fc.nat(100) });

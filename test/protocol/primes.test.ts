@@ -345,8 +345,14 @@ describe("a node passes on", () => {
 		verdict(node, 13);
 		for (const peer of peers) for (const data of peer === peers[0] ? [13] : [2, 13]) peer.send("PRIME", data);
 		node.connect().close();
-		const expected = [[13, 6001], [2, 5000], [13, 6001], ...peers.slice(1, 16).map(({ id }) => [2, id])];
-		expect(primesAt(node.connect())).toEqual(expected);
+		const greetings = times(8, () => primesAt(node.connect()).map(String));
+		for (const greeting of greetings) {
+			expect(greeting.slice(0, 2)).toEqual(["13,6001", "2,5000"]);
+			expect(greeting).toHaveLength(2 + 16);
+			expect(new Set(greeting.slice(2)).size).toBe(16);
+		}
+		const introduced = new Set(greetings.flatMap((greeting) => greeting.slice(2)));
+		expect(introduced).toEqual(new Set(["13,6001", ...peers.slice(1).map(({ id }) => `2,${id}`)]));
 	});
 
 	it("the latest hello of a peer, and its largest prime once although that introduces a peer too", () => {

@@ -38,11 +38,17 @@ function afterRestore() {
 	const restore = member.backUp();
 	search(SECOND);
 	member.stop();
+	const datedResults = (): string[] =>
+		hub.database
+			.batchesOf(member.key)
+			.flatMap((batch) => recordsOf(batch).map(({ exponent }) => `${exponent} at ${batch.time}`));
+	const shown = datedResults();
 	restore();
 	const expectNothingLost = (): void => {
 		network.run(90_000);
 		expect(published(hub, member)).toEqual(tested.toSorted((a, b) => a - b));
 		expect(tested.filter((exponent) => !hub.core.isResolved(exponent))).toEqual([]);
+		expect(datedResults()).toEqual(expect.arrayContaining(shown));
 		const batches = hub.database.batchesOf(member.key);
 		const residues = batches.flatMap(recordsOf).filter(({ kind }) => kind === "PRP");
 		expect(batches.flatMap(proofsOf)).toHaveLength(residues.length);

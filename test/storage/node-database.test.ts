@@ -100,6 +100,8 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			peers,
 			standing: { known: ["a"], wrong: ["b"] },
 			unwritten: [residue(31)],
+			unwrittenTimes: [1_800_000_100],
+			delivered: { key: maker.key, seq: 2 },
 			givenUpKey: "c",
 		};
 		const forks = [{ key: maker.key, batches: conflicting }];

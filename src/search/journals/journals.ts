@@ -32,7 +32,7 @@ const RECONNECT_MS = 10_000;
 
 type StoredJournals = Pick<
 	RestoredSearch,
-	"journals" | "forks" | "formerKeys" | "mayBeBackup" | "needsRecovery" | "unwritten"
+	"journals" | "forks" | "formerKeys" | "mayBeBackup" | "needsRecovery" | "unwritten" | "unwrittenTimes"
 >;
 
 export class Journals {
@@ -120,7 +120,17 @@ export class Journals {
 		if (this.#forkedJournals.isBusy) return false;
 		const partners = this.partners.active();
 		if (partners.length > 0) return partners.every((partner) => this.partners.hasOwnJournal(partner));
-		return now >= this.#lastPartner.leftAt + RECONNECT_MS || this.#lastPartner.seq === this.table.own.seq;
+		const hadEverything = this.#lastPartner.seq === this.table.own.seq && this.writer.pendingCount === 0;
+		return hadEverything || now >= this.#lastPartner.leftAt + RECONNECT_MS;
+	}
+
+	/**
+	 * Whether all records are signed, or are stored unsigned because no peer has answered since the
+	 * start. A later run can sign those.
+	 */
+	get areRecordsStored(): boolean {
+		if (this.writer.pendingCount === 0) return true;
+		return this.#headCheck.isWaiting && this.partners.active().length === 0 && this.writer.isSaved;
 	}
 
 	/** The first partner after a start gets the same time, unless there is nothing to send to it. */
@@ -162,7 +172,7 @@ export class Journals {
 		this.#mayBeBackup = stored.mayBeBackup === true && !stored.needsRecovery;
 		if (stored.journals.some(({ key }) => key !== this.table.own.key)) this.expectPartner(now);
 		this.recovery.isNeeded = stored.needsRecovery;
-		this.writer.restore(now, stored.unwritten);
+		this.writer.restore(now, stored.unwritten, stored.unwrittenTimes);
 	}
 
 	start(now: number): void {

@@ -2,13 +2,13 @@
 // up to a few seconds and then signed as one batch, which contains the hash of the previous batch.
 // A batch is stored durably before it is announced, so that a crash cannot make the node sign two
 // different batches with the same number. Other nodes would take that for a fork and reject the
-// key.
+// key. Users can read a record as soon as it is stored, signed or not, so its time is fixed then.
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
 import { isWireRecord } from "../../protocol/messages/shared.ts";
 import type { WireRecord } from "../record.ts";
-import { event } from "../shared/events.ts";
+import { event, type SearchChange } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
 /**
@@ -26,12 +26,18 @@ interface Dependencies extends Pick<
 	readonly isRecovering: () => boolean;
 }
 
+interface Pending {
+	readonly record: WireRecord;
+	/** In Unix seconds. Undefined if the record has never been stored. */
+	time: number | undefined;
+}
+
 export class Writer {
 	readonly #dependencies: Dependencies;
 	/** The records that are not in a batch yet. */
-	#pending: WireRecord[] = [];
+	#pending: Pending[] = [];
 	/** What the database has as its list of unwritten records. */
-	#saved: readonly WireRecord[] = [];
+	#saved: readonly Pending[] = [];
 	/** Whether the key has been given up because of a wrong result. */
 	isRetired = false;
 	/** When the next batch is due. */
@@ -46,13 +52,18 @@ export class Writer {
 	}
 
 	get pending(): readonly WireRecord[] {
-		return this.#pending;
+		return this.#pending.map(({ record }) => record);
+	}
+
+	/** Whether the database has exactly the pending records. */
+	get isSaved(): boolean {
+		return this.#saved.length === this.#pending.length && this.#saved.at(-1) === this.#pending.at(-1);
 	}
 
 	/** Restores the records that an earlier run saved because it could not write them. */
-	restore(now: number, records: readonly WireRecord[]): void {
-		this.#pending = [...this.#pending, ...records];
-		this.#saved = records;
+	restore(now: number, records: readonly WireRecord[], times: readonly number[] = []): void {
+		this.#saved = records.map((record, index) => ({ record, time: times[index] }));
+		this.#pending = [...this.#pending, ...this.#saved];
 		if (records.length > 0) this.timerAt = now;
 	}
 
@@ -61,9 +72,18 @@ export class Writer {
 	 * would only risk losing the record.
 	 */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
+		this.#add(now, { record, time: undefined }, nextResultInMs);
+	}
+
+	/** Adds a record that an earlier key has published with this time. */
+	addAgain(now: number, record: WireRecord, time: number): void {
+		this.#add(now, { record, time }, 0);
+	}
+
+	#add(now: number, pending: Pending, nextResultInMs: number): void {
 		// Peers would refuse the batch, and so all later ones. That can happen if a factor is too long.
-		if (!isWireRecord(record)) return;
-		this.#pending.push(record);
+		if (!isWireRecord(pending.record)) return;
+		this.#pending.push(pending);
 		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
 		this.timerAt = Math.min(this.timerAt, nextResultInMs > delayMs ? now : now + delayMs);
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
@@ -75,7 +95,7 @@ export class Writer {
 	 */
 	retire(now: number, isKept: (record: WireRecord) => boolean): void {
 		this.isRetired = true;
-		this.#pending = this.#pending.filter(isKept);
+		this.#pending = this.#pending.filter(({ record }) => isKept(record));
 		this.write(now);
 	}
 
@@ -95,23 +115,36 @@ export class Writer {
 	}
 
 	/**
-	 * Writes one batch of the pending records, if there are any. While that is blocked, saves them
-	 * instead.
+	 * Writes as many pending records as fit into one batch, in a batch for each of their times. While
+	 * that is blocked, saves them instead.
 	 */
 	write(now: number): void {
-		if (this.#isBlocked) return this.#savePending();
-		if (this.#pending.length === 0) return;
-		const { table, onJournalChanged, emit, hash, sign, unixMs } = this.#dependencies;
+		if (this.#isBlocked) return this.#savePending(now);
+		for (let left = countFitting(this.pending); left > 0;) {
+			const time = this.#timeOf(now, this.#pending[0]!);
+			let count = 1;
+			while (count < left && this.#timeOf(now, this.#pending[count]!) === time) count++;
+			this.#writeBatch(now, count, time);
+			left -= count;
+		}
+	}
+
+	#timeOf(now: number, { time }: Pending): number {
+		return time ?? Math.floor(this.#dependencies.unixMs(now) / 1_000);
+	}
+
+	#writeBatch(now: number, count: number, time: number): void {
+		const { table, onJournalChanged, emit, hash, sign } = this.#dependencies;
 		const { own } = table;
-		const records = this.#pending.splice(0, countFitting(this.#pending));
-		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time: Math.floor(unixMs(now) / 1_000), records };
+		const records = this.#pending.splice(0, count).map(({ record }) => record);
+		const unsigned = { key: own.key, seq: own.seq + 1, prev: own.hash, time, records };
 		const text = batchText(unsigned);
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
 		// If the database has a list of unwritten records, the same transaction removes the written
 		// ones from it.
-		const unwritten = this.#saved.length > 0 ? { unwritten: (this.#saved = [...this.#pending]) } : {};
+		const unwritten = this.#saved.length > 0 ? this.#markSaved(now) : {};
 		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
 		emit(event("page-written", { seq: unsigned.seq, records: records.length }));
 		onJournalChanged(now, own);
@@ -121,11 +154,16 @@ export class Writer {
 	 * Stores the pending records unsigned, so that they survive a restart. The node may then write
 	 * them under a new key.
 	 */
-	#savePending(): void {
+	#savePending(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
-		if (this.#saved.length === this.#pending.length && this.#saved.at(-1) === this.#pending.at(-1)) return;
+		if (!this.isSaved) this.#dependencies.emit({ type: "store", change: this.#markSaved(now), isDurable: true });
+	}
+
+	/** Fixes the times of the pending records, and returns the change that stores them. */
+	#markSaved(now: number): SearchChange {
+		for (const pending of this.#pending) pending.time = this.#timeOf(now, pending);
 		this.#saved = [...this.#pending];
-		this.#dependencies.emit({ type: "store", change: { unwritten: this.#saved }, isDurable: true });
+		return { unwritten: this.pending, unwrittenTimes: this.#pending.map(({ time }) => time!) };
 	}
 }
 

@@ -277,6 +277,8 @@ export interface RestoredSearch {
 	readonly formerKeys?: readonly string[];
 	/** Results of this node that are not in its journal yet. */
 	readonly unwritten: readonly WireRecord[];
+	/** For each of them: the time, in Unix seconds, that its batch will have. */
+	readonly unwrittenTimes?: readonly number[] | undefined;
 	readonly lease: StoredLease | null;
 	/** Missing in the databases of earlier versions. */
 	readonly agenda?: StoredAgenda | undefined;
@@ -364,6 +366,8 @@ export interface SearchChange {
 	readonly forks?: readonly Fork[] | undefined;
 	/** All results that are not in a batch yet. Replaces the stored list. */
 	readonly unwritten?: readonly WireRecord[];
+	/** For each of them: the time, in Unix seconds, that its batch will have. */
+	readonly unwrittenTimes?: readonly number[] | undefined;
 	/** Clears RestoredSearch.needsRecovery for the next start. */
 	readonly isJournalRecovered?: true;
 	/**

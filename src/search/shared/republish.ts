@@ -1,6 +1,6 @@
 // Publishes the results of a former key again under the present one, after the former key's journal
 // has forked (journals/forked-journals.ts). A batch may be passed any number of times: each result
-// is published once.
+// is published once, with the time that it had.
 import type { Batch } from "../batch.ts";
 import { proofsOf, proofToWire } from "../payloads.ts";
 import { provenanceIn } from "../provenance.ts";
@@ -23,8 +23,9 @@ export function republish(now: number, batches: readonly Batch[], dependencies: 
 	const proofs = new Map(batches.flatMap(proofsOf).map((proof) => [proof.exponent, proof]));
 	const allRecords = batches.flatMap(({ records }) => records);
 	const provenances = new Map(allRecords.filter((record) => provenanceIn(record)).map((record) => [record[0], record]));
+	const dated = batches.flatMap(({ records, time }) => records.map((record) => ({ record, time })));
 	let count = 0;
-	for (const record of allRecords) {
+	for (const { record, time } of dated) {
 		// After a mistake, the pending records pass to the next key, which must not inherit it.
 		if (journals.writer.isRetired) break;
 		const [exponent, kind] = record;
@@ -37,7 +38,7 @@ export function republish(now: number, batches: readonly Batch[], dependencies: 
 		if (kind === "R" && proof !== undefined) records.push(proofToWire(proof));
 		if (kind === "R" && provenances.has(exponent)) records.push(provenances.get(exponent)!);
 		const consequences = evidence.addOwnResults(now, results);
-		for (const each of records) journals.writer.add(now, each);
+		for (const each of records) journals.writer.addAgain(now, each, time);
 		apply(now, consequences);
 	}
 	if (count > 0) emit(event("results-republished", { key: batches[0]!.key, results: count }));

@@ -255,7 +255,7 @@ export class SharedSearch {
 	}
 
 	/**
-	 * Whether the range is settled (termination.ts), and all results of this node are in its journal.
+	 * Whether the range is settled (termination.ts), and all results of this node are stored.
 	 */
 	get isFinished(): boolean {
 		return this.#isLoaded && this.#termination.isFinished;

@@ -77,8 +77,8 @@ export class StartUp {
 	/** Peers will read the statements and notices that an earlier run could not sign, so they count here too. */
 	#restoreUnsigned(now: number): void {
 		const { finders, options, unixMs } = this.#dependencies;
-		const time = Math.floor(unixMs(now) / 1_000);
-		for (const record of this.restored.unwritten) {
+		for (const [index, record] of this.restored.unwritten.entries()) {
+			const time = this.restored.unwrittenTimes?.[index] ?? Math.floor(unixMs(now) / 1_000);
 			const statement = findersIn(record);
 			if (statement !== null) finders.addStatement(OWN, statement);
 			if (isNotice(record)) this.#notices.add(options.key, { key: OWN, time, record });

@@ -51,7 +51,7 @@ export class Termination {
 	}
 
 	get isFinished(): boolean {
-		return this.#isSettled && this.#dependencies.journals.writer.pendingCount === 0;
+		return this.#isSettled && this.#dependencies.journals.areRecordsStored;
 	}
 
 	get #isResolved(): boolean {
@@ -128,7 +128,9 @@ export class Termination {
 		if (now - this.#doneSince >= EXIT_TIMEOUT_MS) return true;
 		const awaitsOthers = !isLeaving() && scheduler.leases.active.size > 0;
 		const isAnybodyBusy = this.#mayHaveTests || tests.oldest !== undefined || proofs.isBusy(now) || awaitsOthers;
-		if (journals.writer.pendingCount > 0 || isAnybodyBusy || hasOpenQuestions()) return false;
+		// A node that leaves for good has no later run.
+		const hasRecordsToWrite = isLeaving() ? journals.writer.pendingCount > 0 : !journals.areRecordsStored;
+		if (hasRecordsToWrite || isAnybodyBusy || hasOpenQuestions()) return false;
 		return !journals.fetcher.isBehind && journals.isReplicated(now);
 	}
 

@@ -56,7 +56,7 @@ describe("the address book", () => {
 		}
 	});
 
-	it("rotates its learned links at growing intervals, but never replaces a configured one", () => {
+	it("rotates its learned links only in its first minute, and never replaces a configured one", () => {
 		const book = createBook(0.5, 2);
 		const linked = new Set<string>();
 		const rotations: number[] = [];
@@ -77,10 +77,8 @@ describe("the address book", () => {
 			expect(linked.size).toBe(2);
 			expect(linked).toContain("node:0");
 		}
-		expect(rotations.length).toBeGreaterThan(5);
-		expect(rotations.length).toBeLessThan(12);
-		const [last = 0, before = 0] = rotations.toReversed();
-		expect(last - before).toBeGreaterThan(100_000);
+		expect(rotations.length).toBeGreaterThan(3);
+		expect(rotations.at(-1)).toBeLessThan(60_000);
 	});
 
 	it("gives up a learned address for ten minutes after repeated failures, unless a peer supplies it again", () => {

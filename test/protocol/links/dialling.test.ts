@@ -1,10 +1,11 @@
 // Tests which addresses a node learns, dials and stores, with the numbers of docs/protocol/base.md.
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
+import { PEER_IS_FULL } from "../../../src/common/connection.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../../../src/protocol/limits.ts";
 import { DhtAddresses } from "../../../src/protocol/links/dht-addresses.ts";
 import { idOfKey } from "../../../src/protocol/links/key-proof.ts";
-import { TcpAddresses } from "../../../src/protocol/links/tcp-addresses.ts";
+import { FULL_PAUSE_MS, TcpAddresses } from "../../../src/protocol/links/tcp-addresses.ts";
 import { MINUTE, NO_WORK, type Options, ScriptedNode, SECOND } from "../../search/core/scripted-node.ts";
 import { type Peer, times } from "../../search/core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
@@ -490,4 +491,31 @@ it("a configured address stays bound to its node when another node answers elsew
 	node.clear();
 	node.pass(11 * MINUTE);
 	expect(dialledSoFar(node)).toEqual([]);
+});
+
+describe("a configured peer that is full", () => {
+	const SEED = "198.51.100.1:5001";
+	function evictedNode(): { node: ScriptedNode; others: Peer[] } {
+		const node = plain({ peers: [SEED] });
+		const seed = answer(node, SEED, 1);
+		const others = [70_001, 70_002, 70_003].map((id) => node.connect({ id }));
+		node.feed({ type: "closed", link: seed.link, reason: PEER_IS_FULL });
+		node.clear();
+		return { node, others };
+	}
+
+	it("is dialled again only after a long pause", () => {
+		const { node } = evictedNode();
+		node.pass(FULL_PAUSE_MS);
+		expect(dials(node)).toEqual([]);
+		node.pass(FULL_PAUSE_MS);
+		expect(dials(node)).toEqual([SEED]);
+	});
+
+	it("is dialled as soon as other peers are missing", () => {
+		const { node, others } = evictedNode();
+		others[0]!.close();
+		node.pass(2 * SECOND);
+		expect(dials(node)).toEqual([SEED]);
+	});
 });

@@ -37,7 +37,7 @@ it("without a peer the node gives up its key, and stores its results until they 
 	expect(node.journals.isKeyUnusable).toBe(true);
 	expect(ownBatches(node)).toEqual({ written: [], recovered: [] });
 	const changes = node.outputsOfType("store").map((output) => output.change);
-	expect(changes).toEqual([{ unwritten: [RECORD] }, { givenUpKey: "own" }]);
+	expect(changes).toMatchObject([{ unwritten: [RECORD] }, { givenUpKey: "own" }]);
 
 	const restarted = new JournalsUnderTest({ unwritten: changes[0]!.unwritten! });
 	restarted.advance(1_000);

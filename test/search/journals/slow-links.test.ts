@@ -1,5 +1,6 @@
 // Tests that a node fetches whole journals, however slow its link is.
 import { expect, it } from "vitest";
+import { SLOW_LINE_TIMEOUT_MS } from "../../../src/common/connection.ts";
 import type { Batch } from "../../../src/search/batch.ts";
 import { NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { ll, OPEN, times } from "../core/scripted-peers.ts";
@@ -51,4 +52,33 @@ it("a partner that announces more of the node's own journal does not hold up the
 	node.carrier.have({ heads: [[node.key, 5, "hash01"]] });
 	node.author("ann").publish(ll(OPEN[0]!));
 	expect(node.events("page-taken")).toHaveLength(1);
+});
+
+function receiveSlowly(node: ScriptedNode, link: number, forMs: number): void {
+	for (let ms = 0; ms < forMs; ms += 5 * SECOND) {
+		node.feed({ type: "receiving", link });
+		node.pass(5 * SECOND);
+	}
+}
+
+it("a batch whose line takes two minutes is stored", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const ann = node.author("ann");
+	ann.sign();
+	const partner = Object.assign(node.partner(), { servesBatches: false, answersPings: false });
+	partner.have({ heads: [ann.head] });
+	receiveSlowly(node, partner.link, 120 * SECOND);
+	partner.send("RESULT", ann.batches);
+	expect(node.events("page-taken")).toHaveLength(1);
+	expect(node.events("peer-evicted")).toEqual([]);
+});
+
+it("a line that never ends keeps its link open only for a while, and not at all before the first message", () => {
+	const node = new ScriptedNode({ workers: 0 });
+	const stranger = node.open();
+	receiveSlowly(node, stranger.link, 15 * SECOND);
+	expect(stranger.isOpen).toBe(false);
+	const peer = node.connect({ answersPings: false });
+	receiveSlowly(node, peer.link, SLOW_LINE_TIMEOUT_MS + 15 * SECOND);
+	expect(peer.isOpen).toBe(false);
 });

@@ -9,7 +9,7 @@ test("a wrong result that was saved during a recovery is not left for the next k
 	writer.add(0, [5_003, "L", "2222222222222222", 1]);
 	writer.write(0);
 	writer.retire(0, () => false);
-	expect(node.outputsOfType("store").at(-1)?.change).toEqual({ unwritten: [] });
+	expect(node.outputsOfType("store").at(-1)?.change).toEqual({ unwritten: [], unwrittenTimes: [] });
 });
 
 test("a stop writes the results that wait behind long lists of factors", () => {
@@ -32,7 +32,7 @@ test.for([
 	const node = new JournalsUnderTest({ needsRecovery: true, unwritten: records.slice(0, savedCount) });
 	for (const record of records.slice(savedCount)) node.journals.writer.add(0, record);
 	node.journals.writer.retire(0, ([exponent]) => exponent !== 5_003);
-	expect(node.outputsOfType("store").at(-1)?.change).toEqual({ unwritten: records.slice(1) });
+	expect(node.outputsOfType("store").at(-1)?.change.unwritten).toEqual(records.slice(1));
 });
 
 test("during a recovery, many results are saved together", () => {

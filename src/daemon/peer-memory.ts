@@ -1,0 +1,56 @@
+// Keeps in the database what a restart must know about the peers: where they are, and how much of
+// this node's journal they have. A node that knows of peers asks them before it signs again, which
+// saves its key if it was restored from a backup (search/journals/head-check.ts).
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
+import { attempt } from "../common/attempt.ts";
+import { isCount } from "../common/json-values.ts";
+import { readTextSync } from "../platform/locked-files.ts";
+import type { Core } from "../search/core/core.ts";
+import type { NodeDatabase } from "../storage/node-database.ts";
+import type { Change } from "../storage/types.ts";
+
+/** A crash or a backup misses at most this much. */
+export const PEER_MEMORY_INTERVAL_MS = 1_000;
+
+interface Dependencies {
+	readonly core: Pick<Core, "addressesToStore" | "deliveredSeq">;
+	readonly database: Pick<NodeDatabase, "restored" | "write">;
+}
+
+export class PeerMemory {
+	readonly #node: Dependencies;
+	readonly #key: string;
+	readonly #deliveredEarlier: number;
+	/** Null after a failed write. */
+	#stored: Change | null;
+
+	constructor(node: Dependencies, key: string, folder: string) {
+		const { peers, delivered } = node.database.restored;
+		this.#node = node;
+		this.#key = key;
+		this.#stored = { peers, delivered };
+		this.#deliveredEarlier = delivered?.key === key ? delivered.seq : readLegacyFile(folder, key);
+	}
+
+	/** The last batch of this node's journal that a peer has confirmed as stored, in any run. */
+	get deliveredSeq(): number {
+		return Math.max(this.#deliveredEarlier, this.#node.core.deliveredSeq);
+	}
+
+	/** Writes only if something has changed. Call this only after the core has started. */
+	save(): void {
+		const { core, database } = this.#node;
+		const seq = this.deliveredSeq;
+		const change = { peers: core.addressesToStore(), delivered: seq > 0 ? { key: this.#key, seq } : undefined };
+		if (isDeepStrictEqual(change, this.#stored)) return;
+		this.#stored = change;
+		database.write(change, { durable: false }).catch(() => (this.#stored = null));
+	}
+}
+
+/** Releases up to 1.3.0 kept the number in a file. */
+function readLegacyFile(folder: string, key: string): number {
+	const seq: unknown = attempt(() => JSON.parse(readTextSync(join(folder, "delivered.json")))[key], 0);
+	return isCount(seq) ? seq : 0;
+}

@@ -1,0 +1,113 @@
+// What a node remembers of its peers, and what it does while they are off, full or slow.
+import { rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
+import { afterEach, expect, test } from "vitest";
+import { PEER_IS_FULL } from "../../../src/common/connection.ts";
+import { DatabaseReader } from "../../../src/storage/reader.ts";
+import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
+import { until } from "../../helpers/until.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+/** A node that keeps its folder, but gets another port at each start, so that no peer finds it again. */
+function owner() {
+	const dataDir = bed.folder();
+	const folder = join(dataDir, "node-70001");
+	return {
+		folder,
+		start: (...args: string[]) => bed.node(["--id", "70001", "--data-dir", dataDir, ...args]),
+		stored: () => {
+			const reader = new DatabaseReader(folder);
+			try {
+				return reader.values();
+			} finally {
+				reader.close();
+			}
+		},
+		edit: (sql: string) => {
+			using database = new DatabaseSync(join(folder, "ledger.sqlite"));
+			database.exec(sql);
+		},
+		results: async () => {
+			const command = bed.run(["results", "--data-dir", dataDir]);
+			await command.ended;
+			return command.stdout;
+		},
+	};
+}
+
+const peerOf = ({ port }: RunningNode): Promise<RunningNode> => bed.node(["--peers", String(port)]);
+const testing = (exponent: string): string[] => ["--workers", "1", "--from", exponent, "--to", exponent];
+
+test("after a crash a node dials a peer that had dialled it", async () => {
+	const { start, stored } = owner();
+	const first = await start();
+	const peer = await peerOf(first);
+	await until("the peer is stored", () => stored().peers.length > 0);
+	await first.end("SIGKILL");
+	expect(await (await start()).logged("link opened")).toMatchObject({ peer: peer.port, direction: "dialled" });
+});
+
+test.for(["this release", "1.3.0"])(
+	"without its peers a node of %s exits unsigned, and its lines never change",
+	async (release) => {
+		const { start, stored, edit, results, folder } = owner();
+		const first = await start(...testing("9697"));
+		const peer = await peerOf(first);
+		const { key, seq } = await until("the peer has the result", () => stored().delivered);
+		await Promise.all([first.end("SIGTERM"), peer.end("SIGTERM")]);
+		// As if the peer had no address that can be dialled.
+		edit("DELETE FROM peers");
+		if (release === "1.3.0") {
+			edit("DELETE FROM notes WHERE name = 'delivered'");
+			writeFileSync(join(folder, "delivered.json"), JSON.stringify({ [key]: seq }));
+		}
+
+		const alone = await start(...testing("9689"), "--exit-when-done");
+		expect(await alone.ended).toEqual({ code: 0, signal: null });
+		expect(stored().unwritten).not.toEqual([]);
+		expect(stored().delivered).toEqual({ key, seq });
+		rmSync(join(folder, "delivered.json"), { force: true });
+		if (release === "1.3.0") edit("DELETE FROM notes WHERE name = 'unwritten-times'");
+		const shown = await results();
+		expect(shown).toContain('"exponent":9689');
+		// The dates have a resolution of one second.
+		await sleep(1_100);
+		expect(await results()).toBe(shown);
+
+		await peerOf(await start());
+		await until("the result is signed", () => stored().unwritten.length === 0);
+		expect(await results()).toBe(shown);
+	},
+);
+
+test("a full node tells those that it evicts why", async () => {
+	const seed = await bed.node(["--max-links", "2"]);
+	const first = await peerOf(seed);
+	await first.logged("link opened");
+	await peerOf(seed);
+	expect(await first.logged("link closed", { reason: PEER_IS_FULL })).toMatchObject({ peer: seed.port });
+});
+
+test("a peer stays while a line of it arrives for longer than it may be silent", async () => {
+	const peer = await bed.peer(await bed.node(["--stale-after", "4"]), 70_002);
+	peer.answers = false;
+	for (let part = 0; part < 60; part++) {
+		peer.write(" ".repeat(600));
+		await sleep(100);
+	}
+	expect(await peer.ping()).toMatchObject({ msg_type: "PONG" });
+});
+
+test("nodes that are no club get no advice about invitations", async () => {
+	const finished = await bed.node(["--name", "Ada", ...testing("9697")]);
+	await finished.logged("range settled");
+	const other = await bed.node(["--name", "Bob", "--peers", String(finished.port)]);
+	await until("Bob knows that Ada has finished another range", async () =>
+		(await other.state()).club?.members.some(({ machines }) => machines[0]?.activity === "finished"),
+	);
+	expect(JSON.stringify((await other.state()).hunt.warnings) + other.stdout).not.toContain("invitation");
+});
