@@ -77,11 +77,14 @@ export class ConnectionSlots {
 		const sameSource = sameNetwork.filter(({ source }) => source === newcomer.source);
 		const isLimited = isInRoom !== true && !isExempt(host, this.#limits);
 		if (isLimited && sameSource.length >= linksPerSource) return { refusal: "too many links of one address" };
-		const isNetworkFull = isLimited && reachOf(host) !== "private" && sameNetwork.length >= linksPerNetwork;
+		const isOnLan = reachOf(host) === "private";
+		const isNetworkFull = isLimited && !isOnLan && sameNetwork.length >= linksPerNetwork;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
 		const rivals = isNetworkFull ? sameNetwork : all;
-		const mustYield = isVisitor === true || (isLimited && this.#greylist.defers(newcomer.source, nowMs));
+		// A flood from many networks could otherwise lock a lone peer out by having it evicted once.
+		const isLone = !isOnLan && sameNetwork.length === 0;
+		const mustYield = isVisitor === true || (isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs));
 		const grouping = isNetworkFull ? "source" : "network";
 		const candidates = mustYield
 			? evictableForFairness(rivals, newcomer, nowMs)
