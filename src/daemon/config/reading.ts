@@ -72,10 +72,7 @@ export function gatherOptions(
 	commandLine: CommandLine,
 	environment: NodeJS.ProcessEnv,
 ): Map<string, OptionText> {
-	const fromFile =
-		"config" in table
-			? readConfigFile(table, toText(commandLine["config"]) ?? fromEnvironment(environment, "config"))
-			: {};
+	const fromFile = "config" in table ? readConfigFile(table, commandLine, environment) : {};
 	const gathered = new Map<string, OptionText>();
 	for (const [name, { separator }] of Object.entries(table)) {
 		const sources = [
@@ -153,9 +150,15 @@ function toText(value: unknown, separator = ","): string | undefined {
 	return typeof value === "string" ? value : JSON.stringify(value);
 }
 
-function readConfigFile(table: Options, pathText: string | undefined): Record<string, string> {
+function readConfigFile(
+	table: Options,
+	commandLine: CommandLine,
+	environment: NodeJS.ProcessEnv,
+): Record<string, string> {
+	const source = commandLine["config"] === undefined ? environmentName("config") : "--config";
+	const pathText = toText(commandLine["config"]) ?? fromEnvironment(environment, "config");
 	if (pathText === undefined) return {};
-	const path = parseOption(parse.path, { source: "--config", text: pathText });
+	const path = parseOption(parse.path, { source, text: pathText });
 	let value: unknown;
 	try {
 		value = JSON.parse(parse.readTextFile(path));
