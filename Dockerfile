@@ -5,9 +5,11 @@ WORKDIR /app
 COPY package.json package-lock.json ./
 RUN npm ci --include=dev --ignore-scripts --no-audit --no-fund
 COPY . .
+# npm keeps TypeScript, which is an optional peer of valibot.
 # A clone made under a strict umask has files that the image's user could not read.
 RUN npm run build \
 	&& npm prune --omit=dev --no-audit --no-fund \
+	&& rm -rf node_modules/typescript node_modules/@typescript \
 	&& chmod -R a+rX package.json bin dist node_modules
 
 FROM node:26-slim

@@ -22,10 +22,10 @@ function folderOf(file: string): string {
 	return hasOwnRules ? subfolder : topFolderOf(file);
 }
 
-/** The target is another file below src, "node:" or "package". */
+/** The target is another file below src, "node:", "package", or the pure package "valibot". */
 function importsOf(file: string): Import[] {
 	return readImports(src, file).map((one) => {
-		if (one.isFile) return one;
+		if (one.isFile || one.target === "valibot") return one;
 		return { ...one, target: one.target.startsWith("node:") || isBuiltin(one.target) ? "node:" : "package" };
 	});
 }
@@ -37,7 +37,7 @@ const imports = files.flatMap(importsOf);
  * from each other, nor from the engine: `daemon` and the folders above it connect them.
  */
 const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
-	common: [],
+	common: ["valibot"],
 	platform: ["common", "node:"],
 	build: ["common", "platform", "engine", "node:"],
 	protocol: ["common"],

@@ -1,70 +1,68 @@
 // What a node records about its tests, primes, peers and messages. The node's state
 // (daemon/state/node-state.ts) and the HTTP routes pass these on as they are, so the field names are part of
-// the public API. Timestamps are Unix seconds. common/schema.ts explains the example objects.
-import { type Immutable, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "../../common/schema.ts";
+// the public API. Timestamps are Unix seconds.
+import * as s from "../../common/lenient.ts";
 
 /** A running test. */
-export const TESTING_STATE = {
-	exponent: 0,
+export const TESTING_STATE = s.object({
+	exponent: s.number(),
 	/** This field and the next three describe the current stage only. */
-	iteration: 0,
-	iterations: 0,
-	ms_per_iteration: 0,
+	iteration: s.number(),
+	iterations: s.number(),
+	ms_per_iteration: s.number(),
 	/** Remaining seconds. */
-	eta: 0,
+	eta: s.number(),
 	/**
 	 * "check": repeats a test of another node. "claim": verifies a prime that a peer has announced.
 	 */
-	purpose: "search" as "search" | "check" | "claim",
+	purpose: s.oneOf(["search", "check", "claim"], "search"),
 	/**
 	 * TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second
 	 * run that a prime needs.
 	 */
-	stage: "LL" as "TF" | "P-1" | "P-1 stage 2" | "LL" | "PRP" | "confirmation",
+	stage: s.oneOf(["TF", "P-1", "P-1 stage 2", "LL", "PRP", "confirmation"], "LL"),
 	/**
 	 * step: what the node does before or after the squarings of that stage, if anything. stage_done:
 	 * the progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
 	 */
-	...({ step: nullable(""), stage_done: NUMBER_OR_NAN } as {
-		readonly step?: "tuning" | "gcd" | "proof" | "waiting" | null;
-		readonly stage_done?: number;
-	}),
+	step: s.optional(s.oneOf(["tuning", "gcd", "proof", "waiting"], null)),
+	stage_done: s.optional(s.number(Number.NaN)),
 	/** The outside program that is running the test, such as "PRPLL". The step "waiting" precedes it. */
-	...({ program: "" } as { readonly program?: string }),
+	program: s.optional(s.text()),
 	/**
 	 * The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes
 	 * report neither.
 	 */
-	done: NUMBER_OR_NAN,
-	to_go: NUMBER_OR_NAN,
-};
+	done: s.number(Number.NaN),
+	to_go: s.number(Number.NaN),
+});
 
 /** A prime that the node has accepted. */
-export const DISCOVERY = { exponent: 0, finder: 0, timestamp: TIME };
+export const DISCOVERY = s.object({ exponent: s.number(), finder: s.number(), timestamp: s.time() });
 /** A prime of another node that a test of this node has confirmed. */
-export const CONFIRMATION = { exponent: 0, finder: NUMBER, timestamp: TIME };
+export const CONFIRMATION = s.object({ exponent: s.number(), finder: s.numberOrNull(), timestamp: s.time() });
 
 /** A present or former peer. */
-export const ACQUAINTANCE = {
+export const ACQUAINTANCE = s.object({
 	/** Null in the one entry for all connections whose node was not identified. */
-	peer: NUMBER,
+	peer: s.numberOrNull(),
 	/** When its last message arrived; null before the first. */
-	heard: nullable(TIME),
+	heard: s.timeOrNull(),
 	/**
 	 * When it was evicted because it had been silent for too long; null if it was not evicted, or
 	 * has returned.
 	 */
-	evicted: nullable(TIME),
-	messages_received: 0,
-	messages_sent: 0,
+	evicted: s.timeOrNull(),
+	messages_received: s.number(),
+	messages_sent: s.number(),
 	/** Its protocol violations: the latest 16 kinds, newest last. */
-	faults: [{ error: "", count: 1, last: TIME }],
-};
+	faults: s.list(s.object({ error: s.text(), count: s.number(1), last: s.time() })),
+});
 
-export type TestingState = Immutable<typeof TESTING_STATE>;
-export type Discovery = Immutable<typeof DISCOVERY>;
-export type Confirmation = Immutable<typeof CONFIRMATION>;
-export type Acquaintance = Immutable<typeof ACQUAINTANCE>;
+export type TestingState = s.Written<typeof TESTING_STATE>;
+export type Discovery = s.Written<typeof DISCOVERY>;
+export type Confirmation = s.Written<typeof CONFIRMATION>;
+export type Acquaintance = s.Written<typeof ACQUAINTANCE>;
 
 /** An entry of the message log: a message that was sent or received, or a protocol violation. */
 export type LogEntry = MessageEntry | ErrorEntry;

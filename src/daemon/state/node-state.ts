@@ -1,11 +1,7 @@
 // The one model of a node's state. collect/ computes it, and describe/ puts it into words. `status`,
 // GET /state, the page, the metrics and the log's summary only render it. The field names are part of
 // the public API. Timestamps are Unix seconds.
-//
-// NODE_STATE is an example object, from which common/schema.ts derives the type, the defaults and a
-// parser. In such an example `[0]` means a list of numbers, NUMBER a number or null, and TIME a
-// timestamp.
-import { type Immutable, parseLike, nullable, NUMBER, NUMBER_OR_NAN, TIME } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
 import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, TESTING_STATE } from "../logging/observations.ts";
 
 /**
@@ -13,7 +9,8 @@ import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, TESTING_STATE } from "../logging
  * "stranger": not trusted yet. "wrong": rejected because of a false result. "forked": rejected
  * because the key signed two different versions of its journal (its append-only log of results).
  */
-export type Standing = "own" | "known" | "stranger" | "wrong" | "forked";
+const STANDINGS = ["own", "known", "stranger", "wrong", "forked"] as const;
+export type Standing = (typeof STANDINGS)[number];
 
 /**
  * How many exponents have each kind of result. `count` is one number, or a list with a number for
@@ -29,50 +26,50 @@ const countsByResult = <Count>(count: Count) => ({
 });
 
 /** The strip: the search range divided into columns, which the page draws as a bar chart. */
-const STRIP_STATE = {
+const STRIP_STATE = s.objectOrNull({
 	/**
 	 * linear: all columns are equally wide; log: each is wider than the one before by the same
 	 * factor, from 1,024 up.
 	 */
-	scale: "linear" as "linear" | "log",
+	scale: s.oneOf(["linear", "log"], "linear"),
 	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
-	bounds: [0],
+	bounds: s.list(s.number()),
 	/**
 	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has
 	 * not looked for small factors yet.
 	 */
-	open: [0],
-	...countsByResult([0]),
+	open: s.list(s.number()),
+	...countsByResult(s.list(s.number())),
 	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
-	holders: [[0]],
-};
+	holders: s.list(s.list(s.number())),
+});
 
 /** What to show people for a node, as in "5001 Cole" (common/member-names.ts). Absent for older nodes. */
-const LABEL: { readonly label?: string } = { label: "" };
-const FINDER_LABEL: { readonly finder_label?: string | null } = { finder_label: nullable("") };
+const LABEL = { label: s.optional(s.text()) };
+const FINDER_LABEL = { finder_label: s.optional(s.textOrNull()) };
 
 /** A key that takes part in the shared search. */
-const MEMBER_STATE = {
+const MEMBER_STATE = s.object({
 	/** The first eight characters, as in `standing`, `leases` and `reservations`. */
-	key: "",
+	key: s.text(),
 	/** The name that the key has signed; empty if none. Two members may choose the same. */
-	name: "",
+	name: s.text(),
 	...LABEL,
 	/** The id of its node; null if that is unknown. Absent for older nodes. */
-	...({ id: NUMBER } as { readonly id?: number | null }),
-	state: "stranger" as Standing,
+	id: s.optional(s.numberOrNull()),
+	state: s.oneOf(STANDINGS, "stranger"),
 	/**
 	 * What the key has published. tests: first tests. factors: without those from imported lists.
 	 * checks: the tests that it has repeated, and the proofs that it has verified.
 	 */
-	tests: 0,
-	factors: 0,
-	checks: 0,
+	tests: s.number(),
+	factors: s.number(),
+	checks: s.number(),
 	/** Whether this node has a connection to it. */
-	is_connected: false,
+	is_connected: s.boolean(),
 	/** Its latest message or signed batch; null if none is known. */
-	last_contact: nullable(TIME),
-};
+	last_contact: s.timeOrNull(),
+});
 
 /**
  * What a machine of a club is doing. working: it holds a lease or a reservation, or searches without
@@ -94,284 +91,301 @@ export const ACTIVITIES = [
 export type Activity = (typeof ACTIVITIES)[number];
 
 /** The whole shared search, as this node sees it. */
-const CLUB_STATE = {
+const CLUB_STATE = s.objectOrNull({
 	/** Whether only holders of a network key can take part. */
-	is_private: false,
+	is_private: s.boolean(),
 	/** When the range will be done at the present pace; null if that is unknown, or it is done. */
-	ends: nullable(TIME),
+	ends: s.timeOrNull(),
 	/** Whether that pace is only that of the running tests, since there are too few results. */
-	is_first_guess: false,
+	is_first_guess: s.boolean(),
 	/** The machines of one name and range have one entry. At most 64, this node's first. */
-	members: [
-		{
+	members: s.list(
+		s.object({
 			/** Followed by the start of a key if it could be taken for another name. */
-			name: "",
+			name: s.text(),
 			...LABEL,
-			is_own: false,
-			machines: [{ activity: "silent" as Activity, count: 1 }],
+			is_own: s.boolean(),
+			machines: s.list(s.object({ activity: s.oneOf(ACTIVITIES, "silent"), count: s.number(1) })),
 			/** Null if they have this node's range, have not published theirs, or have gone. */
-			other_range: nullable({ from: 2, to: NUMBER }),
+			other_range: s.objectOrNull({ from: s.number(2), to: s.numberOrNull() }),
 			/** The rest is as in `members`, for all of these machines together. */
-			tests: 0,
-			factors: 0,
-			checks: 0,
-			is_connected: false,
-			last_contact: nullable(TIME),
-		},
-	],
-	members_omitted: 0,
+			tests: s.number(),
+			factors: s.number(),
+			checks: s.number(),
+			is_connected: s.boolean(),
+			last_contact: s.timeOrNull(),
+		}),
+	),
+	members_omitted: s.number(),
 	/** The reservations of other machines: at most 64, those of silent ones first. */
-	reservations: [{ exponent: 0, member: "", ...LABEL, activity: "silent" as Activity, done: 0, expires: TIME }],
-	reservations_omitted: 0,
-};
+	reservations: s.list(
+		s.object({
+			exponent: s.number(),
+			member: s.text(),
+			...LABEL,
+			activity: s.oneOf(ACTIVITIES, "silent"),
+			done: s.number(),
+			expires: s.time(),
+		}),
+	),
+	reservations_omitted: s.number(),
+});
 
-const SEARCH_STATE = {
+const SEARCH_STATE = s.object({
 	/** Compute processes; 0: this node does not search. */
-	workers: 0,
-	testing: [TESTING_STATE],
+	workers: s.number(),
+	testing: s.list(TESTING_STATE),
 	/**
 	 * The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its
 	 * remaining seconds.
 	 */
-	proof_checks: [{ exponent: 0, done: 0, to_go: 0 }],
+	proof_checks: s.list(s.object({ exponent: s.number(), done: s.number(), to_go: s.number() })),
 	/**
 	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as
 	 * in a pause or after its end.
 	 */
-	above: NUMBER,
+	above: s.numberOrNull(),
 	/**
 	 * When the current pause ends and the search continues; null if the node is not pausing between
 	 * two searches.
 	 */
-	next_look: nullable(TIME),
-	tests_done: 0,
-	squarings_done: 0,
+	next_look: s.timeOrNull(),
+	tests_done: s.number(),
+	squarings_done: s.number(),
 	/** Tests of exponents for which another node had a result already. */
-	checks_done: 0,
+	checks_done: s.number(),
 	/** checks_done / tests_done. */
-	share_done_twice: 0,
+	share_done_twice: s.number(),
 	/**
 	 * "shared": the nodes divide the work and publish signed results. "alone": each node searches on
 	 * its own.
 	 */
-	mode: "alone" as "shared" | "alone",
+	mode: s.oneOf(["shared", "alone"], "alone"),
 	/** Bounds of the search range, inclusive; to: null if it has no end. */
-	from: 2,
-	to: NUMBER,
+	from: s.number(2),
+	to: s.numberOrNull(),
 	/** The lowest exponent that is not known to be resolved; null when all are. */
-	frontier: NUMBER,
+	frontier: s.numberOrNull(),
 	/**
 	 * How many exponents of a shared search still need a result; null if it has no end. A large number
 	 * is an estimate, since some of them have a small factor.
 	 */
-	left: NUMBER,
-	is_left_exact: false,
+	left: s.numberOrNull(),
+	is_left_exact: s.boolean(),
 	/** Over the last minute. */
-	tests_per_second: 0,
-	squarings_per_second: 0,
+	tests_per_second: s.number(),
+	squarings_per_second: s.number(),
 	/**
 	 * This node's speed plus that of all trusted keys, which is estimated from the results that they
 	 * signed in the last five minutes.
 	 */
-	network_tests_per_second: 0,
-	network_squarings_per_second: 0,
+	network_tests_per_second: s.number(),
+	network_squarings_per_second: s.number(),
 	/**
 	 * At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the
 	 * trusted ones.
 	 */
-	standing: [
-		{
+	standing: s.list(
+		s.object({
 			/** The first eight characters. */
-			key: "",
+			key: s.text(),
 			/** The signed batches in the key's journal, and the results in them. */
-			pages: 0,
-			records: 0,
-			state: "stranger" as Standing,
+			pages: s.number(),
+			records: s.number(),
+			state: s.oneOf(STANDINGS, "stranger"),
 			/**
 			 * Only for state "stranger": how many of its results were confirmed, and how many must be
 			 * before the key is trusted.
 			 */
-			...({ confirmed: 0, confirmed_needed: 0 } as { readonly confirmed?: number; readonly confirmed_needed?: number }),
-		},
-	],
+			confirmed: s.optional(s.number()),
+			confirmed_needed: s.optional(s.number()),
+		}),
+	),
 	/**
 	 * The first intervals that may still need tests, below the highest exponent with a result: from
 	 * <= p < below. is_held: a node has a lease or a reservation there.
 	 */
-	gaps: [{ from: 0, below: 0, is_held: false }],
+	gaps: s.list(s.object({ from: s.number(), below: s.number(), is_held: s.boolean() })),
 	/**
 	 * The exponents of the search range with trusted results; all 0 in mode "alone". Those with a
 	 * small factor need no test, and are not counted.
 	 */
-	settled: countsByResult(0),
+	settled: s.object(countsByResult(s.number())),
 	/**
 	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof
 	 * or by dividing by a factor; and how many rest on what other keys say, double-checked or not.
 	 */
-	verified_here: 0,
-	on_others_word: 0,
+	verified_here: s.number(),
+	on_others_word: s.number(),
 	/** The journals that this node stores, and the results in all of them. */
-	journals: 0,
-	records: 0,
+	journals: s.number(),
+	records: s.number(),
 	/** Null in mode "alone". */
-	strip: nullable(STRIP_STATE),
+	strip: STRIP_STATE,
 	/**
 	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64
 	 * leases are listed, this node's first. cells: the number of blocks. from: the lowest exponent.
 	 * until: when the lease expires, unless it is renewed.
 	 */
-	leases: [{ key: "", cells: 0, from: 0, until: TIME }],
+	leases: s.list(s.object({ key: s.text(), cells: s.number(), from: s.number(), until: s.time() })),
 	/**
 	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by
 	 * ascending exponent. done: the share of the test, as its holder last published it. last_seen:
 	 * the holder's latest sign of life. expires: when others take the exponent, unless the holder
 	 * repeats the reservation; null for older nodes.
 	 */
-	reservations: [{ exponent: 0, key: "", done: 0, last_seen: TIME, expires: nullable(TIME) }],
+	reservations: s.list(
+		s.object({ exponent: s.number(), key: s.text(), done: s.number(), last_seen: s.time(), expires: s.timeOrNull() }),
+	),
 	/** How many there are, listed or not. */
-	reservation_count: 0,
+	reservation_count: s.number(),
 	/**
 	 * The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's
 	 * lease.
 	 */
-	keys_at_work: 0,
-	cells_leased: 0,
-	cells_held: 0,
+	keys_at_work: s.number(),
+	cells_leased: s.number(),
+	cells_held: s.number(),
 	/** The number of other keys in each standing. */
-	keys: { known: 0, stranger: 0, wrong: 0, forked: 0 },
+	keys: s.object({ known: s.number(), stranger: s.number(), wrong: s.number(), forked: s.number() }),
 	/**
 	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the
 	 * bounds of earlier factoring; null without lists.
 	 */
-	listed: nullable({ factors: 0, tests: 0, bounds: 0 }),
-};
+	listed: s.objectOrNull({ factors: s.number(), tests: s.number(), bounds: s.number() }),
+});
 
 export const LATEST_RESULTS = 10;
 
 /** What the owner of a node wants to know first. */
-const HUNT_STATE = {
+const HUNT_STATE = s.object({
 	/** Whether the search is shared, and a test of this node takes over ten minutes. */
-	has_long_tests: false,
+	has_long_tests: s.boolean(),
 	/** Why the node does not compute; null unless it is paused. */
-	paused: nullable(""),
+	paused: s.textOrNull(),
 	/** Less than 24 with --hours. */
-	hours_per_day: 24,
+	hours_per_day: s.number(24),
 	/** The long tests that it is going to finish, running or not. done: from 0 to 1. */
-	begun: [{ exponent: 0, is_check: false, done: 0 }],
+	begun: s.list(s.object({ exponent: s.number(), is_check: s.boolean(), done: s.number() })),
 	/** Whether it exits after its begun tests. */
-	is_leaving: false,
+	is_leaving: s.boolean(),
 	/**
 	 * The latest ten results that it has computed and stored under its present key, newest first.
 	 * value: the factor, or the residue.
 	 */
-	results: [{ exponent: 0, outcome: "composite" as "factor" | "composite" | "prime", value: "", timestamp: TIME }],
+	results: s.list(
+		s.object({
+			exponent: s.number(),
+			outcome: s.oneOf(["factor", "composite", "prime"], "composite"),
+			value: s.text(),
+			timestamp: s.time(),
+		}),
+	),
 	/** The recent primes of its range that it has verified itself, by a test or by a proof. */
-	primes: [0],
+	primes: s.list(s.number()),
 	/**
 	 * The primes that members claim and that this node has not refuted: at most 16, new ones first.
 	 * Known primes are listed only in its range. finder: null if that journal has not arrived.
 	 * is_verified: by a test or a proof check of this node, whatever others say.
 	 */
-	claims: [
-		{
-			exponent: 0,
-			finder: nullable(""),
+	claims: s.list(
+		s.object({
+			exponent: s.number(),
+			finder: s.textOrNull(),
 			...FINDER_LABEL,
-			is_own: false,
-			is_new: false,
-			is_verified: false,
-			is_contradicted: false,
-		},
-	],
-	claims_omitted: 0,
+			is_own: s.boolean(),
+			is_new: s.boolean(),
+			is_verified: s.boolean(),
+			is_contradicted: s.boolean(),
+		}),
+	),
+	claims_omitted: s.number(),
 	/** How many exponents have a result of a member that `results --export` has not written on this node. */
-	unreported: 0,
+	unreported: s.number(),
 	/** The problems that it has now, each with its cause. */
-	warnings: [""],
-};
+	warnings: s.list(s.text()),
+});
 
-export const NODE_STATE = {
-	name: "",
-	id: NUMBER_OR_NAN,
-	port: NUMBER_OR_NAN,
+export const NODE_FIELDS = {
+	name: s.text(),
+	id: s.number(Number.NaN),
+	port: s.number(Number.NaN),
 	/** The node's public key: Ed25519, 43 characters of base64url. */
-	key: "",
-	version: "",
-	/**
-	 * When each peer was last seen, by its id. parseLike() cannot read an object with arbitrary keys,
-	 * so reading.ts parses this field.
-	 */
-	peers: {} as Readonly<Record<string, number>>,
+	key: s.text(),
+	version: s.text(),
+	/** When each peer was last seen, by its id. */
+	peers: s.timesByKey(),
 	/** Exponent of the largest Mersenne prime that this node knows. */
-	biggest_prime: 0,
+	biggest_prime: s.number(),
 	/** The node that found it. */
-	biggest_prime_sender: NUMBER_OR_NAN,
+	biggest_prime_sender: s.number(Number.NaN),
 	/** Its label; null for 2^2 - 1, which nobody has found. */
 	...FINDER_LABEL,
-	msg_id: 0,
-	awake: true,
+	msg_id: s.number(),
+	awake: s.boolean(true),
 	/** Decimal digits of 2^biggest_prime - 1. */
-	biggest_prime_digits: NUMBER_OR_NAN,
-	started: TIME,
+	biggest_prime_digits: s.number(Number.NaN),
+	started: s.time(),
 	/** When the node was last reset; null if it was not reset since it started. */
-	reset: nullable(TIME),
-	links: [
-		{
-			peer: NUMBER_OR_NAN,
-			direction: "accepted" as "dialled" | "accepted",
+	reset: s.timeOrNull(),
+	links: s.list(
+		s.object({
+			peer: s.number(Number.NaN),
+			direction: s.oneOf(["dialled", "accepted"], "accepted"),
 			/**
 			 * punched: UDP with hole punching through the routers of both ends. relayed: through a third
 			 * node that both can reach.
 			 */
-			way: "tcp" as "tcp" | "punched" | "relayed",
+			way: s.oneOf(["tcp", "punched", "relayed"], "tcp"),
 			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */
-			address: "",
+			address: s.text(),
 			/** The key that the other end has proved to own. */
-			key: nullable(""),
+			key: s.textOrNull(),
 			/** Milliseconds of its fastest answer to a PING; null before the first. */
-			round_trip: NUMBER,
-			since: TIME,
+			round_trip: s.numberOrNull(),
+			since: s.time(),
 			/** The name of the user if the peer is a browser, otherwise empty. */
-			name: "",
-		},
-	],
+			name: s.text(),
+		}),
+	),
 	search: SEARCH_STATE,
 	/** Absent for older nodes and for other programs. */
-	...({ hunt: HUNT_STATE } as { readonly hunt?: typeof HUNT_STATE }),
+	hunt: s.optional(HUNT_STATE),
 	/** At most 64, this node first. Absent for older nodes and for other programs. */
-	...({ members: [MEMBER_STATE] } as { readonly members?: (typeof MEMBER_STATE)[] }),
+	members: s.optional(s.list(MEMBER_STATE)),
 	/** Null unless the search is shared. Absent for older nodes and for other programs. */
-	...({ club: nullable(CLUB_STATE) } as { readonly club?: typeof CLUB_STATE | null }),
+	club: s.optional(CLUB_STATE),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
-	unverified: [{ exponent: 0, originator: 0 }],
+	unverified: s.list(s.object({ exponent: s.number(), originator: s.number() })),
 	/**
 	 * The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted
 	 * it.
 	 */
-	discoveries: [DISCOVERY],
+	discoveries: s.list(DISCOVERY),
 	/**
 	 * The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder:
 	 * null if unknown.
 	 */
-	confirmations: [CONFIRMATION],
+	confirmations: s.list(CONFIRMATION),
 	/** Seconds of silence after which a peer is evicted. */
-	stale_after: 10,
+	stale_after: s.number(10),
 	/**
 	 * Up to 64 nodes with which this node has exchanged messages since it started. The one that has
 	 * been silent the longest is forgotten first.
 	 */
-	acquaintances: [ACQUAINTANCE],
+	acquaintances: s.list(ACQUAINTANCE),
 };
+export const NODE_STATE = s.object(NODE_FIELDS);
 
-export type NodeState = Immutable<typeof NODE_STATE>;
+export type NodeState = s.Written<typeof NODE_STATE>;
 export type SearchState = NodeState["search"];
 export type StripState = NonNullable<SearchState["strip"]>;
 export type StandingState = SearchState["standing"][number];
-export type MemberState = Immutable<typeof MEMBER_STATE>;
-export type HuntState = Immutable<typeof HUNT_STATE>;
-export type ClubState = Immutable<typeof CLUB_STATE>;
+export type MemberState = s.Written<typeof MEMBER_STATE>;
+export type HuntState = s.Written<typeof HUNT_STATE>;
+export type ClubState = NonNullable<s.Written<typeof CLUB_STATE>>;
 export type ClubMember = ClubState["members"][number];
 export type LinkState = NodeState["links"][number];
 
 /** The state of a node that does not search, or whose search cannot be observed. */
-export const NO_SEARCH: SearchState = parseLike(SEARCH_STATE, null);
+export const NO_SEARCH = s.parse(SEARCH_STATE, null) as SearchState;

@@ -1,10 +1,10 @@
 // Parses a node's state (GET /state) and the entries of its message log into the form in which the
 // page and `gimps-node status` show them. The node may be an older version, or a user's own
 // program, so any input is accepted: missing fields get defaults, and nothing throws.
-import type { TestingState } from "../logging/observations.ts";
-import { type LinkState, NODE_STATE, type SearchState } from "./node-state.ts";
+import { NODE_FIELDS, NODE_STATE } from "./node-state.ts";
 import { MAX_READABLE_ID, memberNames, nodeLabel } from "../../common/member-names.ts";
-import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
+import { fieldsOf, numberOf, textOf } from "../../common/schema.ts";
 
 /**
  * The page has no view for these fields. It lists them as raw values, together with fields that it
@@ -12,19 +12,19 @@ import { fieldsOf, parseLike, numberOf, textOf, timeOf } from "../../common/sche
  */
 const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
+type ParsedState = s.Parsed<typeof NODE_STATE>;
 export type ShownState = ReturnType<typeof readState>;
 
 /** `clockOffset` seconds are added to all times, for a node whose clock is wrong. */
 export function readState(raw: unknown, clockOffset = 0) {
 	const fields = fieldsOf(raw);
-	const { links, acquaintances, ...state } = parseLike(NODE_STATE, raw, clockOffset);
+	const { links, acquaintances, ...state } = s.parse(NODE_STATE, raw, clockOffset);
 	const id = firstReported(state.id, state.port, 0);
 	const isIdReported = "id" in fields || "port" in fields;
 	/** When each peer was last seen. */
 	const peers = new Map<number, number>();
-	for (const [peer, rawTime] of Object.entries(fieldsOf(fields["peers"]))) {
-		const time = timeOf(rawTime, clockOffset);
-		if (Number.isInteger(Number(peer)) && time !== null) peers.set(Number(peer), time);
+	for (const [peer, time] of Object.entries(state.peers)) {
+		if (Number.isInteger(Number(peer))) peers.set(Number(peer), time);
 	}
 	/** How each peer is connected, by its id. */
 	const ways = new Map(
@@ -62,7 +62,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 			...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`),
 		]),
 		/** The fields that the page lists as raw values. */
-		further: Object.entries(fields).filter(([field]) => !(field in NODE_STATE) || RAW_FIELDS.has(field)),
+		further: Object.entries(fields).filter(([field]) => !(field in NODE_FIELDS) || RAW_FIELDS.has(field)),
 	};
 }
 
@@ -71,7 +71,7 @@ function firstReported(...numbers: readonly number[]): number {
 	return numbers.find((number) => !Number.isNaN(number))!;
 }
 
-function describeLink({ direction, way, round_trip: ms, key, name, since }: LinkState) {
+function describeLink({ direction, way, round_trip: ms, key, name, since }: ParsedState["links"][number]) {
 	return {
 		since,
 		isDialled: direction === "dialled",
@@ -87,9 +87,10 @@ function describeLink({ direction, way, round_trip: ms, key, name, since }: Link
 }
 
 export type ShownSearch = ReturnType<typeof readSearch>;
+export type ShownStrip = NonNullable<ShownSearch["strip"]>;
 export type ShownTest = ShownSearch["testing"][number];
 
-function readSearch({ testing, listed, strip, ...search }: SearchState) {
+function readSearch({ testing, listed, strip, ...search }: ParsedState["search"]) {
 	const bounds = strip?.bounds ?? [];
 	const isAscending = bounds.every((bound, index) => index === 0 || bound > bounds[index - 1]!);
 	return {
@@ -111,7 +112,7 @@ function readSearch({ testing, listed, strip, ...search }: SearchState) {
 	};
 }
 
-function describeImportedLists({ factors, tests, bounds }: NonNullable<SearchState["listed"]>): string {
+function describeImportedLists({ factors, tests, bounds }: NonNullable<ParsedState["search"]["listed"]>): string {
 	const [factored, tested, tried] = [factors, tests, bounds].map((count) => count.toLocaleString("en"));
 	return `${factored} exponents with a factor, ${tested} tested by others, ${tried} factored by others`;
 }
@@ -174,7 +175,7 @@ export function nameOfPeer({ members = [], ways }: ShownState, peer: number): st
 const asShare = (value: number): number => Math.min(1, Math.max(0, value));
 
 /** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
-export function stageVerb({ stage, purpose }: TestingState): string {
+export function stageVerb({ stage, purpose }: ShownTest): string {
 	if (stage === "TF" || stage === "P-1" || stage === "P-1 stage 2") return "searches for a factor of";
 	if (stage === "confirmation") return "confirms";
 	return purpose === "search" ? "tests" : "checks";
@@ -192,7 +193,7 @@ export function readLine(raw: unknown, node: number): LogLine {
 }
 
 /**
- * Reads each field separately instead of using parseLike(), which would be too slow for thousands
+ * Reads each field separately instead of using a schema, which would be too slow for thousands
  * of messages per second.
  */
 function readMessage(raw: unknown, type: string, node: number) {

@@ -1,43 +1,43 @@
 // What a class remembers about each student. This is the format of class.json: fields may be added,
 // but never renamed or removed.
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { parseLike } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
 
-/** What class.json stores about a student. The example is the schema: see parseLike(). */
-const RECORD = {
-	id: 0,
-	name: "",
+/** What class.json stores about a student. */
+const RECORD = s.object({
+	id: s.number(),
+	name: s.text(),
 	/**
 	 * An opaque string from the request to join, by which a returning student is recognised. Not a
 	 * cryptographic key.
 	 */
-	key: "",
+	key: s.text(),
 	/**
 	 * The latest result: the highest level of the judge that the node passes, and the first rule that
 	 * it breaks.
 	 */
-	level: 0,
-	next: "",
+	level: s.number(),
+	next: s.text(),
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
-	rules: [false],
+	rules: s.list(s.boolean()),
 	/** The same for the version that passed the most rules. */
-	best: [false],
+	best: s.list(s.boolean()),
 	/** The fewest messages per prime with which the student has reached all nodes in the challenge; 0 for none. */
-	score: 0,
+	score: s.number(),
 	/** When each level was first passed, in Unix seconds, beginning with level 1. */
-	passed: [0],
+	passed: s.list(s.number()),
 	/** How the student's program exited, with its last output; "" if it has not. */
-	ended: "",
-};
+	ended: s.text(),
+});
 
-export type StudentRecord = typeof RECORD;
+export type StudentRecord = s.Parsed<typeof RECORD>;
 
 export function newRecord(name: string): StudentRecord {
-	return parseLike(RECORD, { name });
+	return s.parse(RECORD, { name });
 }
 
 export function parseRecord(raw: unknown): StudentRecord {
-	const record = parseLike(RECORD, raw);
+	const record = s.parse(RECORD, raw);
 	// Earlier releases stored only the latest result.
 	return { ...record, best: betterOf(record.best, record.rules) };
 }

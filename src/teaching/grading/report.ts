@@ -1,38 +1,35 @@
 // The report on one file: which rules hold, and the advice that the page would give. It is plain
 // data, from which the terminal, the dashboard, the page's table and the CSV are all made.
-import { parseLike, NUMBER } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
+import { fieldsOf } from "../../common/schema.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { formatCsv } from "../classroom/csv.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
 
-/** The example is the schema: see parseLike(). */
-const ADVICE = {
+const ADVICE = s.object({
 	/** The file does not load, throws or hangs. The title is then the error. */
-	isError: false,
-	title: "",
+	isError: s.boolean(),
+	title: s.text(),
 	/** The line of the error, in the main file. */
-	line: NUMBER,
+	line: s.numberOrNull(),
 	/** The call that shows the problem, and what to do. */
-	details: [{ label: "", text: "" }],
+	details: s.list(s.object({ label: s.text(), text: s.text() })),
 	/** The mildest first. */
-	hints: [""],
-};
+	hints: s.list(s.text()),
+});
 const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
 
-export type Findings = typeof ADVICE & { readonly statuses: Statuses };
+export type Findings = s.Parsed<typeof ADVICE> & { readonly statuses: Statuses };
 export type Report = Findings & { readonly file: string };
 
 /** The findings come from a thread in which the student's code has run, so any input is accepted. */
 export function parseReport(file: string, findings: unknown): Report {
-	const { statuses: given } = parseLike(
-		{ statuses: Object.fromEntries(ALL_RULES.map(({ id }) => [id, ""])) },
-		findings,
-	);
+	const given = fieldsOf(fieldsOf(findings)["statuses"]);
 	const statuses = ALL_RULES.map(({ id, routine }) => {
 		const unchecked = routine === undefined ? "waits" : "absent";
 		return [id, STATUSES.find((status) => status === given[id]) ?? unchecked];
 	});
-	return { file, ...parseLike(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
+	return { file, ...s.parse(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
 }
 
 /** The report on a file whose rules could not be checked. */

@@ -10,7 +10,8 @@ import { findKey, readFind } from "../../daemon/logging/finds.ts";
 import type { PaceSample } from "../../daemon/http/history.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { type LogLine, nameOfPeer, type ShownState } from "../../daemon/state/reading.ts";
-import { fieldsOf, listOf, nullable, NUMBER, numberOf, parseLike, textOf } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
+import { fieldsOf, listOf, numberOf, textOf } from "../../common/schema.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 import { serverUrl } from "../common/server-url.ts";
@@ -23,39 +24,55 @@ const MAX_FOREIGN_NODES = 24;
 /** A foreign node without a link stays visible for this long after its last message. */
 const GONE_SHOWN_SECONDS = 600;
 
-/**
- * The schema of the event "cluster", written as an example: parseLike() takes the type and the
- * default of each field from it.
- */
-const CLUSTER = {
-	nodes: [{ id: 0, pid: NUMBER, starts_at: NUMBER, ended_at: NUMBER, last_words: "" }],
-	is_paused: false,
-	/** The cut links, as pairs of node ids. */
-	cut: [[0]],
-	/** Filled in only if the cluster runs a class of students. */
-	lesson: {
-		invitation: "",
-		students: [
-			{ id: 0, name: "", level: 0, condition: "", since: 0, next: "", rules: [false], score: 0, last_words: "" },
-		],
-	},
-	/** null unless all nodes run one file of the user's. */
-	assignment: nullable({
-		file: "",
-		report: nullable({
-			verdict: "",
-			rules: [{ id: "", text: "", status: "", is_bonus: false }],
-			heading: "",
-			is_error: false,
-			details: [{ label: "", text: "" }],
-			hints: [""],
+const SPEED_SAMPLES = s.list(s.object({ at: s.number(), squarings: s.list(s.numberOrNull()) }));
+/** The event "cluster". */
+const CLUSTER = s.object({
+	nodes: s.list(
+		s.object({
+			id: s.number(),
+			pid: s.numberOrNull(),
+			starts_at: s.numberOrNull(),
+			ended_at: s.numberOrNull(),
+			last_words: s.text(),
 		}),
-		errors: [{ at: "", reason: "", is_at_load: false, nodes: [0] }],
+	),
+	is_paused: s.boolean(),
+	/** The cut links, as pairs of node ids. */
+	cut: s.list(s.list(s.number())),
+	/** Filled in only if the cluster runs a class of students. */
+	lesson: s.object({
+		invitation: s.text(),
+		students: s.list(
+			s.object({
+				id: s.number(),
+				name: s.text(),
+				level: s.number(),
+				condition: s.text(),
+				since: s.number(),
+				next: s.text(),
+				rules: s.list(s.boolean()),
+				score: s.number(),
+				last_words: s.text(),
+			}),
+		),
 	}),
-} satisfies Partial<Record<keyof ClusterState, unknown>>;
+	/** null unless all nodes run one file of the user's. */
+	assignment: s.objectOrNull({
+		file: s.text(),
+		report: s.objectOrNull({
+			verdict: s.text(),
+			rules: s.list(s.object({ id: s.text(), text: s.text(), status: s.text(), is_bonus: s.boolean() })),
+			heading: s.text(),
+			is_error: s.boolean(),
+			details: s.list(s.object({ label: s.text(), text: s.text() })),
+			hints: s.list(s.text()),
+		}),
+		errors: s.list(s.object({ at: s.text(), reason: s.text(), is_at_load: s.boolean(), nodes: s.list(s.number()) })),
+	}),
+} satisfies Partial<Record<keyof ClusterState, unknown>>);
 
-export type ShownStudent = (typeof CLUSTER)["lesson"]["students"][number];
-export type ShownAssignment = NonNullable<(typeof CLUSTER)["assignment"]>;
+export type ShownStudent = s.Parsed<typeof CLUSTER>["lesson"]["students"][number];
+export type ShownAssignment = NonNullable<s.Parsed<typeof CLUSTER>["assignment"]>;
 export type Condition = "awake" | "asleep" | "starting" | "stopped" | "unknown";
 
 /** A connection between the nodes with the ids a and b, where a < b. */
@@ -74,7 +91,7 @@ export class Network {
 	foreignNodes: readonly ForeignNode[] = [];
 	isServerLost = false;
 	/** null if the nodes do not belong to a cluster. */
-	cluster: typeof CLUSTER | null = null;
+	cluster: s.Parsed<typeof CLUSTER> | null = null;
 	/** How each prime spread, oldest first. */
 	finds: readonly Find[] = [];
 	/** How each rumour (a test broadcast) spread, oldest first. */
@@ -123,7 +140,7 @@ export class Network {
 		const node = this.nodes[numberOf(fields["node"]) ?? -1];
 		if (event === "nodes") this.#setNodes(listOf(data));
 		else if (event === "cluster") {
-			this.cluster = parseLike(CLUSTER, data);
+			this.cluster = s.parse(CLUSTER, data);
 			this.pausedUntil = this.cluster.is_paused ? Infinity : Math.min(this.pausedUntil, Date.now() / 1_000);
 		} else if (event === "find") this.finds = withFind(this.finds, readFind(data));
 		else if (event === "rumour") this.rumours = withFind(this.rumours, readFind(data));
@@ -224,7 +241,7 @@ export class Network {
 	/** Skips known samples, since the server repeats all of them after a reconnection. */
 	#addSpeeds(raw: unknown): void {
 		const latest = this.speeds.at(-1)?.at ?? 0;
-		const samples = parseLike([{ at: 0, squarings: [NUMBER] }], raw);
+		const samples = s.parse(SPEED_SAMPLES, raw);
 		this.speeds = [...this.speeds, ...samples.filter(({ at }) => at > latest)].slice(-MAX_SPEED_SAMPLES);
 	}
 

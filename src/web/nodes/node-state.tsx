@@ -12,7 +12,8 @@ import type { NodeRecord } from "../model/node-record.ts";
 const MAX_FIELD_LENGTH = 400;
 const SHOWN_KEY_LENGTH = 8;
 /** How far a node trusts a key, by the name that its state uses. */
-const TRUST_LABELS: Readonly<Record<Standing, string>> = {
+const TRUST_LABELS: Readonly<Record<Standing | "unknown", string>> = {
+	unknown: "unknown",
 	own: "own",
 	known: "trusted",
 	stranger: "untrusted",

@@ -1,7 +1,7 @@
 // The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx,
 // and the shapes of the "strip" (strip.tsx), a stacked column chart that shows how much of each
 // part of the search range is done.
-import type { StripState } from "../../daemon/state/node-state.ts";
+import type { ShownStrip } from "../../daemon/state/reading.ts";
 import { formatClock, formatCompact, formatInt, formatMinute, sum } from "../common/format.ts";
 
 const MINUTE = 60;
@@ -65,7 +65,7 @@ const MIN_DISPUTED_HEIGHT = 3;
  * Returns an SVG path for each state, which consists of one rectangle for each column that has
  * exponents in that state.
  */
-export function stripPaths(strip: StripState, width: number, height: number): Readonly<Record<ExponentState, string>> {
+export function stripPaths(strip: ShownStrip, width: number, height: number): Readonly<Record<ExponentState, string>> {
 	const paths: Record<ExponentState, string> = { double_checked: "", tested: "", factored: "", open: "", disputed: "" };
 	const states = Object.keys(STATE_LABELS) as ExponentState[];
 	const columnCount = strip.bounds.length - 1;
@@ -95,7 +95,7 @@ export function stripPaths(strip: StripState, width: number, height: number): Re
 }
 
 /** Returns the x coordinate of an exponent; null if it is outside the strip. */
-export function stripPosition({ bounds }: StripState, exponent: number, width: number): number | null {
+export function stripPosition({ bounds }: ShownStrip, exponent: number, width: number): number | null {
 	const column = bounds.findIndex((bound) => bound > exponent) - 1;
 	if (column < 0) return null;
 	const fraction = (exponent - bounds[column]!) / (bounds[column + 1]! - bounds[column]!);
@@ -109,7 +109,7 @@ export function stripPosition({ bounds }: StripState, exponent: number, width: n
 const LABEL_DISTANCE = { short: 80, long: 112 } as const;
 
 /** Chooses the labels under the strip, each with enough digits to differ from its neighbours. */
-export function stripLabels(strip: StripState, width: number): { readonly x: number; readonly text: string }[] {
+export function stripLabels(strip: ShownStrip, width: number): { readonly x: number; readonly text: string }[] {
 	const { bounds, scale } = strip;
 	const [from, end] = [bounds[0]!, bounds.at(-1)!];
 	const columnCount = bounds.length - 1;

@@ -3,7 +3,7 @@
 // exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
 import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../daemon/state/reading.ts";
-import { parseLike } from "../../common/schema.ts";
+import * as s from "../../common/lenient.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
@@ -56,6 +56,8 @@ export function Search() {
 	);
 }
 
+const VISIT = s.object({ at: s.number(), settled: s.number() });
+
 /**
  * Summarises what has happened since the user last saw this view, if that was a while ago. The
  * summary stays until the user closes it, even after a reload. `resolvedCount` is the number of
@@ -66,7 +68,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 	const visit = useRef<{ readonly at: number; readonly settled: number } | null>(null);
 	const redraw = useRedraw();
 	try {
-		const read = (key: string) => parseLike({ at: 0, settled: 0 }, JSON.parse(localStorage.getItem(key) ?? "null"));
+		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
 		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user

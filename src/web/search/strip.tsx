@@ -3,8 +3,7 @@
 // Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The
 // lane below it shows which node works where, according to the leases by which nodes reserve
 // exponents.
-import type { StripState } from "../../daemon/state/node-state.ts";
-import type { ShownSearch, ShownState } from "../../daemon/state/reading.ts";
+import type { ShownSearch, ShownState, ShownStrip } from "../../daemon/state/reading.ts";
 import { formatInt, nodeColour, plural, sum } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
@@ -22,7 +21,7 @@ const AXIS_HEIGHT = 16;
 const EDGE_WIDTH = 36;
 
 /** `strip` comes from the state of `reporter`. */
-export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: StripState }) {
+export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: ShownStrip }) {
 	const { search, name } = reporter;
 	const { box, width, svgSize } = useDrawingSize();
 	const { bounds } = strip;
@@ -99,7 +98,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 }
 
 /** The content of the strip as text, for screen readers. */
-function describeStrip(search: ShownSearch, strip: StripState, holders: readonly (NodeRecord | undefined)[]): string {
+function describeStrip(search: ShownSearch, strip: ShownStrip, holders: readonly (NodeRecord | undefined)[]): string {
 	const total = (counts: readonly number[]): string => formatInt(sum(counts));
 	const leases = search.leases.map(({ key, cells: blocks, from }, index) => {
 		const holder = holders[index]?.name ?? `key ${key}`;

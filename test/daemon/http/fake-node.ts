@@ -10,7 +10,7 @@ import {
 	type SearchState,
 } from "../../../src/daemon/state/node-state.ts";
 import type { NodeView } from "../../../src/daemon/state/node-view.ts";
-import { parseLike } from "../../../src/common/schema.ts";
+import * as s from "../../../src/common/lenient.ts";
 import { MessageLog } from "../../../src/daemon/logging/message-log.ts";
 
 const MAX_LOG_ENTRIES = 200;
@@ -56,7 +56,7 @@ export class FakeNode implements NodeView, NodeControl {
 
 	constructor(id: number, fields: Partial<NodeState> = {}) {
 		this.#initial = {
-			...parseLike(NODE_STATE, null),
+			...s.parse(NODE_STATE, null),
 			name: `node ${id}`,
 			id,
 			port: id,

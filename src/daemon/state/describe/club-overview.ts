@@ -2,7 +2,7 @@
 // and what its members are doing.
 import { JOB_NAME } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
-import type { Activity, ClubMember } from "../node-state.ts";
+import type { Activity } from "../node-state.ts";
 import {
 	formatCount,
 	formatEstimate,
@@ -14,9 +14,11 @@ import {
 } from "./overview-parts.ts";
 import { formatShare, type ShownState } from "../reading.ts";
 
+type ClubMember = NonNullable<ShownState["club"]>["members"][number];
+
 const MAX_RESERVATION_ROWS = 20;
 const MAX_NAMED_PRIMES = 3;
-const TONES: Partial<Record<Activity, Tone>> = { working: "good", relaying: "good", rejected: "bad" };
+const TONES: Partial<Record<Activity | "unknown", Tone>> = { working: "good", relaying: "good", rejected: "bad" };
 
 /** `detail` is a less important remark. */
 export interface Fact {

@@ -1,7 +1,7 @@
 // The statements of a club's overview: first the club (club-overview.ts), then this node.
 // `gimps-node status` and the page only lay them out, so they cannot disagree.
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
-import { type HuntState, LATEST_RESULTS } from "../node-state.ts";
+import { LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
 import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
@@ -94,6 +94,11 @@ function describeEnd(
 	return `${end}${hours}${test.stage === "TF" ? " (a first guess)" : ""}`;
 }
 
-function resultRow({ exponent, outcome, value, timestamp }: HuntState["results"][number]): OverviewRow {
+function resultRow({
+	exponent,
+	outcome,
+	value,
+	timestamp,
+}: NonNullable<ShownState["hunt"]>["results"][number]): OverviewRow {
 	return { cells: [`M${exponent}`, outcome === "factor" ? `factor ${value}` : outcome, formatTime(timestamp)] };
 }
