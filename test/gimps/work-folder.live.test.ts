@@ -340,11 +340,17 @@ describe("a folder with work", () => {
 			"results.json.txt",
 			`{"status":"NF","exponent":61,"worktype":"TF","aid":"${AID}"}\n{"status":"P","worktype":"LL","exponent":61}\n`,
 		);
-		expect([withId, without, pfactor].map((each) => work.isRecorded(each!))).toEqual([false, false, false]);
+		expect(work.isRecorded(withId!)).toBe(false);
+		expect(work.isRecorded(without!)).toBe(false);
+		expect(work.isRecorded(pfactor!)).toBe(false);
 		await put("results.json.txt", `cut\n{"status":"P","exponent":61,"worktype":"LL","aid":"${AID.toLowerCase()}"}\n`);
-		expect([withId, without, pfactor].map((each) => work.isRecorded(each!))).toEqual([true, false, false]);
+		expect(work.isRecorded(withId!)).toBe(true);
+		expect(work.isRecorded(without!)).toBe(false);
+		expect(work.isRecorded(pfactor!)).toBe(false);
 		await put("results.json.txt", `{"status":"F","exponent":61,"worktype":"TF","aid":"${AID}"}\n`);
-		expect([withId, without, pfactor].map((each) => work.isRecorded(each!))).toEqual([true, false, true]);
+		expect(work.isRecorded(withId!)).toBe(true);
+		expect(work.isRecorded(without!)).toBe(false);
+		expect(work.isRecorded(pfactor!)).toBe(true);
 	});
 
 	it.each(["results.json.txt", "worktodo.txt"])(

@@ -79,7 +79,10 @@ describe("announced primes", () => {
 
 	it("are queued only above the largest tested prime, and only if they are not verified", () => {
 		const claims = createClaims({ testedUpTo: 31, verified: 127 });
-		expect([19, 31, 61, 127].map((exponent) => claims.add(prime(exponent, 5)))).toEqual([false, false, true, false]);
+		expect(claims.add(prime(19, 5))).toBe(false);
+		expect(claims.add(prime(31, 5))).toBe(false);
+		expect(claims.add(prime(61, 5))).toBe(true);
+		expect(claims.add(prime(127, 5))).toBe(false);
 	});
 
 	it("count as unverified if they are unlisted and will not be tested; the oldest of them is forgotten", () => {
@@ -95,7 +98,9 @@ describe("announced primes", () => {
 		const claims = createClaims();
 		expect(claims.knowsPrimeAbove(2)).toBe(false);
 		claims.add(prime(13, 5));
-		expect([7, 13, 17].map((exponent) => claims.knowsPrimeAbove(exponent))).toEqual([true, false, false]);
+		expect(claims.knowsPrimeAbove(7)).toBe(true);
+		expect(claims.knowsPrimeAbove(13)).toBe(false);
+		expect(claims.knowsPrimeAbove(17)).toBe(false);
 	});
 
 	it("are refuted without a test where the list of known primes is complete, even while another claim is being tested", () => {

@@ -106,7 +106,9 @@ describe("a node", () => {
 		node.handle(0, { type: "verdict", exponent: 11_213, verdict: "known" });
 		expect(isStored(4_423)).toBe(false);
 		node.base.primes.startSearch();
-		expect([4_253, 4_423, 9_689].map(isStored)).toEqual([false, false, true]);
+		expect(isStored(4_253)).toBe(false);
+		expect(isStored(4_423)).toBe(false);
+		expect(isStored(9_689)).toBe(true);
 	});
 
 	it("needs no timer while it is asleep, and a reset drops the finds that it has postponed", () => {

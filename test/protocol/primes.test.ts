@@ -67,7 +67,9 @@ describe("a claim", () => {
 			return node.events("claim-queued").length > 0;
 		};
 		[13, ...huge].forEach(queued);
-		expect([13, huge[1]!, huge[0]!].map(queued)).toEqual([false, false, true]);
+		expect(queued(13)).toBe(false);
+		expect(queued(huge[1]!)).toBe(false);
+		expect(queued(huge[0]!)).toBe(true);
 		expect(node.core.status().unverified).toHaveLength(64);
 	});
 

@@ -138,12 +138,10 @@ describe("the search of one node", () => {
 		const search = new SoloSearch({ from: 101, to: null, testsAtOnce: 1 });
 		expect(search.passedUpTo).toBe(100);
 		search.handle({ type: "search", above: 102 });
-		expect([search.passedUpTo, ...[100, 101, 103].map((each) => search.hasPassed(each))]).toEqual([
-			102,
-			false,
-			true,
-			false,
-		]);
+		expect(search.passedUpTo).toBe(102);
+		expect(search.hasPassed(100)).toBe(false);
+		expect(search.hasPassed(101)).toBe(true);
+		expect(search.hasPassed(103)).toBe(false);
 		search.handle({ type: "tested", exponent: 103, outcome: { kind: "LL", res64: "A".repeat(16), shift: 0 } });
 		expect(search.passedUpTo).toBe(103);
 		search.handle({ type: "search", above: 103 });

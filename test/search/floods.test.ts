@@ -50,7 +50,8 @@ describe("a node remembers at most", () => {
 			reservations.onNotice(0, { key, time: 0, record: [exponent, "A", 0] });
 		for (let count = 0; count < 16_384; count++) reserve(2 + (count >> 7), exponents[count % exponents.length]!);
 		for (const key of [1, 130]) reserve(key, HIGH);
-		expect([1, 130].map((key) => reservations.of(key, HIGH) !== undefined)).toEqual([true, false]);
+		expect(reservations.of(1, HIGH) !== undefined).toBe(true);
+		expect(reservations.of(130, HIGH) !== undefined).toBe(false);
 		expect(reservations.blocksOfOthers(0).size).toBe(1_025);
 		reservations.forget(2);
 		reserve(130, HIGH);
@@ -64,7 +65,8 @@ describe("a node remembers at most", () => {
 		reservations.onTick(0);
 		evidence.trust.reject(2);
 		const isKept = (now: number): boolean => [reservations.onTick(now), reservations.of(2, HIGH)][1] !== undefined;
-		expect([59_999, 60_000].map(isKept)).toEqual([true, false]);
+		expect(isKept(59_999)).toBe(true);
+		expect(isKept(60_000)).toBe(false);
 	});
 
 	it("65,536 postponed exponents, for 5 minutes and 15 tests, and none of a key with over 1,024 records", () => {
@@ -73,7 +75,9 @@ describe("a node remembers at most", () => {
 			postponed.add(0, exponent, 10 + (exponent >> 10));
 			if (exponent === 1_023) postponed.add(0, -1, 10);
 		}
-		expect([-1, 65_535, 65_536].map((exponent) => postponed.has(329_999, exponent))).toEqual([false, true, false]);
+		expect(postponed.has(329_999, -1)).toBe(false);
+		expect(postponed.has(329_999, 65_535)).toBe(true);
+		expect(postponed.has(329_999, 65_536)).toBe(false);
 		postponed.cancel(2, [0]);
 		expect(postponed.has(0, 0)).toBe(true);
 		expect(postponed.has(330_000, 0)).toBe(false);
@@ -135,7 +139,8 @@ describe("a node remembers at most", () => {
 			table.advance(0, journal, 1, "", 0);
 			table.delete(0, journal);
 		}
-		expect(["0", "1"].map((key) => table.wantsBatch(0, key, 1))).toEqual([true, false]);
+		expect(table.wantsBatch(0, "0", 1)).toBe(true);
+		expect(table.wantsBatch(0, "1", 1)).toBe(false);
 	});
 
 	it.for([

@@ -264,14 +264,12 @@ describe("the list of TCP addresses", () => {
 		list.onOpened(0, "254");
 		list.addLearned(0, "new", LEARNED);
 		const has = (address: string): boolean => list.entries.has(address);
-		expect([list.entries.size, ...["253", "254", "255", "256", "new"].map(has)]).toEqual([
-			256,
-			false,
-			true,
-			true,
-			false,
-			true,
-		]);
+		expect(list.entries.size).toBe(256);
+		expect(has("253")).toBe(false);
+		expect(has("254")).toBe(true);
+		expect(has("255")).toBe(true);
+		expect(has("256")).toBe(false);
+		expect(has("new")).toBe(true);
 		for (const address of list.entries.keys()) list.onOpened(0, address);
 		list.addLearned(0, "too many", LEARNED);
 		expect(list.entries.size).toBe(256);
@@ -414,13 +412,11 @@ describe("the list of nodes in the DHT", () => {
 	it("takes 64 nodes from a search, and keeps those that were found again", () => {
 		const list = listOf(DHT_LINKS, ...times(65, String));
 		list.onFound(0, ["0", "new"], false);
-		expect(["0", "1", "2", "64", "new"].map((address) => list.entries.has(address))).toEqual([
-			true,
-			false,
-			true,
-			false,
-			true,
-		]);
+		expect(list.entries.has("0")).toBe(true);
+		expect(list.entries.has("1")).toBe(false);
+		expect(list.entries.has("2")).toBe(true);
+		expect(list.entries.has("64")).toBe(false);
+		expect(list.entries.has("new")).toBe(true);
 	});
 });
 

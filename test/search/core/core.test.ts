@@ -347,7 +347,8 @@ it("imported factors leave room for residues in the part of a journal that peers
 		node.feed({ type: "start", restored: { node: { primes: [], peers: [] }, search } });
 		return node.core.hasRoomForListedFactors;
 	};
-	expect([22 * 2 ** 20 - 1, 1].map(hasRoomAt)).toEqual([true, false]);
+	expect(hasRoomAt(22 * 2 ** 20 - 1)).toBe(true);
+	expect(hasRoomAt(1)).toBe(false);
 	node.load();
 	node.trusted("ann");
 	expect(node.core.hasRoomForListedFactors).toBe(true);
@@ -371,7 +372,9 @@ it("a node knows whose last saves must not answer a second test: those of its ow
 	for (const exponent of [own, 216_091]) node.learn(exponent);
 	node.trusted("ann").publish(ll(others));
 	node.restart();
-	expect([own, 216_091, others].map((exponent) => node.core.isCompositeHere(exponent))).toEqual([true, false, false]);
+	expect(node.core.isCompositeHere(own)).toBe(true);
+	expect(node.core.isCompositeHere(216_091)).toBe(false);
+	expect(node.core.isCompositeHere(others)).toBe(false);
 });
 
 it("a composite whose proof the node has only checked is not one of those", () => {

@@ -72,10 +72,12 @@ it("each of many partners has 2,048 places for journals that the node lacks, whi
 	const { partners, table } = node.journals;
 	const isRemembered = (key: string): boolean => partners.withBatch(key, 1).length > 0;
 	node.announce(partner!, keys(2_049));
-	expect(["key 2047", "key 2048"].map(isRemembered)).toEqual([true, false]);
+	expect(isRemembered("key 2047")).toBe(true);
+	expect(isRemembered("key 2048")).toBe(false);
 	table.admit(0, "key 0");
 	node.announce(partner!, ["new"]);
-	expect(["key 0", "new"].map(isRemembered)).toEqual([true, true]);
+	expect(isRemembered("key 0")).toBe(true);
+	expect(isRemembered("new")).toBe(true);
 });
 
 it("at most 10,000 journals wait to be requested, and then the oldest 625 are dropped", () => {

@@ -295,7 +295,9 @@ describe("a node answers", () => {
 			}
 			return seqsAt(ann).length > 0;
 		};
-		expect([64e6, 4.5e6, 1].map(isAnsweredWith)).toEqual([true, true, false]);
+		expect(isAnsweredWith(64e6)).toBe(true);
+		expect(isAnsweredWith(4.5e6)).toBe(true);
+		expect(isAnsweredWith(1)).toBe(false);
 		expect(node.msUntil(() => node.of("read-batches").length > 0)).toBe(2_250);
 	});
 });

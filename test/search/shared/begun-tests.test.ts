@@ -225,7 +225,9 @@ describe("a begun test", () => {
 			node.jump(afterMs);
 			return node.running.has(node.fail());
 		};
-		expect([SECOND, DAY - 1, 1].map(keepsWorker)).toEqual([true, true, false]);
+		expect(keepsWorker(SECOND)).toBe(true);
+		expect(keepsWorker(DAY - 1)).toBe(true);
+		expect(keepsWorker(1)).toBe(false);
 	});
 
 	it.for([
@@ -455,7 +457,8 @@ describe("of two keys that have reserved an exponent", () => {
 		const node = testing(own);
 		node.author(name).sign([reserve(A, others)], { time: node.now / 1_000 + laterBy });
 		node.author(name).deliver();
-		expect([node.tests, node.blocks]).toEqual(continues ? [[A], [300_000]] : [[], []]);
+		expect(node.tests).toEqual(continues ? [A] : []);
+		expect(node.blocks).toEqual(continues ? [300_000] : []);
 		const answer = continues ? (own > others ? [reserve(A, own)] : []) : [[A, "A"]];
 		expect(reservations(node)).toEqual([reserve(A), ...answer]);
 	});

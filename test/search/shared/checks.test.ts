@@ -76,7 +76,8 @@ test("a list of over 4,096 exponents loses its highest 256", () => {
 	for (let exponent = 4_095; exponent >= 0; exponent--) checks.add(exponent, "double-check");
 	expect(checks.toStore).toHaveLength(4_096);
 	checks.add(4_096, "double-check");
-	expect([3_840, 3_841].map((exponent) => checks.doubleChecks.drawn.has(exponent))).toEqual([true, false]);
+	expect(checks.doubleChecks.drawn.has(3_840)).toBe(true);
+	expect(checks.doubleChecks.drawn.has(3_841)).toBe(false);
 });
 
 test("4,096 disputes are kept, and one that finds no room is not reported", () => {

@@ -173,7 +173,8 @@ describe("a dispute", () => {
 
 	it("about a result of the node is not due at once because a stranger has repeated that", () => {
 		const parts = knowing({ own: [ll(A)], ann: [ll(A, WRONG)], eve: [ll(A)] });
-		expect([A, B].map((exponent) => parts.evidence.disputes.isDue(parts.now, exponent))).toEqual([false, false]);
+		expect(parts.evidence.disputes.isDue(parts.now, A)).toBe(false);
+		expect(parts.evidence.disputes.isDue(parts.now, B)).toBe(false);
 	});
 
 	it("between two trusted keys is checked during a pause, until it ends", () => {

@@ -72,7 +72,9 @@ describe("leases", () => {
 			(key) => key < 2,
 		);
 		for (let key = 0; key <= 4_096; key++) leases.add(0, key, signed(1, key === 0 ? [] : [key], 1 + key));
-		expect([0, 1, 2].map((key) => leases.latestOf(key) !== null)).toEqual([false, true, false]);
+		expect(leases.latestOf(0) !== null).toBe(false);
+		expect(leases.latestOf(1) !== null).toBe(true);
+		expect(leases.latestOf(2) !== null).toBe(false);
 	});
 
 	it("hold the blocks of the latest lease of each key until it ends", async () => {

@@ -201,7 +201,8 @@ describe("a proof", () => {
 			if (isBegun) node.jump(5 * SECOND);
 			act(node);
 			node.jump(5 * SECOND);
-			expect([node.downloads, node.dropped]).toEqual(isBegun ? [1, [hash]] : [0, []]);
+			expect(node.downloads).toEqual(isBegun ? 1 : 0);
+			expect(node.dropped).toEqual(isBegun ? [hash] : []);
 			node.leave();
 			node.pass(SECOND);
 			expect(node.core.isDone).toBe(true);

@@ -102,7 +102,8 @@ describe("a proof that replaces a test", () => {
 		for (const name of ["eve", "bob"]) for (const exponent of [A, B]) parts.offer(name, exponent);
 		parts.proofs.checkInsteadOfTest(A, "double-check");
 		act(parts);
-		expect([A, B].map((exponent) => parts.proofs.checkInsteadOfTest(exponent, "double-check"))).toEqual([isUsed, true]);
+		expect(parts.proofs.checkInsteadOfTest(A, "double-check")).toEqual(isUsed);
+		expect(parts.proofs.checkInsteadOfTest(B, "double-check")).toBe(true);
 	});
 
 	it.for([true, false])("of a key that is then rejected leaves the check owed if another has a result: %s", (has) => {
@@ -348,7 +349,8 @@ describe("an offer", () => {
 		parts.offer("eve", B);
 		parts.forget("eve");
 		parts.offer("eve", B);
-		expect([A, B].map((exponent) => parts.proofs.isOffered(exponent))).toEqual([false, true]);
+		expect(parts.proofs.isOffered(A)).toBe(false);
+		expect(parts.proofs.isOffered(B)).toBe(true);
 	});
 
 	it("that needs a check is kept in a restart, and of the others the latest, up to 1,024 in all", () => {

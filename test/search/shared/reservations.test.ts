@@ -135,7 +135,10 @@ it("of over 65,536 timeouts, those of the lowest 61,440 exponents that the searc
 		reservations.onNotice(NOW, notice(TRUSTED, NOW, exponent));
 		return reservations.rivalsOf(NOW, exponent).length > 0;
 	};
-	expect([forgotten, last, kept, forgotten].map(isRespected)).toEqual([false, true, false, true]);
+	expect(isRespected(forgotten)).toBe(false);
+	expect(isRespected(last)).toBe(true);
+	expect(isRespected(kept)).toBe(false);
+	expect(isRespected(forgotten)).toBe(true);
 });
 
 it("finished tests do not keep a large machine from reserving new ones", () => {

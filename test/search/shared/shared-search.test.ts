@@ -93,5 +93,6 @@ it("the pauses of the latest 1,024 tests that fail at their start are remembered
 			begun.onFailed(now, exponent);
 		}
 	}
-	expect([0, 1].map((exponent) => begun.isPaused(SECOND, exponent))).toEqual([false, true]);
+	expect(begun.isPaused(SECOND, 0)).toBe(false);
+	expect(begun.isPaused(SECOND, 1)).toBe(true);
 });

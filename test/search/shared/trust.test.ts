@@ -42,10 +42,12 @@ describe("a key", () => {
 		expect(node.core.isResolved(F)).toBe(true);
 		node.pass(SECOND);
 		ann.publish(LIE);
-		const trust = (): unknown[] => [ann.trust, bob.trust, eve.trust, dan.trust, node.core.isResolved(F)];
-		expect(trust()).toEqual(["rejected", "untrusted", "untrusted", "trusted", false]);
+		const trust = () => ({ ann: ann.trust, bob: bob.trust, eve: eve.trust, dan: dan.trust });
+		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
+		expect(node.core.isResolved(F)).toBe(false);
 		node.restart({ isCrash: true });
-		expect(trust()).toEqual(["rejected", "untrusted", "untrusted", "trusted", false]);
+		expect(trust()).toEqual({ ann: "rejected", bob: "untrusted", eve: "untrusted", dan: "trusted" });
+		expect(node.core.isResolved(F)).toBe(false);
 	});
 
 	it("resolves an exponent with a true factor while it is untrusted, until it is rejected", () => {
@@ -339,7 +341,9 @@ describe("a result that many keys share", () => {
 		] as const) {
 			trust.addAgreements(later, earlier, exponent);
 		}
-		expect([A, B, C].map((exponent) => trust.hasChecked(exponent))).toEqual([true, false, false]);
+		expect(trust.hasChecked(A)).toBe(true);
+		expect(trust.hasChecked(B)).toBe(false);
+		expect(trust.hasChecked(C)).toBe(false);
 	});
 });
 
