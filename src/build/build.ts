@@ -21,7 +21,7 @@ const children = new Set<ChildProcess>();
 process.on("exit", () => children.forEach((child) => child.kill()));
 for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(event, () => process.exit(1));
 
-if (process.connected === false) process.exit(1);
+if (!process.connected) process.exit(1);
 
 mkdirSync("dist", { recursive: true });
 await lockBuild(() => report("waiting for another build in this folder"));

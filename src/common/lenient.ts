@@ -22,7 +22,7 @@ interface Config extends v.Config<v.GenericIssue> {
 /** `clockOffset` seconds are added to each timestamp, for a sender whose clock is wrong. */
 export function parse<Value>(schema: Schema<Value>, raw: unknown, clockOffset = 0): Value {
 	const config: Config = { clockOffset };
-	return v.parse(schema, raw, config);
+	return v.parse(v.config(schema, config), raw);
 }
 
 const finite = v.pipe(v.number(), v.finite());

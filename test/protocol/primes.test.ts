@@ -67,9 +67,9 @@ describe("a claim", () => {
 			return node.events("claim-queued").length > 0;
 		};
 		[13, ...huge].forEach(queued);
-		expect(queued(13)).toBe(false);
-		expect(queued(huge[1]!)).toBe(false);
-		expect(queued(huge[0]!)).toBe(true);
+		expect(queued(13, 0)).toBe(false);
+		expect(queued(huge[1]!, 1)).toBe(false);
+		expect(queued(huge[0]!, 2)).toBe(true);
 		expect(node.core.status().unverified).toHaveLength(64);
 	});
 

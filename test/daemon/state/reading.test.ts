@@ -1,5 +1,5 @@
 // The states of older and newer nodes, and of other programs.
-import fc from "fast-check";
+import * as fc from "fast-check";
 import { expect, it } from "vitest";
 import { overviewOf } from "../../../src/daemon/state/describe/overview.ts";
 import { NODE_FIELDS } from "../../../src/daemon/state/node-state.ts";
@@ -31,7 +31,9 @@ it("cuts long lists and texts", () => {
 	expect(state.discoveries).toHaveLength(1_024);
 });
 
-it("shows a state with any values", () => {
+it("shows a state with any values", async () => {
 	const states = fc.dictionary(fc.constantFrom(...Object.keys(NODE_FIELDS)), fc.jsonValue());
-	fc.assert(fc.property(fc.oneof(states, fc.jsonValue()), (raw) => overviewOf(readState(raw), 0).headline !== ""));
+	await fc.assert(
+		fc.property(fc.oneof(states, fc.jsonValue()), (raw) => overviewOf(readState(raw), 0).headline !== ""),
+	);
 });

@@ -205,7 +205,7 @@ test.skipIf(!hasScript).for([
 		`const fs = require("node:fs"), read = fs.readFileSync;
 		fs.readFileSync = (path, ...rest) => read(String(path).startsWith("/proc/") ? "/absent" : path, ...rest);
 		require("node:module").syncBuiltinESMExports();
-		import("${style}").then((style) => console.log("full screen: " + style.canUseFullScreen()));`,
+		import("${style.href}").then((style) => console.log("full screen: " + style.canUseFullScreen()));`,
 	);
 	const line = `set -m; '${process.execPath}' '${program}' ${ending}`;
 	const env = { TERM: "xterm", SHELL: "/bin/sh" };

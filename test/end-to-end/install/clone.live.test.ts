@@ -21,8 +21,9 @@ function copyClone(): string {
 	for (const name of ["bin", "src", "dist", "package.json", "package-lock.json", "tsconfig.json"]) {
 		cpSync(ROOT + name, join(clone, name), { recursive: true, filter: (path) => !path.endsWith(".building") });
 	}
-	for (const name of ["node_modules", ".runtime"])
+	for (const name of ["node_modules", ".runtime"]) {
 		if (existsSync(ROOT + name)) symlinkSync(ROOT + name, join(clone, name));
+	}
 	return clone;
 }
 
