@@ -14,7 +14,7 @@
 //
 // No equation checks this arithmetic. An error that the round-off does not reveal can make the stage
 // miss a factor, but never report a false one.
-import { assertIntact, withChecksum } from "../checksums.ts";
+import { assertIntact, DamagedStateError, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import { isZero } from "../integers/residue-bytes.ts";
@@ -67,6 +67,8 @@ export class StageTwo extends Sequence {
 	#costSoFar: number;
 	/** During the preparation, the squarer holds intermediate values instead of the product. */
 	#isPreparing = true;
+	/** Always the opposite, so that a change of either shows. */
+	#isMultiplying = false;
 
 	constructor(options: StageTwoOptions) {
 		const { squarer, plan, b1, from, b2, sweep, start, costSoFar = 0 } = options;
@@ -133,8 +135,16 @@ export class StageTwo extends Sequence {
 		};
 	}
 
+	override assertCountersAgree(): void {
+		super.assertCountersAgree();
+		if (this.#isPreparing === this.#isMultiplying) {
+			throw new DamagedStateError("the phase of the second stage of P-1 has changed in memory");
+		}
+	}
+
 	/** The product and the iteration, for a check or a save. */
 	protected override point(): Point {
+		this.assertCountersAgree();
 		if (!this.#isPreparing) return super.point();
 		const point = withChecksum({ ...this.verified, iteration: this.iteration });
 		assertIntact(this.verified, "the last verified residue");
@@ -154,6 +164,7 @@ export class StageTwo extends Sequence {
 	*#compute(): Work {
 		const { squarer } = this;
 		this.#isPreparing = true;
+		this.#isMultiplying = false;
 		// load() sets the squarer's current value, and keep() copies that to a numbered memory cell.
 		squarer.load(1n);
 		squarer.keep(INPUT_SLOTS.one);
@@ -162,6 +173,7 @@ export class StageTwo extends Sequence {
 		yield* this.#method.prepare();
 		this.load(this.verified);
 		this.#isPreparing = false;
+		this.#isMultiplying = true;
 		yield* this.#method.multiplyAll();
 	}
 }
