@@ -12,7 +12,9 @@
 // rule for stopping before a step could be wrong for the whole numbers. R. P. Brent and P.
 // Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary
 // method for the symbol.
+import { collectGarbage } from "../host/flags.ts";
 import { A, B, JacobiSign } from "./jacobi-sign.ts";
+import { bytesToBigInt } from "./residue-bytes.ts";
 
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;
@@ -24,20 +26,45 @@ const DOUBLE_BITS = 50;
  * numbers are split into halves.
  */
 const SHORT_BITS = 1000;
+/** Longer numbers are reduced by this many leading bits at a time, which limits the memory. */
+const JACOBI_STEP_BITS = 2 ** 25;
+/** V8 needs several times a product's size to compute it, so longer numbers are multiplied in pieces. */
+const PIECE_BITS = 2 ** 25;
 
 /**
  * The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value
  * is not negative.
  */
-export function jacobi(value: bigint, modulus: bigint): number {
-	const numerator = value % modulus;
-	const symbol = new JacobiSign(numerator, modulus);
-	return runEuclid(numerator, modulus, symbol) === 1n ? symbol.sign : 0;
+export function jacobi(value: bigint, modulus: bigint, stepBits = JACOBI_STEP_BITS): number {
+	return jacobiInPlace([value % modulus, modulus], stepBits);
+}
+
+/** The Jacobi symbol (residue - 2 | 2^exponent - 1). */
+export function lucasLehmerSymbol(residue: Uint8Array, exponent: number): number {
+	const numbers = (): Pair => {
+		const modulus = (1n << BigInt(exponent)) - 1n;
+		const value = bytesToBigInt(residue) - 2n;
+		return [value < 0n ? value + modulus : value, modulus];
+	};
+	return jacobiInPlace(numbers(), JACOBI_STEP_BITS);
+}
+
+type Pair = [a: bigint, b: bigint];
+
+/** Overwrites the pair, so that the memory of the earlier numbers is freed after each step. */
+function jacobiInPlace(pair: Pair, stepBits: number): number {
+	const symbol = new JacobiSign(...pair);
+	const step = (): void => {
+		[pair[0], pair[1]] = euclidStep([...pair, 0n, 0n], stepBits, symbol);
+	};
+	while (!pair.includes(0n)) step();
+	return pair[0] + pair[1] === 1n ? symbol.sign : 0;
 }
 
 /** The greatest common divisor of two numbers, which must not be negative. */
 export function gcd(a: bigint, b: bigint): bigint {
-	return runEuclid(a, b, undefined);
+	const [lastA, lastB] = euclidStep([a, b, 0n, 0n], Number.POSITIVE_INFINITY);
+	return lastA + lastB;
 }
 
 /** Returns 1 / value, from 0 to modulus - 1. The two numbers must be positive and coprime. */
@@ -58,31 +85,19 @@ export function inverseFrom([a, , u, v]: EuclidState, modulus: bigint): bigint {
 export type EuclidState = readonly [a: bigint, b: bigint, u: bigint, v: bigint];
 
 /** Continues as far as this many leading bits allow, or to the end if the numbers have no more. */
-export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number): EuclidState {
+export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number, symbol?: JacobiSign): EuclidState {
 	const droppedBits = bitLength(a > b ? a : b) - leadingBits;
 	for (;;) {
-		const half = droppedBits > 0 ? reduceByUpperBits(a, b, droppedBits, true, undefined) : halfGcd(a, b, undefined);
+		const half = droppedBits > 0 ? reduceByUpperBits(a, b, droppedBits, true, symbol) : halfGcd(a, b, symbol);
 		({ a, b } = half ?? { a, b });
-		const step = a === 0n || b === 0n ? undefined : reduceByOneStep(a, b, 0n, undefined);
+		// One step of Euclid's algorithm continues where the half-gcd stops.
+		const step = a === 0n || b === 0n ? undefined : reduceByOneStep(a, b, 0n, symbol);
 		({ a, b } = step ?? { a, b });
 		for (const [m00, m01, m10, m11] of [half?.matrix ?? IDENTITY, step?.matrix ?? IDENTITY]) {
 			[u, v] = [m11 * u + m01 * v, m00 * v + m10 * u];
 		}
 		if (droppedBits > 0 || a === 0n || b === 0n) return [a, b, u, v];
 	}
-}
-
-/**
- * Returns the greatest common divisor. On the way it updates the Jacobi symbol.
- */
-function runEuclid(a: bigint, b: bigint, symbol: JacobiSign | undefined): bigint {
-	while (a !== 0n && b !== 0n) {
-		const half = halfGcd(a, b, symbol);
-		// One step of Euclid's algorithm continues where the half-gcd stops.
-		const step = reduceByOneStep(half.a, half.b, 0n, symbol);
-		({ a, b } = step ?? half);
-	}
-	return a + b;
 }
 
 /**
@@ -137,9 +152,28 @@ function reduceByUpperBits(
 	const { matrix } = upper;
 	if (matrix === IDENTITY) return undefined;
 	if (!areLong) return applySteps(matrix, a, b);
+	if (droppedBits > PIECE_BITS) return applyInPieces(upper, a, b, droppedBits);
 	// The upper bits are already reduced, so it is faster to apply the steps only to the lower ones.
 	const lower = applySteps(matrix, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
 	return { matrix, a: (upper.a << shift) + lower.a, b: (upper.b << shift) + lower.b };
+}
+
+/** Extends the reduced upper bits by one piece of the lower bits of a and b after another. */
+function applyInPieces(upper: Reduced, a: bigint, b: bigint, lowerBits: number): Reduced {
+	const reduced = { ...upper };
+	const append = (start: number, bits: number): void => {
+		const pieceOf = (value: bigint): bigint => BigInt.asUintN(bits, value >> BigInt(start));
+		const piece = applySteps(upper.matrix, pieceOf(a), pieceOf(b));
+		collectGarbage();
+		reduced.a = (reduced.a << BigInt(bits)) + piece.a;
+		reduced.b = (reduced.b << BigInt(bits)) + piece.b;
+	};
+	for (let end = lowerBits; end > 0; end -= PIECE_BITS) {
+		const start = Math.max(0, end - PIECE_BITS);
+		append(start, end - start);
+		collectGarbage();
+	}
+	return reduced;
 }
 
 /**

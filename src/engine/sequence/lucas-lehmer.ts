@@ -8,8 +8,8 @@
 import { withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
-import { HALF_GCD_MODULE, jacobi } from "../integers/half-gcd.ts";
-import { bytesToBigInt, isZero } from "../integers/residue-bytes.ts";
+import { HALF_GCD_MODULE, lucasLehmerSymbol } from "../integers/half-gcd.ts";
+import { isZero } from "../integers/residue-bytes.ts";
 import type { Point } from "../saves/save-file.ts";
 import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { type Unshifted, unshiftedBytes } from "./shifts.ts";
@@ -48,6 +48,8 @@ export class LucasLehmer extends Sequence {
 	#checkMs: number;
 	/** The last point, once it has been read as the result. */
 	#final: Point | undefined;
+	/** A save during a check takes this, since reading it again would add to the peak of the memory. */
+	#pointUnderCheck: Point | undefined;
 
 	constructor(options: LucasLehmerOptions) {
 		super(options, 4);
@@ -81,21 +83,24 @@ export class LucasLehmer extends Sequence {
 		const point = this.point();
 		// Continues from exactly the bytes that are checked.
 		this.load(point);
-		const modulus = (1n << BigInt(this.exponent)) - 1n;
-		const sMinusTwo = (bytesToBigInt(unshiftedBytes(point, this.exponent)) + modulus - 2n) % modulus;
+		const residue = unshiftedBytes(point, this.exponent);
 		const started = now();
-		const isLong = this.#checkMs > MAX_BLOCKING_MS;
-		const symbol = isLong
-			? await runInThread(HALF_GCD_MODULE, jacobi, [sMinusTwo, modulus], pause)
-			: jacobi(sMinusTwo, modulus);
+		this.#pointUnderCheck = point;
+		const symbol = await this.#symbolOf(residue, pause).finally(() => (this.#pointUnderCheck = undefined));
 		this.#lastCheckAt = now();
 		this.#checkMs = this.#lastCheckAt - started;
 		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as
 		// zero.)
 		const isEarlyZero = isZero(point.residue) && point.iteration < this.exponent - 2;
-		if (symbol === 1 || sMinusTwo === 0n || isEarlyZero) return false;
+		const isTwo = residue[0] === 2 && isZero(residue.subarray(1));
+		if (symbol === 1 || isTwo || isEarlyZero) return false;
 		this.verified = point;
 		return true;
+	}
+
+	async #symbolOf(residue: Uint8Array, pause: Pause): Promise<number> {
+		if (this.#checkMs <= MAX_BLOCKING_MS) return lucasLehmerSymbol(residue, this.exponent);
+		return runInThread(HALF_GCD_MODULE, lucasLehmerSymbol, [residue, this.exponent], pause);
 	}
 
 	override result(): Unshifted {
@@ -104,7 +109,7 @@ export class LucasLehmer extends Sequence {
 	}
 
 	protected override point(): Point {
-		const point = this.#final ?? super.point();
+		const point = this.#final ?? this.#pointUnderCheck ?? super.point();
 		// Otherwise a shift that has just changed would get a valid checksum.
 		this.assertCountersAgree();
 		return point;

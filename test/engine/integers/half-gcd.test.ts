@@ -1,6 +1,6 @@
 import { describe, expect, it } from "vitest";
-import { gcd, inverse, jacobi } from "../../../src/engine/integers/half-gcd.ts";
-import { lucasLehmerResidue, seeded } from "../reference.ts";
+import { euclidStep, gcd, inverse, jacobi, lucasLehmerSymbol } from "../../../src/engine/integers/half-gcd.ts";
+import { lucasLehmerResidue, residueBytes, seeded } from "../reference.ts";
 
 describe("jacobi", () => {
 	it("agrees with the binary algorithm on numbers of every size and shape", () => {
@@ -9,6 +9,7 @@ describe("jacobi", () => {
 			const modulus = randomBits(random, 3 + Math.floor(random() * (i % 10 === 0 ? 2000 : 200))) | 1n;
 			const value = randomBits(random, 1 + Math.floor(random() * 400));
 			expect(jacobi(value, modulus), `(${value} | ${modulus})`).toBe(binaryJacobi(value, modulus));
+			expect(jacobi(value, modulus, 64), "in steps").toBe(binaryJacobi(value, modulus));
 		}
 	});
 
@@ -29,6 +30,7 @@ describe("jacobi", () => {
 			const modulus = (1n << BigInt(exponent)) - 1n;
 			for (let i = 1; i < Math.min(exponent - 2, 40); i++) {
 				expect(jacobi(lucasLehmerResidue(exponent, i) - 2n, modulus)).toBe(-1);
+				expect(lucasLehmerSymbol(residueBytes(lucasLehmerResidue(exponent, i), exponent), exponent)).toBe(-1);
 			}
 		}
 	});
@@ -59,6 +61,17 @@ it("the inverse times the number is 1, for long and short numbers", () => {
 			expect(inverse(value, prime)).toBeLessThan(prime);
 			expect((inverse(value, prime) * value) % prime).toBe(1n);
 		}
+	}
+});
+
+it("a step keeps the common divisor of numbers so long that they are multiplied in pieces", () => {
+	const random = seeded(23);
+	const common = 2n ** 61n - 1n;
+	const long = (): bigint => common * ((randomBits(random, 500) << 70_000_000n) / 1_000_003n);
+	const [a, b] = [long(), long()];
+	for (const reduced of euclidStep([a, b, 0n, 0n], 200).slice(0, 2)) {
+		expect(reduced % common).toBe(0n);
+		expect(reduced > 0n && reduced < a >> 50n).toBe(true);
 	}
 });
 
