@@ -26,17 +26,20 @@ interface AdoptionRequest {
 	readonly to: string;
 	/** The disk space that the proof may use in `to`. */
 	readonly maxBytes: number;
+	/** How far the save in `to` is. Only a further one replaces it. Default: 0. */
+	readonly ownShare?: number;
 }
 
 /** The completed share of the test, or why it cannot be continued. */
 export type Adoption = { readonly done: number } | { readonly obstacle: string };
 
 /** The test must not be running in `to`. Rejects with the system's errors, and can then be repeated. */
-export async function adoptTest({ exponent, from, to, maxBytes }: AdoptionRequest): Promise<Adoption> {
+export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: AdoptionRequest): Promise<Adoption> {
 	const [source, target] = [residueFolder(from, exponent), residueFolder(to, exponent)];
 	const save = await readSave(from, exponent);
 	const iteration = Math.min(exponent, save?.state.current.iteration ?? lastStoredIteration(source));
 	if (iteration === 0) return { obstacle: explainNoSave(from, exponent) };
+	if (iteration / exponent <= ownShare) return { obstacle: "its latest save is damaged" };
 	const power = powerWithin(exponent, defaultPower(exponent), maxBytes);
 	if (power === 0) return { obstacle: "this node's --proof-disk has no room for the proof that would check its save" };
 	const names = residuesForProof(source, exponent, iteration, power);

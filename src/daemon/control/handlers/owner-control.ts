@@ -39,7 +39,7 @@ export class OwnerControl {
 		this.#isShared = config.search === "shared";
 		this.#hasWorkers = config.workers > 0;
 		this.#staysAfterLeave = config["stay-after-leave"] === true;
-		this.#takeOvers = new TakeOver(config, node);
+		this.#takeOvers = new TakeOver(config, node, gate);
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",

@@ -5,6 +5,9 @@ import type { Engine } from "../../../engine/engine.ts";
 
 export class PauseGate {
 	#isPaused = false;
+	/** The number of calls of whileStopped() that have not ended. */
+	#holds = 0;
+	readonly #tests = new Set<{ readonly exponent: number; readonly hasProof: boolean }>();
 	readonly #running = new Map<AbortController, Promise<unknown>>();
 	readonly #waiting = new Set<() => void>();
 
@@ -17,16 +20,40 @@ export class PauseGate {
 	guard<Guarded extends Engine>(engine: Guarded): Guarded {
 		return {
 			...engine,
-			test: (exponent, options) =>
-				this.#run(options?.signal, (signal) => engine.test(exponent, { ...options, signal })),
+			test: (exponent, options) => {
+				const test = { exponent, hasProof: options?.proof !== undefined };
+				this.#tests.add(test);
+				const result = this.#run(options?.signal, (signal) => engine.test(exponent, { ...options, signal }));
+				return result.finally(() => this.#tests.delete(test));
+			},
 			verifyProof: (file, options) =>
 				this.#run(options?.signal, (signal) => engine.verifyProof(file, { ...options, signal })),
 		};
 	}
 
+	isTestingWithoutProof(exponent: number): boolean {
+		return this.#tests.values().some((test) => test.exponent === exponent && !test.hasProof);
+	}
+
 	/** Resolves when all requests have stopped. */
-	async pause(): Promise<void> {
+	pause(): Promise<void> {
 		this.#isPaused = true;
+		return this.#stopRequests();
+	}
+
+	/** Runs an action that changes saves. It neither begins nor ends a pause of the user. */
+	async whileStopped<Result>(action: () => Promise<Result>): Promise<Result> {
+		this.#holds++;
+		try {
+			await this.#stopRequests();
+			return await action();
+		} finally {
+			this.#holds--;
+			for (const wake of this.#waiting) wake();
+		}
+	}
+
+	async #stopRequests(): Promise<void> {
 		for (const abort of this.#running.keys()) abort.abort();
 		await Promise.allSettled(this.#running.values());
 	}
@@ -42,7 +69,7 @@ export class PauseGate {
 	): Promise<Result> {
 		for (;;) {
 			cancel?.throwIfAborted();
-			if (this.#isPaused) {
+			if (this.#isPaused || this.#holds > 0) {
 				await this.#untilResumedOr(cancel);
 				continue;
 			}

@@ -1,12 +1,15 @@
 // The answer to `drop --take-over`: this node tests exponents that a member who has gone still
 // reserves. Nobody else has to agree, since other nodes leave a reserved exponent alone anyway.
-// If that member's folder lies beside this node's, its tests continue from their saves.
+// If that member's folder lies beside this node's, its tests continue from their saves, also those that
+// this node has meanwhile begun itself.
+import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../../../common/attempt.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import { type Answer, refuse, say } from "../channel.ts";
 import { describeWhereabouts, findOccupants, type Occupant } from "../occupants.ts";
+import { programFolder } from "../../../engine/proof-space.ts";
 import { savedShares } from "../../../engine/saved-work.ts";
 import { explainFileError, isSystemError } from "../../../platform/file-error.ts";
 import type { ClubView } from "../../state/collect/club.ts";
@@ -14,6 +17,7 @@ import { type Machine, machineLabels, machineNames } from "../../state/collect/r
 import { formatShare } from "../../state/reading.ts";
 import { readPublicKey } from "../../../storage/identity.ts";
 import { type DaemonNode, nodeFolder } from "../../create-node.ts";
+import type { PauseGate } from "./pause-gate.ts";
 
 /** Longer than it takes to notice a dead host, and shorter than the command waits. */
 const ANSWER_WITHIN_MS = 16_000;
@@ -29,6 +33,8 @@ interface Neighbour extends Occupant {
 }
 
 interface Start {
+	/** Whether the save of another node was copied. */
+	readonly isAdopted: boolean;
 	readonly savedShare: number;
 	readonly description: string;
 }
@@ -36,12 +42,14 @@ interface Start {
 export class TakeOver {
 	readonly #config: NodeConfig;
 	readonly #node: DaemonNode;
+	readonly #gate: PauseGate;
 	/** Requests run one after another, since two could copy the same files. */
 	#queue: Promise<unknown> = Promise.resolve();
 
-	constructor(config: NodeConfig, node: DaemonNode) {
+	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate) {
 		this.#config = config;
 		this.#node = node;
+		this.#gate = gate;
 	}
 
 	/** `target` is an exponent, a member as `status` names it, or the name of a folder. */
@@ -80,7 +88,9 @@ export class TakeOver {
 
 	async #take(exponent: number, view: ClubView, neighbours: readonly Neighbour[]): Promise<Answer> {
 		const { feed, recorder } = this.#node;
-		if (this.#has(exponent)) return refuse(`the node has M${exponent} already`);
+		const isBegun = this.#has(exponent);
+		const whyKept = isBegun ? await this.#reasonToKeep(exponent, neighbours) : undefined;
+		if (whyKept !== undefined) return refuse(`the node has M${exponent} already, ${whyKept}`);
 		const nameOf = machineNames(view.machines);
 		const rivals = reservationsOfOthers(view).filter((each) => each.exponent === exponent);
 		const holders = rivals.map(({ key }) => view.machines.find((machine) => machine.key === key)!);
@@ -101,11 +111,13 @@ export class TakeOver {
 		const sources = [...new Set([...withSave, ...ofHolders])];
 		let start: Start;
 		try {
-			start = await this.#adoptFurthest(exponent, sources);
+			const adopt = (): Promise<Start> => this.#adoptFurthest(exponent, sources);
+			start = await (isBegun ? this.#gate.whileStopped(adopt) : adopt());
 		} catch (error) {
 			if (!isSystemError(error)) throw error;
 			return refuse(`cannot copy the test of M${exponent}: ${explainFileError(error)}; then repeat this command`);
 		}
+		if (isBegun && !start.isAdopted) return refuse(`the node has M${exponent} already; ${start.description}`);
 		feed({ type: "take-over", exponent, savedShare: start.savedShare });
 		if (!this.#has(exponent)) {
 			return refuse(
@@ -124,26 +136,47 @@ export class TakeOver {
 		return begunFor !== undefined && !isLeftToOthers;
 	}
 
+	/** Undefined if the save of a neighbour may replace that of this node's own test. */
+	async #reasonToKeep(exponent: number, neighbours: readonly Neighbour[]): Promise<string | undefined> {
+		const { clock, core } = this.#node;
+		const folder = nodeFolder(this.#config);
+		const ownShare = (await savedShares(folder)).get(exponent) ?? 0;
+		const isBehind = neighbours.some(({ saves }) => (saves.get(exponent) ?? 0) > ownShare);
+		if (!isBehind) return "and no other folder has a save that is further";
+		if (core.exponentStatus(clock.now(), exponent)!.begunFor !== "own-block") return "to check a result";
+		if (this.#gate.isTestingWithoutProof(exponent) || existsSync(programFolder(folder, exponent))) {
+			return `in a test that cannot use another save: run gimps-node drop ${exponent}, and repeat this command`;
+		}
+		return undefined;
+	}
+
 	async #adoptFurthest(exponent: number, sources: readonly Neighbour[]): Promise<Start> {
 		const { adoptTest } = await import("../../../engine/adopt-test.ts");
 		const to = nodeFolder(this.#config);
 		const maxBytes = this.#config["proof-disk"] * 2 ** 30;
 		const ownShare = (await savedShares(to)).get(exponent) ?? 0;
 		const shareIn = ({ saves }: Neighbour): number => saves.get(exponent) ?? 0;
-		const continuing = (savedShare: number, name: string): Start => ({
-			savedShare,
-			description: `M${exponent} continues at ${formatShare(savedShare)}, from the save in ${name}`,
-		});
+		const continuing = (share: number, name: string): string =>
+			`M${exponent} continues at ${formatShare(share)}, from the save in ${name}`;
 		let obstacle: string | undefined;
 		for (const source of sources.toSorted((a, b) => shareIn(b) - shareIn(a))) {
 			if (ownShare > 0 && shareIn(source) <= ownShare) break;
-			const adoption = await adoptTest({ exponent, from: source.folder, to, maxBytes });
-			if ("done" in adoption) return continuing(adoption.done, source.name);
+			const adoption = await adoptTest({ exponent, from: source.folder, to, maxBytes, ownShare });
+			if ("done" in adoption) {
+				return { isAdopted: true, savedShare: adoption.done, description: continuing(adoption.done, source.name) };
+			}
 			obstacle ??= adoption.obstacle;
 		}
-		if (ownShare > 0) return continuing(ownShare, basename(to));
+		if (ownShare > 0) {
+			const remark = obstacle === undefined ? "" : `; the other test is further, but ${obstacle}`;
+			return { isAdopted: false, savedShare: ownShare, description: continuing(ownShare, basename(to)) + remark };
+		}
 		obstacle ??= `no folder node-* in ${dirname(to)} has a save of it`;
-		return { savedShare: 0, description: `M${exponent} starts again from the beginning: ${obstacle}` };
+		return {
+			isAdopted: false,
+			savedShare: 0,
+			description: `M${exponent} starts again from the beginning: ${obstacle}`,
+		};
 	}
 }
 

@@ -187,10 +187,11 @@ export class BegunTests {
 	takeOver(now: number, exponent: number, savedShare = 0): void {
 		const rivals = this.#dependencies.reservations.rivalsOf(now, exponent);
 		const earlier = this.#entries.get(exponent);
+		if (earlier !== undefined) earlier.done = Math.max(earlier.done, savedShare);
 		if ((rivals.length === 0 && savedShare === 0) || (earlier !== undefined && earlier.isLeft !== true)) return;
 		const ignoresUntil = Math.max(0, ...rivals.map(({ writtenAt }) => writtenAt));
 		this.dropped.delete(exponent);
-		this.restore([{ exponent, reason: "own-block", done: Math.max(earlier?.done ?? 0, savedShare), ignoresUntil }]);
+		this.restore([{ exponent, reason: "own-block", done: earlier?.done ?? savedShare, ignoresUntil }]);
 		this.update(now);
 	}
 
