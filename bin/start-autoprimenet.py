@@ -4,8 +4,10 @@ AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its
 monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates. The results
 that the server refuses are listed in results_rejected.txt. With --num-cache N, N + 1 workers share the list of assignments.
 
-The script runs until its standard input closes. A line on standard input also ends it, and gimps-node then restarts it to ask for work. Lines are
-ignored during the first SECONDS, or always if SECONDS is 0. If AutoPrimeNet exits first, the script waits for SECONDS before it exits too.
+The script runs until its standard input closes, or AutoPrimeNet ends. After an exception in any thread, its last line is the reason.
+
+gimps-node passes 0 for SECONDS, and decides itself when to start the script again. Versions up to 1.3.0 pass more: after that time a line on
+standard input also ends the script, and if AutoPrimeNet exits first, the script waits that long.
 
 Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet would repeat a request whose answer it has not recorded. It then
 removes AutoPrimeNet's lock files. It also marks them, so that gimps-node can remove those that a kill leaves behind.
@@ -26,6 +28,7 @@ import signal
 import sys
 import threading
 import time
+import traceback
 
 SECONDS, VERSION, PROGRAM, OPTIONS = float(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]
 FIXED_OPTIONS = ["--mlucas", "--results-file", "results.json.txt", "--cert-work", "--no-version-check"]
@@ -180,13 +183,19 @@ def watch_sent_results(open_text):
     return open_and_watch
 
 
-def adapt_to_workers(parse_args):
+def skip_cofactors(announce):
+    """AutoPrimeNet beeps every second after a prime, and asks for an e-mail to GIMPS. A cofactor, such as M11/23, does not call for that."""
+    return lambda *args: any(re.match(r"M\d+/", str(each)) for each in args) or announce(*args)
+
+
+def adapt_functions(parse_args):
     """When AutoPrimeNet parses its options, it has defined its functions, but not used them yet."""
 
     def adapt_and_parse(*args, **kwargs):
         functions = inspect.currentframe().f_back.f_globals
         if functions.get("__name__") == "__main__" and "shared_list" not in functions:
             functions["shared_list"] = SharedList(functions)
+            functions["announce_prime_to_user"] = skip_cofactors(functions.get("announce_prime_to_user"))
         return parse_args(*args, **kwargs)
 
     return adapt_and_parse
@@ -284,7 +293,7 @@ class SharedList:
         return percent, min(self.busy_seconds)
 
 
-def stop():
+def stop(code=0, last_line=None):
     stopping.set()
     deadline = time.time() + 10
     while pending_requests and time.time() < deadline:
@@ -294,7 +303,20 @@ def stop():
     for path in list(locks):
         with contextlib.suppress(OSError):
             os.remove(path)
-    os._exit(0)
+    if last_line is not None:
+        with contextlib.suppress(OSError):
+            print(last_line, flush=True)
+    os._exit(code)
+
+
+def stop_after_crash(error):
+    """AutoPrimeNet sends results from a thread. Without that, it would seem to run and do nothing."""
+    reason = "{}: {}".format(type(error).__name__, error)
+    if isinstance(error, UnicodeDecodeError):
+        reason += "; save worktodo.txt, results.json.txt and prime.ini as UTF-8"
+    with contextlib.suppress(OSError):
+        traceback.print_tb(error.__traceback__)
+    stop(1, reason)
 
 
 def stop_on_stdin():
@@ -308,8 +330,8 @@ wrap(re, "compile", accept_our_results)
 wrap(argparse.ArgumentParser, "error", allow_certificates)
 wrap(optparse.OptionParser, "error", allow_certificates)
 wrap(logging.StreamHandler, "emit", show_selected)
-wrap(argparse.ArgumentParser, "parse_args", adapt_to_workers)
-wrap(optparse.OptionParser, "parse_args", adapt_to_workers)
+wrap(argparse.ArgumentParser, "parse_args", adapt_functions)
+wrap(optparse.OptionParser, "parse_args", adapt_functions)
 wrap(logging.Logger, "handle", notice_refusals)
 wrap(io, "open", watch_sent_results)
 wrap(builtins, "open", watch_sent_results)
@@ -325,6 +347,8 @@ except ImportError:
 # A terminal sends Ctrl-C to this process too, and Slurm and systemd SIGTERM. gimps-node closes the standard input when it exits.
 signal.signal(signal.SIGINT, signal.SIG_IGN)
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
+sys.excepthook = lambda kind, error, trace: stop_after_crash(error)
+threading.excepthook = lambda crash: stop_after_crash(crash.exc_value)
 threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
 # With --upload-proofs AutoPrimeNet registers neither a new machine nor a new user, so an ordinary run that fetches no work takes its place.
@@ -336,6 +360,8 @@ try:
     runpy.run_path(PROGRAM, run_name="__main__")
 except SystemExit as error:
     code = error.code or 0
+except Exception as error:
+    stop_after_crash(error)
 if ONLY_UPLOADS:
     settings, path = read_settings()
     set_fetching(settings, True)

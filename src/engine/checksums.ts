@@ -74,7 +74,20 @@ export function computeTwice<T extends { readonly checksum?: number | undefined 
 }
 
 /** The fields in which a result of any kind says something about its number. */
-const CLAIMS = ["exponent", "kind", "iterations", "prime", "res64", "res2048", "shift", "factor", "sha3", "refusal"];
+const CLAIMS = [
+	"exponent",
+	"kind",
+	"iterations",
+	"prime",
+	"res64",
+	"res2048",
+	"shift",
+	"factor",
+	"sha3",
+	"refusal",
+	"knownFactors",
+	"isCofactorPrime",
+];
 
 export function checksumOfResult(result: object): number {
 	return checksumOf(JSON.stringify(result, CLAIMS));

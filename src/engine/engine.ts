@@ -244,6 +244,11 @@ export interface TestRequest {
 	 * data folder.
 	 */
 	readonly proof?: ProofOptions;
+	/**
+	 * Tests the cofactor: 2^p - 1 divided by these factors, in decimal. They must have passed
+	 * problemWithFactors(), and the test must be a full PRP test.
+	 */
+	readonly knownFactors?: readonly string[] | undefined;
 }
 
 export interface TestOptions extends TestRequest, WorkOptions {
@@ -304,7 +309,11 @@ export interface History {
 
 export interface ResidueResult extends History {
 	readonly exponent: number;
+	/** Whether 2^p - 1 itself is prime. */
 	readonly prime: boolean;
+	/** These two are set for the test of a cofactor. Its residues are those of 2^p - 1. */
+	readonly knownFactors?: readonly string[];
+	readonly isCofactorPrime?: boolean;
 	readonly kind: TestKind;
 	/**
 	 * Low 64 bits of the final residue as 16 upper-case hex digits. For a prime, the LL residue is 0,

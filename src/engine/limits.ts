@@ -1,6 +1,7 @@
 // The limits of what the engine accepts. The commands check their options against them. The engine
 // works on numbers 2^p - 1; for an odd prime p, their factors all have the form 2kp + 1. It squares
 // modulo 2^p - 1 with a fast Fourier transform, for which it cuts a number into "words".
+import { powerOfTwo } from "./integers/primes.ts";
 
 /** Exponents of tests must be prime. */
 export { isPrime } from "./integers/primes.ts";
@@ -86,6 +87,29 @@ export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2
 	if (b2 <= b1) return undefined;
 	if (!Number.isInteger(b2) || b2 > MAX_B2) return `B2 must be a whole number up to ${MAX_B2}`;
 	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} where there is a B2` : undefined;
+}
+
+/** The longest name of a number in the header of a proof. It keeps the work with known factors cheap. */
+export const MAX_NUMBER_NAME_LENGTH = 2_047;
+
+/** GIMPS's name for 2^exponent - 1 or its cofactor, as in M127 and M29/233/1103. */
+export function numberName(exponent: number, knownFactors: readonly string[] = []): string {
+	return [`M${exponent}`, ...knownFactors].join("/");
+}
+
+/** Returns why these factors leave no cofactor of 2^exponent - 1 to test, or undefined if they do. */
+export function problemWithFactors(exponent: number, knownFactors: readonly string[]): string | undefined {
+	if (numberName(exponent, knownFactors).length > MAX_NUMBER_NAME_LENGTH) {
+		return `its factors are longer than the ${MAX_NUMBER_NAME_LENGTH} characters that a proof can name`;
+	}
+	const divides = (divisor: bigint): boolean => powerOfTwo(exponent, divisor) === 1n;
+	let product = 1n;
+	for (const factor of knownFactors) {
+		if (!/^[1-9]\d*$/.test(factor) || !divides(BigInt(factor))) return `"${factor}" is not a factor of M${exponent}`;
+		product *= BigInt(factor);
+		if (!divides(product)) return `the factor ${factor} repeats an earlier one`;
+	}
+	return product.toString(2).length === exponent ? `M${exponent} has no other factors than these` : undefined;
 }
 
 /** The number of squarings after which a test has its verdict. */

@@ -1,7 +1,9 @@
 // Lists the begun tests in a data folder without starting an engine, so that `status` can describe a
 // folder that is idle, or that another host uses.
-import { savedTests } from "./saves/saved-tests.ts";
-import { testsFolder } from "./saves/saves.ts";
+import { join } from "node:path";
+import type { RunKind } from "./engine.ts";
+import { namesIn, readSummary, savedTests } from "./saves/saved-tests.ts";
+import { testsFolder, VERIFICATION_PREFIX } from "./saves/saves.ts";
 
 /** The completed share of each test that has a save, by exponent. */
 export async function savedShares(dataDir: string): Promise<Map<number, number>> {
@@ -10,4 +12,26 @@ export async function savedShares(dataDir: string): Promise<Map<number, number>>
 		shares.set(exponent, Math.max(done, shares.get(exponent) ?? 0));
 	}
 	return shares;
+}
+
+export interface SavedRun {
+	readonly exponent: number;
+	readonly kind: RunKind;
+	/** The completed share, from 0 to 1. */
+	readonly done: number;
+}
+
+/** Where each test, stage of P-1 and certificate would continue, according to the header of its save. */
+export async function savedRuns(dataDir: string): Promise<SavedRun[]> {
+	const folder = testsFolder(dataDir);
+	const names = (await namesIn(folder)).filter(
+		(name) => name.endsWith(".save") && !name.startsWith(VERIFICATION_PREFIX),
+	);
+	const read = (name: string) => readSummary(join(folder, name)).catch(() => undefined);
+	const runs: SavedRun[] = [];
+	for (const run of new Set(names.map((name) => name.split(".")[0]))) {
+		const summary = (await read(`${run}.save`)) ?? (await read(`${run}.previous.save`));
+		if (summary !== undefined) runs.push(summary);
+	}
+	return runs.toSorted((a, b) => a.exponent - b.exponent || b.done - a.done);
 }

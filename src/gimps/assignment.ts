@@ -27,6 +27,8 @@ export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 export interface TestAssignment extends BaseAssignment {
 	readonly type: "test";
 	readonly kind: TestKind;
+	/** Set for the PRP test of a cofactor, which is 2^p - 1 divided by these. They have been verified. */
+	readonly knownFactors?: readonly string[];
 	/**
 	 * Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention
 	 * trial factoring.
@@ -152,7 +154,7 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 
 /**
  * Formats the assignment of a primality test as a line, for example to note in worktodo.txt how
- * much factoring has been done.
+ * much factoring has been done. The line of a cofactor never needs that.
  */
 export function formatLine({
 	keyword,
@@ -198,17 +200,17 @@ function parseLucasLehmer(
 	};
 }
 
-/** PRP=1,2,p,-1,bits,tests saved,base,residue type. PRPLL also accepts PRP=p. */
+/** PRP=1,2,p,-1,bits,tests saved,base,residue type,"known factors". PRPLL also accepts PRP=p. */
 function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: LineParts): TestAssignment {
 	const [p, ...others] = fields.length < 4 ? fields : reduceToExponent(fields);
-	refuseKnownFactors(others, "test cofactors");
-	const [bits, saved = "0", base = "3", type = "1"] = atMost(4, others);
+	const factorList = others.at(-1)?.startsWith('"') === true ? others.pop() : undefined;
+	const [bits, saved = "0", base = "3", type = "5"] = atMost(4, others);
 	// 0 means the default. Without known factors, residue type 5 equals type 1.
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {
-		throw new Unsupported(`this program supports only base 3 and residue type 1, not ${base} and ${type}`);
+		throw new Unsupported(`this program supports only base 3 and residue type 1 or 5, not ${base} and ${type}`);
 	}
 	const testsSaved = parseNumber(saved, "tests saved");
-	return {
+	const test: TestAssignment = {
 		type: "test",
 		keyword,
 		aid,
@@ -219,6 +221,21 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 		hints,
 		bounds,
 	};
+	if (factorList === undefined) return test;
+	if (Number(type) === 1) throw new Unsupported("this program tests cofactors with residue type 5, not 1");
+	// A search for factors would only find the known ones again.
+	return { ...test, knownFactors: parseKnownFactors(factorList, test.exponent), tfBits: undefined, testsSaved: 0 };
+}
+
+function parseKnownFactors(list: string, exponent: number): readonly string[] {
+	if (!list.endsWith('"')) throw new Refusal("its list of factors does not end with a quote");
+	const factors = list
+		.slice(1, -1)
+		.split(",")
+		.map((factor) => factor.trim());
+	const reason = limits.problemWithFactors(exponent, factors);
+	if (reason !== undefined) throw new Refusal(reason);
+	return factors;
 }
 
 /** Factor=p,from,to, both in bits. An older form has no upper limit. */
@@ -240,7 +257,7 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
  */
 function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	const isOldForm = fields.length < 4;
-	refuseKnownFactors(fields, "exclude known factors");
+	refuseKnownFactors(fields);
 	const [p, bits, last] = atMost(3, isOldForm ? fields : reduceToExponent(fields));
 	const tfBits = parseNumber(bits, "bits");
 	let testsSaved = parseNumber(last, isOldForm ? "field for a double check" : "tests saved");
@@ -251,7 +268,7 @@ function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 /** Pminus1=1,2,p,-1,B1,B2,bits,start of B2. The last two fields are ignored. */
 function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 	const [p, b1, b2 = "0", ...ignored] = reduceToExponent(fields);
-	refuseKnownFactors(fields, "exclude known factors");
+	refuseKnownFactors(fields);
 	for (const field of atMost(2, ignored)) parseNumber(field, "further fields");
 	const bound = { b1: parseBound("B1", b1, limits.MAX_B1), b2: parseBound("B2", b2, limits.MAX_B2) };
 	const reason = limits.problemWithBounds(bound);
@@ -280,8 +297,8 @@ function reduceToExponent(fields: readonly string[]): string[] {
 }
 
 /** A field in quotes lists known factors. */
-function refuseKnownFactors(fields: readonly string[], work: string): void {
-	if (fields.some((field) => field.startsWith('"'))) throw new Unsupported(`this program cannot ${work}`);
+function refuseKnownFactors(fields: readonly string[]): void {
+	if (fields.some((field) => field.startsWith('"'))) throw new Unsupported("this program cannot exclude known factors");
 }
 
 function atMost(count: number, fields: readonly string[]): readonly string[] {
@@ -330,7 +347,7 @@ function parseBoundsPrefix(text: string): Bounds | undefined {
  * hints off the front.
  */
 function splitFields(text: string): Omit<LineParts, "bounds"> {
-	const fields = text.match(/("[^"]*"|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
+	const fields = text.match(/("[^"]*"|"[^"]+$|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
 	while (fields.at(-1) === "") fields.pop();
 	const [first = ""] = fields;
 	if (AID_OF_WRONG_LENGTH.test(first)) throw new Refusal(`its id has ${first.length} hex digits, not 32`);

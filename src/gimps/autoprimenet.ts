@@ -4,16 +4,18 @@
 // bin/start-autoprimenet.py, which adapts it to this program.
 //
 // AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork()
-// makes the child exit, and the loop in start() runs a new one. To spare the server, the child
-// ignores such requests until it has run for a minimum time, which doubles, up to an hour, while no
-// work arrives.
+// makes the child exit, and the loop in start() runs a new one. Each start may also register the
+// computer again, so two rules spare the server. Such requests are ignored until the child has run
+// for a minimum time, which doubles while no work arrives. And any other end of the child is followed
+// by a pause, which grows with each failure in a row.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
 import { delimiter, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { attempt } from "../common/attempt.ts";
+import { sanitize } from "../common/printable-name.ts";
 import { EngineError } from "../engine/engine.ts";
 import { readOutputLines } from "../platform/output-lines.ts";
 import { VERSION } from "../platform/version.ts";
@@ -25,10 +27,11 @@ const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
 const UPLOAD_ONLY = "--upload-proofs";
 
-const MIN_BACKOFF_SECONDS = 30;
-const MAX_BACKOFF_SECONDS = 3_600;
-/** The waits between the attempts of exchange(). */
-const RETRY_DELAYS_SECONDS = [10, 30, 60];
+/** The bounds of that minimum time. */
+const RUN_SECONDS = { min: 30, max: 3_600 } as const;
+/** The last pause is repeated. It is shorter than the hour for which `status` shows a failure. */
+const PAUSES_SECONDS = [10, 30, 60, 300, 900, 3_000] as const;
+const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
 /**
  * Errors after which the same request may succeed later. The server's answers 40 (no work) and 43
@@ -49,6 +52,16 @@ interface AutoPrimeNetOptions {
 	/** Command-line options for AutoPrimeNet. Those without a value are left out. */
 	readonly flags: Readonly<Record<string, string | null | undefined>>;
 	readonly log: (line: string) => void;
+	/** Called if AutoPrimeNet ends unexpectedly, or reports an error after which it must try again. */
+	readonly onFailure?: (cause: string) => void;
+}
+
+interface Exit {
+	readonly code: number | null;
+	/** Whether the child has printed a RETRYABLE_ERROR. */
+	readonly needsRetry: boolean;
+	/** How it ended, with its last line. */
+	readonly description: string;
 }
 
 export class AutoPrimeNet {
@@ -58,9 +71,13 @@ export class AutoPrimeNet {
 	#child: ChildProcess | undefined;
 	#background: Promise<void> = Promise.resolve();
 	#stopped = new AbortController();
-	/** Set when the child prints a RETRYABLE_ERROR. */
-	#needsRetry = false;
-	#backoffSeconds = MIN_BACKOFF_SECONDS;
+	#minRunSeconds: number = RUN_SECONDS.min;
+	#isRestartRequested = false;
+	#hasRegistered = false;
+	#failuresInARow = 0;
+	/** These two are times of performance.now(). */
+	#startedAt = 0;
+	#failedAt = 0;
 
 	private constructor(options: AutoPrimeNetOptions, file: string, python: string) {
 		this.#options = options;
@@ -94,9 +111,13 @@ export class AutoPrimeNet {
 	start(): void {
 		this.#stopped = new AbortController();
 		const keepRunning = async (): Promise<void> => {
-			while (!this.#stopped.signal.aborted) {
-				await this.run(this.#backoffSeconds);
-				this.#backoffSeconds = Math.min(2 * this.#backoffSeconds, MAX_BACKOFF_SECONDS);
+			while (await this.#awaitPause()) {
+				this.#isRestartRequested = false;
+				const exit = await this.run();
+				const isRequested = this.#isRestartRequested && exit.code === 0;
+				if (isRequested || this.#hasRunFor(RUN_SECONDS.max)) this.#failuresInARow = 0;
+				if (isRequested) this.#minRunSeconds = Math.min(2 * this.#minRunSeconds, RUN_SECONDS.max);
+				else if (!this.#hasJustRegistered(exit)) this.#countFailure(exit);
 			}
 		};
 		this.#background = keepRunning();
@@ -117,59 +138,95 @@ export class AutoPrimeNet {
 
 	async #runUntilDone(...args: readonly string[]): Promise<boolean> {
 		this.#stopped = new AbortController();
-		const { signal } = this.#stopped;
-		const delays = [...RETRY_DELAYS_SECONDS];
-		for (;;) {
-			this.#needsRetry = false;
-			const code = await this.run(0, ...args);
-			if (code === 0 && !this.#needsRetry) return true;
-			if (signal.aborted) return false;
-			if (code === EXIT_ONLY_REGISTERED) continue;
-			if (code === EXIT_WRONG_USAGE) throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
-			if (delays.length === 0) return false;
-			await sleep(1_000 * delays.shift()!, undefined, { signal }).catch(() => {});
+		// The user waits for this, so the pauses begin with the shortest again.
+		this.#failuresInARow = Math.min(this.#failuresInARow, 1);
+		while (this.#failuresInARow < MAX_ATTEMPTS_OF_EXCHANGE && (await this.#awaitPause())) {
+			const exit = await this.run(...args);
+			if (exit.code === 0 && !exit.needsRetry) {
+				this.#failuresInARow = 0;
+				return true;
+			}
+			if (exit.code === EXIT_WRONG_USAGE)
+				throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
+			if (!this.#hasJustRegistered(exit)) this.#countFailure(exit);
 		}
+		return false;
 	}
 
-	/**
-	 * Runs AutoPrimeNet and returns its exit code, if it has one. The child ignores requestWork() for
-	 * this many seconds, or always if that is 0.
-	 */
-	run(seconds = 0, ...extraArgs: readonly string[]): Promise<number | null> {
-		const { folder, flags, log } = this.#options;
-		const args = Object.entries({ "--workdir": folder, ...flags }).flatMap(([name, value]) =>
+	/** That is no failure, unless it happens again. */
+	#hasJustRegistered({ code }: Exit): boolean {
+		if (code !== EXIT_ONLY_REGISTERED || this.#hasRegistered) return false;
+		this.#hasRegistered = true;
+		return true;
+	}
+
+	#countFailure({ description }: Exit): void {
+		if (this.#stopped.signal.aborted) return;
+		this.#failuresInARow++;
+		this.#failedAt = performance.now();
+		this.#options.log(`AutoPrimeNet ${description}`);
+		this.#options.onFailure?.(`it ${description}`);
+	}
+
+	/** Waits until the next child may start. Returns false if stop() was called. */
+	async #awaitPause(): Promise<boolean> {
+		const { signal } = this.#stopped;
+		const seconds = PAUSES_SECONDS.slice(0, this.#failuresInARow).at(-1) ?? 0;
+		const ms = this.#failedAt + 1_000 * seconds - performance.now();
+		if (ms > 0 && !signal.aborted) {
+			this.#options.log(`AutoPrimeNet starts again in ${Math.ceil(ms / 1_000)} s`);
+			await sleep(ms, undefined, { signal }).catch(() => {});
+		}
+		return !signal.aborted;
+	}
+
+	#hasRunFor(seconds: number): boolean {
+		return performance.now() - this.#startedAt >= 1_000 * seconds;
+	}
+
+	/** Runs AutoPrimeNet once. */
+	run(...extraArgs: readonly string[]): Promise<Exit> {
+		const { folder, flags, log, onFailure } = this.#options;
+		// AutoPrimeNet compares its paths with those of file events as text, and macOS reports real ones.
+		const realFolder = attempt(() => realpathSync.native(folder), resolve(folder));
+		const args = Object.entries({ "--workdir": realFolder, ...flags }).flatMap(([name, value]) =>
 			value ? [name, value] : [],
 		);
 		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
-		const child = spawn(this.#python, [WRAPPER, String(seconds), VERSION, this.#file, ...args, ...extraArgs], {
+		const child = spawn(this.#python, [WRAPPER, "0", VERSION, this.#file, ...args, ...extraArgs], {
 			env,
 			windowsHide: true,
 		});
+		let needsRetry = false;
+		let lastLine = "";
 		for (const stream of [child.stdout, child.stderr]) {
 			readOutputLines(stream, (line) => {
-				if (line.includes("Got assignment")) this.#backoffSeconds = MIN_BACKOFF_SECONDS;
-				this.#needsRetry ||= RETRYABLE_ERROR.test(line);
 				log(line);
+				lastLine = sanitize(line.replace(/^AutoPrimeNet: /, "")).trim() || lastLine;
+				if (line.includes("Got assignment")) this.#minRunSeconds = RUN_SECONDS.min;
+				if (!RETRYABLE_ERROR.test(line)) return;
+				needsRetry = true;
+				onFailure?.(lastLine);
 			});
 		}
 		child.stdin.on("error", () => {});
 		this.#child = child;
+		this.#startedAt = performance.now();
 		return new Promise((done) => {
-			child.on("error", (error) => {
-				log(`cannot start AutoPrimeNet: ${error.message}`);
-				this.#stopped.abort();
-				done(null);
-			});
-			child.on("close", (code) => {
+			child.on("error", ({ message }) => done({ code: null, needsRetry, description: `could not start: ${message}` }));
+			child.on("close", (code, signal) => {
 				if (code !== 0) removeAutoPrimeNetLocks(folder, extraArgs.includes(UPLOAD_ONLY) ? "export" : "work", log);
-				done(code);
+				const end = signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
+				done({ code, needsRetry, description: lastLine === "" ? end : `${end}, after: ${lastLine}` });
 			});
 		});
 	}
 
-	/** The wrapper treats a line on its stdin as a request to exit. */
+	/** Restarts the child, unless it has started only recently. */
 	requestWork(): void {
-		this.#child?.stdin?.write("\n");
+		if (!this.#hasRunFor(this.#minRunSeconds)) return;
+		this.#isRestartRequested = true;
+		this.#child?.stdin?.end();
 	}
 
 	/**

@@ -10,9 +10,9 @@ import { writeAtomically, writerPidOf } from "../platform/atomic-file.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { ensureFolder, rmSync } from "../platform/retrying-files.ts";
 import { claimsPrime, type ResultRecord } from "../search/record.ts";
-import { type ByteString, fromByteString, toByteString } from "./byte-string.ts";
+import { type ByteString, toByteString } from "./byte-string.ts";
 import { withFileLock } from "./file-lock.ts";
-import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions } from "./result.ts";
+import { gimpsRecordResult, type GimpsResult, type GimpsResultOptions, knownFactorsOf, parseResult } from "./result.ts";
 import type { RunDetails } from "./run-details.ts";
 import { appendText, readText } from "./text-file.ts";
 import { exponentOfProof, notAccepted, proofFiles, RESULTS_FILE, uploadState } from "./upload-state.ts";
@@ -195,11 +195,6 @@ export class ExportFolder {
 	}
 }
 
-/** A line that is not JSON has no fields. */
-export function parseResult(line: ByteString): GimpsResult {
-	return attempt(() => Object(JSON.parse(fromByteString(line))), {});
-}
-
 /** What makes a result the same, whichever program wrote its line, and for whom. */
 export function identityOfRecord(record: ResultRecord): string {
 	if (record.kind === "factor") return `${record.exponent} factor ${record.factor}`;
@@ -207,8 +202,11 @@ export function identityOfRecord(record: ResultRecord): string {
 }
 
 /** The same for a result line. Other programs may write lower-case digits, and no residue for a prime. */
-export function identityOfLine({ status, exponent, worktype, res64, factors }: GimpsResult): string {
+export function identityOfLine(result: GimpsResult): string {
+	const { status, exponent, worktype, res64, factors } = result;
 	if (status === "F") return `${Number(exponent)} factor ${String(factors)}`;
+	const knownFactors = knownFactorsOf(result);
+	if (knownFactors.length > 0) return `${Number(exponent)} cofactor ${knownFactors.join()}`;
 	const kind = worktype === "LL" ? "LL" : "PRP";
 	return `${Number(exponent)} ${kind} ${status === "P" ? "prime" : String(res64).toUpperCase()}`;
 }

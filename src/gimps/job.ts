@@ -37,8 +37,10 @@ export interface JobDependencies {
 	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
-	/** Chooses the proof that the PRP test of this exponent makes, if any. */
-	readonly proofFor: (exponent: number, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
+	/** Chooses the proof that this PRP test makes, if any. */
+	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
+	/** Warns if this machine has too little memory or disk space for a test. */
+	readonly checkRequirements?: (exponent: number) => Promise<void>;
 	readonly log: (line: string) => void;
 }
 
@@ -128,6 +130,8 @@ async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignme
 	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>
 		record(job, gimpsFactorResult(result, job.credit), { factoringDone: result.factor === null ? done : undefined });
 	if (tfBits !== undefined) {
+		// The engine would only warn after the trial factoring, which can take weeks.
+		await job.checkRequirements?.(job.assignment.exponent);
 		const trial = await factor(job, { method: "TF", from: tfBits });
 		const hasAdvanced = trial.method === "TF" && trial.bits > tfBits;
 		if (hasAdvanced) tfBits = trial.bits;
@@ -151,14 +155,18 @@ async function confirmPrime(job: Job, assignment: TestAssignment): Promise<void>
 	await job.folder.markConfirmed(assignment);
 }
 
-function test(
-	job: Job,
-	{ exponent, kind }: TestAssignment,
-	{ confirm }: { readonly confirm: boolean },
-): Promise<TestResult> {
+function test(job: Job, assignment: TestAssignment, { confirm }: { readonly confirm: boolean }): Promise<TestResult> {
+	const { exponent, kind, knownFactors } = assignment;
 	return job.compute(async (options) => {
-		const proof = kind === "PRP" && !confirm ? await job.proofFor(exponent, options.signal) : undefined;
-		return job.engine.test(exponent, { kind, factorFirst: false, confirm, ...options, ...(proof && { proof }) });
+		const proof = kind === "PRP" && !confirm ? await job.proofFor(assignment, options.signal) : undefined;
+		return job.engine.test(exponent, {
+			kind,
+			knownFactors,
+			factorFirst: false,
+			confirm,
+			...options,
+			...(proof && { proof }),
+		});
 	});
 }
 

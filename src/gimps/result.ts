@@ -14,9 +14,11 @@ import type {
 	ResidueResult,
 	TestKind,
 } from "../engine/engine.ts";
+import { numberName } from "../engine/limits.ts";
 import { VERSION } from "../platform/version.ts";
 import { type ResultRecord, claimsPrime } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
+import { type ByteString, fromByteString } from "./byte-string.ts";
 import type { RunDetails } from "./run-details.ts";
 
 export interface GimpsResultOptions {
@@ -40,7 +42,7 @@ export interface GimpsResultOptions {
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
 /** What is known of a test. The fields for values that were not recorded are left out of its line. */
-type KnownTest = Pick<ResidueResult, "exponent" | "prime" | "kind" | "res64"> &
+type KnownTest = Pick<ResidueResult, "exponent" | "prime" | "kind" | "res64" | "knownFactors" | "isCofactorPrime"> &
 	RunDetails & {
 		readonly shift?: number | undefined;
 		readonly proof?: Omit<ProofSummary, "file"> | undefined;
@@ -53,24 +55,27 @@ export function gimpsResult(
 	options: GimpsResultOptions = {},
 ): GimpsResult {
 	const { interim } = options;
-	const { exponent, prime } = result;
+	const { exponent } = result;
 	if ("factor" in result) {
 		const worktype = result.b1 === undefined ? "TF" : "P-1";
 		const searched = { ...boundFields(result), factors: [result.factor], "fft-length": fftLength(result) };
 		return { status: "F", exponent, worktype, ...searched, ...commonFields(options) };
 	}
 	const isPrp = result.kind === "PRP";
+	const { knownFactors, isCofactorPrime = false } = result;
+	const prime = result.prime || isCofactorPrime;
 	const verdict = prime ? "P" : "C";
-	// GIMPS calls the final residue of a PRP test type 1, and an interim residue type 3.
-	const residueType = interim === undefined || interim === exponent ? 1 : 3;
+	// GIMPS calls the final residue of a PRP test type 1, or 5 for a cofactor, and an interim one type 3.
+	const finalType = knownFactors === undefined ? 1 : 5;
+	const residueType = interim === undefined || interim === exponent ? finalType : 3;
 	return {
 		status: interim === undefined ? verdict : undefined,
 		exponent,
 		worktype: isPrp ? "PRP-3" : "LL",
 		iterations: interim,
 		verified: result.isByProof,
-		res64: result.res64,
-		"residue-type": isPrp ? residueType : undefined,
+		res64: isCofactorPrime ? undefined : result.res64,
+		"residue-type": isPrp && !isCofactorPrime ? residueType : undefined,
 		res2048: prime ? undefined : result.res2048,
 		"fft-length": fftLength(result),
 		"shift-count": result.shift,
@@ -78,6 +83,7 @@ export function gimpsResult(
 		...commonFields(options, {
 			errors: isPrp && result.errors !== undefined ? { gerbicz: result.failedChecks ?? 0 } : undefined,
 			proof: result.proof === undefined ? undefined : proofFields(result.proof),
+			"known-factors": knownFactors,
 		}),
 	};
 }
@@ -85,6 +91,7 @@ export function gimpsResult(
 export function gimpsProofVerdict(verdict: ProofVerdict): GimpsResult {
 	const { number, exponent, base, refusal, prime, res64, residueType, multiplicity } = verdict;
 	const isValid = refusal === null;
+	const knownFactors = number.split("/").slice(1);
 	const status = prime ? "P" : "C";
 	return {
 		status: isValid ? status : undefined,
@@ -97,6 +104,7 @@ export function gimpsProofVerdict(verdict: ProofVerdict): GimpsResult {
 		"residue-type": isValid ? residueType : undefined,
 		...commonFields(),
 		proof: { ...proofFields(verdict.proof), multiplicity: multiplicity === 1 ? undefined : multiplicity },
+		"known-factors": knownFactors.length > 0 ? knownFactors : undefined,
 	};
 }
 
@@ -225,10 +233,30 @@ function commonFields(
 	return { program: { name: "gimps-node", version: VERSION }, timestamp, ...details, user, computer, aid };
 }
 
+/** The factors by which the tested number was divided. Empty unless the line is about a cofactor. */
+export function knownFactorsOf(result: GimpsResult): string[] {
+	return JSON.stringify(result["known-factors"] ?? []).match(/\d+/g) ?? [];
+}
+
+/** The status P alone does not say so, because a probably prime cofactor has it too. */
+export function reportsMersennePrime(result: GimpsResult): boolean {
+	return result["status"] === "P" && knownFactorsOf(result).length === 0;
+}
+
+/** As in M127, or M11/23 for a cofactor. */
+export function numberOf(result: GimpsResult): string {
+	return numberName(Number(result["exponent"]), knownFactorsOf(result));
+}
+
+/** Returns an object without fields if the line is not JSON. */
+export function parseResult(line: ByteString): GimpsResult {
+	return attempt(() => Object(JSON.parse(fromByteString(line))), {});
+}
+
 /** Describes a result for users, with the values that they may want to compare. */
 export function resultSentence(result: GimpsResult): string {
 	const field = (name: string): string => String(result[name]);
-	const number = `M${field("exponent")}`;
+	const number = numberOf(result);
 	const proof = result["proof"] !== undefined ? ", with a proof" : "";
 	if (result["status"] === "F") return `${number} has the factor ${field("factors")}, found by ${field("worktype")}`;
 	if (result["worktype"] === "TF") return `${number} has no factor between 2^${field("bitlo")} and 2^${field("bithi")}`;
@@ -236,9 +264,9 @@ export function resultSentence(result: GimpsResult): string {
 	if (result["worktype"] === "Cert") {
 		return `${number}: the proof of another test was checked, hash ${field("sha3-hash")}`;
 	}
-	return result["status"] === "P"
-		? `${number} is prime${proof}`
-		: `${number} is not prime: residue ${field("res64")}${proof}`;
+	if (reportsMersennePrime(result)) return `${number} is prime${proof}`;
+	if (result["status"] === "P") return `the cofactor ${number} is a probable prime${proof}`;
+	return `${number} is not prime: residue ${field("res64")}${proof}`;
 }
 
 /**
@@ -246,14 +274,17 @@ export function resultSentence(result: GimpsResult): string {
  * exponent; other results must be for the same work.
  */
 export function completes(assignment: Assignment, line: string): boolean {
-	const result: Readonly<Record<string, unknown>> = attempt(() => JSON.parse(line), {});
+	const result = parseResult(line);
 	const { exponent, status, worktype } = result;
 	if (Number(exponent) !== assignment.exponent) return false;
 	if (status === "F") return true;
 	// Some programs write the names of fields in upper case.
 	const isAtLeast = (name: string, min: number): boolean =>
 		Number(result[name] ?? result[name.toUpperCase()] ?? 0) >= min;
-	if (assignment.type === "test") return worktype === "LL" || String(worktype).startsWith("PRP-");
+	if (assignment.type === "test") {
+		const isTest = worktype === "LL" || String(worktype).startsWith("PRP-");
+		return isTest && numberOf(result) === numberName(assignment.exponent, assignment.knownFactors);
+	}
 	if (worktype !== assignment.type) return false;
 	if (assignment.type === "TF") {
 		return Number(result["bitlo"]) <= assignment.from && isAtLeast("bithi", assignment.to ?? 0);

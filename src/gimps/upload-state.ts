@@ -2,12 +2,13 @@
 // lists every line that the server has answered in results_sent.txt, even if the answer was a refusal.
 // bin/start-autoprimenet.py lists the refusals in results_rejected.txt as well: the server's reason,
 // a tab, and the line.
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
+import { parseResult } from "./result.ts";
 import { readText } from "./text-file.ts";
 
 export const RESULTS_FILE = "results.json.txt";
@@ -35,6 +36,16 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 		rejected: new Map(rejected.map((line) => [line, reasons.get(line)!])),
 		proofs: proofFiles(folder, ".proof").filter((name) => !(exponentOfProof(name) < lowest)).length,
 	};
+}
+
+/** When the oldest result or proof that is not sent yet was written. Undefined if none has a time. */
+export function waitingSince(folder: string, { unsent }: UploadState): Date | undefined {
+	const ofResults = unsent.map((line) => Date.parse(`${String(parseResult(line)["timestamp"])}Z`));
+	const ofProofs = proofFiles(folder, ".proof").map((name) =>
+		attempt(() => statSync(join(folder, "proof", name)).mtimeMs, Number.NaN),
+	);
+	const times = [...ofResults, ...ofProofs].filter(Number.isFinite);
+	return times.length === 0 ? undefined : new Date(times.reduce((a, b) => Math.min(a, b)));
 }
 
 export function notAccepted({ unsent, rejected }: UploadState): ByteString[] {

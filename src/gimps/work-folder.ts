@@ -13,6 +13,7 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { checksumOf } from "../engine/checksums.ts";
 import { EngineError, type TestKind } from "../engine/engine.ts";
+import { numberName } from "../engine/limits.ts";
 import { importUnfinishedTest, logUnsupportedWork } from "../engine/prime95-import.ts";
 import { maxPower } from "../engine/proof-power.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
@@ -23,7 +24,7 @@ import { type ByteString, fromByteString, toByteString } from "./byte-string.ts"
 import { createDiskReserve } from "./disk-reserve.ts";
 import { withFileLock } from "./file-lock.ts";
 import { checkLink, checkWritable, findStartValue, removeTemporaryFiles } from "./folder-checks.ts";
-import { completes, type GimpsResult } from "./result.ts";
+import { completes, type GimpsResult, numberOf, parseResult } from "./result.ts";
 import { ResultsFile } from "./results-file.ts";
 import { readJson, readText } from "./text-file.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
@@ -218,16 +219,28 @@ export class WorkFolder {
 			.some((line) => aidField.test(line) && completes(assignment, line));
 	}
 
-	/** AutoPrimeNet uploads proofs from this folder. */
-	proofFile(exponent: number, power: number): string {
-		return join(this.path, "proof", `${exponent}-${power}.proof`);
+	/**
+	 * AutoPrimeNet uploads proofs from this folder. The proofs of different cofactors of one number are
+	 * numbered, because an earlier one may still be waiting there.
+	 */
+	proofFile({ exponent, knownFactors }: TestAssignment, power: number): string {
+		const proved = this.#provedNumbers(exponent);
+		const hasOthers = proved.some((name) => name !== numberName(exponent, knownFactors));
+		const serial = hasOthers ? `-${proved.length + 1}` : "";
+		return join(this.path, "proof", `${exponent}${serial}-${power}.proof`);
 	}
 
 	/** A process may be killed between a proof and its result. The next one must not add a second proof. */
-	powerOfUnrecordedProof(exponent: number): number | undefined {
-		if (this.#results.linesAbout(exponent).some((line) => line.includes('"proof"'))) return undefined;
+	powerOfUnrecordedProof(test: TestAssignment): number | undefined {
+		const { exponent, knownFactors } = test;
+		if (this.#provedNumbers(exponent).includes(numberName(exponent, knownFactors))) return undefined;
 		const powers = Array.from({ length: maxPower(exponent) }, (_, index) => index + 1);
-		return powers.findLast((power) => existsSync(this.proofFile(exponent, power)));
+		return powers.findLast((power) => existsSync(this.proofFile(test, power)));
+	}
+
+	#provedNumbers(exponent: number): string[] {
+		const results = this.#results.linesAbout(exponent).map(parseResult);
+		return results.filter((result) => "proof" in result).map(numberOf);
 	}
 
 	/**

@@ -191,15 +191,16 @@ export class Worktodo {
 
 /**
  * Returns the lookup key of a line: "keyword,assignment id,exponent,parameters", such as
- * "Factor,N/A,110527,60,64". The parameters of a primality test are left out, because they say how
- * much factoring has been done, and change as the work proceeds. See assignment.ts for the kinds of
- * work.
+ * "Factor,N/A,110527,60,64". Of a primality test's parameters only the known factors count. The others
+ * say how much factoring has been done, and change as the work proceeds. See assignment.ts for the
+ * kinds of work.
  */
 export function keyOf(assignment: Assignment): string {
 	const key = `${assignment.keyword},${assignment.aid?.toUpperCase() ?? ""},${assignment.exponent}`;
 	if (assignment.type === "TF") return `${key},${assignment.from},${assignment.to ?? ""}`;
 	if (assignment.type === "P-1") return `${key},${JSON.stringify(assignment.bound)}`;
-	return assignment.type === "Cert" ? `${key},${assignment.squarings}` : key;
+	if (assignment.type === "Cert") return `${key},${assignment.squarings}`;
+	return [key, ...(assignment.knownFactors ?? [])].join(",");
 }
 
 /**
@@ -223,7 +224,7 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
  */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");
-	if (/test|^doublecheck|^prp/i.test(keyword)) return `test,${exponent}`;
+	if (/test|^doublecheck|^prp/i.test(keyword)) return ["test", exponent, ...parameters].join(",");
 	return [keyword, exponent, ...(keyword === "Pfactor" ? [] : parameters)].join(",");
 }
 

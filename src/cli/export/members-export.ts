@@ -3,13 +3,8 @@
 // it is verified, so an interrupted export loses no work. What is left out is reported with its reason.
 import { join } from "node:path";
 import { sanitize } from "../../common/printable-name.ts";
-import {
-	type ExportedResult,
-	ExportFolder,
-	identityOfLine,
-	identityOfRecord,
-	parseResult,
-} from "../../gimps/export-folder.ts";
+import { type ExportedResult, ExportFolder, identityOfLine, identityOfRecord } from "../../gimps/export-folder.ts";
+import { parseResult } from "../../gimps/result.ts";
 import { toByteString } from "../../gimps/byte-string.ts";
 import { KINDS } from "../../daemon/compute/cards/kinds.ts";
 import { dividesMersenne } from "../../search/exponents.ts";

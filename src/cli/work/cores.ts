@@ -13,13 +13,17 @@ import { type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 
-/**
- * Without assignments, the work is assumed to be what GIMPS hands out: first tests, or double
- * checks if --workpref says so.
- */
-const USUAL_EXPONENT = { firstTest: 150_000_000, doubleCheck: 80_000_000 } as const;
-const DOUBLE_CHECK_PREFERENCES = new Set(["101", "151"]);
-const PREFERENCES_WITHOUT_PROOFS = new Set(["4", "100", "101", "102"]);
+/** Without assignments, the work is assumed to be what GIMPS hands out for --workpref, or a first test. */
+const FIRST_TEST_EXPONENT = 150_000_000;
+const USUAL_EXPONENTS: Readonly<Record<string, number>> = {
+	101: 80_000_000,
+	151: 80_000_000,
+	104: 335_000_000,
+	153: 335_000_000,
+	160: 20_000_000,
+	161: 10_000_000,
+};
+const PREFERENCES_WITHOUT_PROOFS = new Set(["4", "100", "101", "102", "104"]);
 
 /** Returns the config with the chosen workers and threads, or unchanged without --cores. */
 export async function withCores(config: WorkConfig, log: (line: string) => void): Promise<WorkConfig> {
@@ -49,6 +53,6 @@ function makesProofs(assignments: readonly Assignment[], { primenet, workpref }:
 /** The median exponent of the assignments. Trial factoring counts as 0, because it uses one thread. */
 function typicalExponent(assignments: readonly Assignment[], { workpref }: WorkConfig): number {
 	const exponents = assignments.map(({ type, exponent }) => (type === "TF" ? 0 : exponent)).toSorted((a, b) => a - b);
-	const usual = USUAL_EXPONENT[DOUBLE_CHECK_PREFERENCES.has(workpref ?? "") ? "doubleCheck" : "firstTest"];
+	const usual = USUAL_EXPONENTS[workpref ?? ""] ?? FIRST_TEST_EXPONENT;
 	return exponents[Math.floor(exponents.length / 2)] ?? usual;
 }

@@ -8,10 +8,12 @@ import { UsageError } from "../../daemon/config/reading.ts";
 import { hasChannel } from "../../daemon/control/channel.ts";
 import { hasMarker } from "../../daemon/control/markers.ts";
 import { describeWhereabouts, findOccupants, type Occupant } from "../../daemon/control/occupants.ts";
+import { savedRuns } from "../../engine/saved-work.ts";
 import { oldLockWarnings } from "../../gimps/file-lock.ts";
-import { fromByteString } from "../../gimps/byte-string.ts";
+import { type ByteString, fromByteString } from "../../gimps/byte-string.ts";
+import { numberOf, parseResult, reportsMersennePrime } from "../../gimps/result.ts";
 import { readText } from "../../gimps/text-file.ts";
-import { REJECTED_FILE, uploadState } from "../../gimps/upload-state.ts";
+import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
@@ -20,6 +22,9 @@ import { ask } from "../local-nodes.ts";
 import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
 import { isStillRunning, type WorkStatus } from "./status-file.ts";
+
+/** An upload that is under way is not worth a remark. */
+const MIN_SHOWN_WAIT_SECONDS = 60;
 
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
@@ -54,16 +59,20 @@ export async function workReports(dir: string, isJson: boolean, index: number | 
 	return (await Promise.all(reports)).join(isJson ? "" : "\n");
 }
 
-export function workReport(folder: string, isJson: boolean, live?: WorkStatus, occupant?: Occupant): string {
-	const read = (...names: readonly string[]): string =>
-		fromByteString(attempt(() => readText(join(folder, ...names)), ""));
+export async function workReport(
+	folder: string,
+	isJson: boolean,
+	live?: WorkStatus,
+	occupant?: Occupant,
+): Promise<string> {
+	const read = (name: string): ByteString => attempt(() => readText(join(folder, name)), "");
 	const status = live ?? currentStatus(folder);
 	const running = status !== undefined;
-	const results = read("results.json.txt").split("\n").filter(Boolean);
-	// The status of a result is P for a prime, and F if a factor was found.
-	const withStatus = (letter: string): string[] =>
-		results.filter((line) => new RegExp(`"status":\\s*"${letter}"`).test(line));
+	const results = read(RESULTS_FILE).split("\n").filter(Boolean).map(parseResult);
+	const primeCofactors = results.filter((result) => result["status"] === "P" && !reportsMersennePrime(result));
+	const saves = await savedRuns(join(folder, DATA_DIR));
 	const upload = uploadState(folder);
+	const unsentSince = waitingSince(folder, upload);
 	const report = {
 		running,
 		paused: running ? status.paused : null,
@@ -71,9 +80,12 @@ export function workReport(folder: string, isJson: boolean, live?: WorkStatus, o
 		lines: new Worktodo(read("worktodo.txt")).size,
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
-		primes: [...new Set(withStatus("P").flatMap((line) => /"exponent":\s*(\d+)/.exec(line)?.[1] ?? []))],
-		factored: withStatus("F").length,
+		primes: [...new Set(results.filter(reportsMersennePrime).map(({ exponent }) => String(exponent)))],
+		primeCofactors: [...new Set(primeCofactors.map(numberOf))],
+		factored: results.filter((result) => result["status"] === "F").length,
+		saved: saves.map(({ exponent, kind, done }) => ({ exponent, kind, percent: 100 * done })),
 		unsent: { results: upload.unsent.length, proofs: upload.proofs },
+		unsentSince: unsentSince?.toISOString() ?? null,
 		rejected: upload.rejected.size,
 		// The status of an earlier version has none.
 		warnings: [...(status?.warnings ?? []), ...oldLockWarnings(folder)],
@@ -82,16 +94,25 @@ export function workReport(folder: string, isJson: boolean, live?: WorkStatus, o
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings } = report;
+	const advancing = new Set(paused === null ? workers.map(({ exponent }) => exponent) : []);
+	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
 	return [
 		`folder   ${folder}: ${running ? (paused ?? "working") : describeIdle(occupant)}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
+		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
-		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}`,
+		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
+		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
 		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: ${REJECTED_FILE} has the server's reasons`] : []),
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");
+}
+
+function describeWait(since: Date | undefined): string {
+	const seconds = since === undefined ? 0 : (Date.now() - since.getTime()) / 1_000;
+	return seconds < MIN_SHOWN_WAIT_SECONDS ? "" : `; the oldest has waited ${duration(seconds)}`;
 }
 
 function describeIdle(occupant: Occupant | undefined): string {

@@ -39,7 +39,7 @@ export const WORK_OPTIONS = {
 			read: integer(3, MAX_FACTORED_EXPONENT),
 		},
 		workpref: {
-			help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 4 P-1, and others",
+			help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 153 numbers of 100 million digits, 160 cofactors, 4 P-1, and others",
 			read: parseWorkPreference,
 		},
 	}),
@@ -54,18 +54,22 @@ function parseName(text: string): string {
 
 /**
  * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and
- * AutoPrimeNet's name, if it has one. This program cannot do kinds such as tests of cofactors,
- * factoring by elliptic curves (ECM), or numbers of 100 million digits.
+ * AutoPrimeNet's name, if it has one. This program cannot do kinds such as factoring by elliptic
+ * curves (ECM).
  */
 const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 	["4", "Pfactor"],
 	["100", "SmallestAvail"],
 	["101", "DoubleCheck"],
 	["102", "WorldRecord"],
+	["104", "100Mdigit"],
 	["150", "SmallestAvailPRP"],
 	["151", "DoubleCheckPRP"],
 	["152", "WorldRecordPRP"],
+	["153", "100MdigitPRP"],
 	["154", undefined],
+	["160", undefined],
+	["161", undefined],
 ]);
 
 function parseWorkPreference(text: string): string {
@@ -73,6 +77,6 @@ function parseWorkPreference(text: string): string {
 	if (WORK_PREFERENCES.has(choice)) return choice;
 	for (const [number, name] of WORK_PREFERENCES) if (name === choice) return number;
 	throw new Error(
-		"must be 150 (first PRP tests), 151 (double checks), 152 (candidates for a record), 154 (exponents that need P-1), 4 (P-1 only), or 100 to 102 (Lucas-Lehmer tests); this program does not fetch other kinds",
+		"must be 150 (first PRP tests), 151 (double checks), 152 (candidates for a record), 153 (100 million digits), 154 (exponents that need P-1), 160 (cofactors), 161 (their double checks), 4 (P-1 only), or 100 to 102 and 104 (Lucas-Lehmer tests); this program does not fetch other kinds",
 	);
 }

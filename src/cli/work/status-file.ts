@@ -17,7 +17,10 @@ const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
 const FAILURE_SHOWN_MS = 3_600_000;
 
 /** The latest failure of each kind, with its time of performance.now(). */
-export type Failures = Map<"A save" | "An assignment", { readonly at: number; readonly cause: string }>;
+export type Failures = Map<
+	"A save" | "A computation" | "An assignment" | "AutoPrimeNet",
+	{ readonly at: number; readonly cause: string }
+>;
 
 interface StatusFileOptions {
 	readonly files: readonly string[];

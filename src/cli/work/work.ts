@@ -10,9 +10,11 @@ import { noteJob } from "../../daemon/control/slurm-queue.ts";
 import { runOnPrime } from "../../daemon/compute/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower } from "../../engine/proof-power.ts";
+import { describeShortage } from "../../engine/requirements.ts";
+import type { TestAssignment } from "../../gimps/assignment.ts";
 import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
 import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
-import { resultSentence } from "../../gimps/result.ts";
+import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
@@ -80,6 +82,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const onLog: OnWarning = (line, kind) => {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;
 		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
+		if (kind === "process-died") problems.failures.set("A computation", { at: performance.now(), cause: line });
 		progress.log(line);
 	};
 	/** Undefined if the user interrupted the work. */
@@ -129,7 +132,8 @@ async function work(
 		log,
 		deleteSaves: (exponent) => engine.forgetFinishedTests(exponent),
 	});
-	const client = config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, log) : undefined;
+	const client =
+		config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, problems, log) : undefined;
 
 	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time
 	//    they start in step 4.
@@ -138,7 +142,11 @@ async function work(
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (exponent, stop) => proofFor(exponent, config, { folder, log, signal: stop }),
+		proofFor: (test, stop) => proofFor(test, config, { folder, log, signal: stop }),
+		checkRequirements: async (exponent) => {
+			const shortage = await describeShortage(exponent, { dataDir, workers: config.workers });
+			if (shortage !== undefined) log(shortage);
+		},
 		folder,
 		isPaused: () => pauses.reason !== undefined,
 		signal,
@@ -156,7 +164,7 @@ async function work(
 			removeMlucasProgress(dir, Number(result["exponent"]));
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
-			if (result["status"] !== "P") return;
+			if (!reportsMersennePrime(result)) return;
 			runOnPrime(config["on-prime"], Number(result["exponent"]), (reason) => log(`--on-prime failed: ${reason}`));
 		},
 	});
@@ -243,7 +251,12 @@ async function work(
 	}
 }
 
-function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: Log): Promise<AutoPrimeNet> {
+function findAutoPrimeNet(
+	config: WorkConfig,
+	{ user, computer }: Credit,
+	{ failures }: Problems,
+	log: Log,
+): Promise<AutoPrimeNet> {
 	const { dir, workers, workpref, autoprimenet } = config;
 	const flags = {
 		"--username": user,
@@ -253,20 +266,22 @@ function findAutoPrimeNet(config: WorkConfig, { user, computer }: Credit, log: L
 		// AutoPrimeNet fetches one assignment more than this.
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
-	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log });
+	const onFailure = (cause: string): void => void failures.set("AutoPrimeNet", { at: performance.now(), cause });
+	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log, onFailure });
 }
 
 async function proofFor(
-	exponent: number,
+	test: TestAssignment,
 	config: WorkConfig,
 	{ folder, log, signal }: { readonly folder: WorkFolder; readonly log: Log; readonly signal: AbortSignal | undefined },
 ): Promise<ProofOptions | undefined> {
+	const { exponent } = test;
 	const { dir, workers, "proof-power": wanted, "proof-disk": diskGib } = config;
 	const { proof, description } = await chooseProof({
 		exponent,
-		power: folder.powerOfUnrecordedProof(exponent) ?? (wanted === null ? null : Math.min(wanted, maxPower(exponent))),
+		power: folder.powerOfUnrecordedProof(test) ?? (wanted === null ? null : Math.min(wanted, maxPower(exponent))),
 		diskGib,
-		file: (power) => folder.proofFile(exponent, power),
+		file: (power) => folder.proofFile(test, power),
 		workers,
 		dataDir: join(dir, DATA_DIR),
 		patience: { signal, onWait: (reason) => log(`M${exponent}: ${reason}`) },
@@ -284,7 +299,7 @@ async function proofFor(
 async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeNet): Promise<true> {
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
-	await client.run(0, "--unreserve", String(exponent));
+	await client.run("--unreserve", String(exponent));
 	if (await isListed()) {
 		throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
 	}

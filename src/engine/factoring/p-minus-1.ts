@@ -48,6 +48,11 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	const { modulus } = euclid;
 	const firstStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}`, context.onWarning);
 	const secondStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}-${b2}`, context.onWarning);
+	// The first stage can take days, and the user should not learn this only afterwards.
+	const isStageTwoAhead = b2 > b1 && secondStore?.exists !== true;
+	if (isStageTwoAhead && chooseStageTwo(b1, b2, context.squarers.slotsFor(exponent)) === undefined) {
+		throw lackOfMemory(exponent);
+	}
 
 	const { last: h, transformLength } = await runStageOne(exponent, bounds, { ...context, store: firstStore });
 	const product =
@@ -66,6 +71,12 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	// finds no such B1, no factor is reported.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
+}
+
+function lackOfMemory(exponent: number): EngineError {
+	return new EngineError(
+		`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
+	);
 }
 
 function valueOf(point: Unshifted): bigint {
@@ -110,11 +121,7 @@ async function runStageTwo(
 	// One method goes through the range several times. This is its saved progress beyond `covered`.
 	const { sweep, maxSlots } = saved?.state ?? {};
 	const plan = chooseStageTwo(covered, b2, Math.min(squarers.slotsFor(exponent), maxSlots ?? Infinity), sweep);
-	if (plan === undefined) {
-		throw new EngineError(
-			`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
-		);
-	}
+	if (plan === undefined) throw lackOfMemory(exponent);
 	const base = plan.method === "recurrence" ? toBytes(await addInverse(valueOf(h), euclid)) : h.residue;
 	context.onStageTwo?.();
 	const pause = reportingPause(exponent, "tuning", context);

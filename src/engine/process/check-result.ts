@@ -19,6 +19,7 @@ function answers(order: WorkOrder, result: WorkResult): boolean {
 	if (result.exponent !== exponent) return false;
 	if ("factor" in result) return result.factor === null || isFactor(result.factor, exponent);
 	if (order.type !== "test" || !("kind" in result)) return true;
+	if (result.knownFactors?.join() !== order.knownFactors?.join()) return false;
 	// The kind may differ from the order's: if a prime is refuted, the result is that of a second run.
 	return result.iterations === (order.iterations ?? fullTestIterations(exponent, result.kind));
 }

@@ -15,9 +15,10 @@ export function kindOf({ order }: TestTask): TestKind {
 /** Whether the task is a test that can run side by side with others. */
 export function fitsLanes(task: Task): task is TestTask {
 	if (task.order.type !== "test") return false;
-	const { exponent, iterations, proof } = task.order;
+	const { exponent, iterations, proof, knownFactors } = task.order;
 	return (
 		proof === undefined &&
+		knownFactors === undefined &&
 		iterations === undefined &&
 		exponent >= MIN_TRANSFORM_EXPONENT &&
 		exponent <= MAX_LANE_EXPONENT

@@ -9,6 +9,7 @@ import { FenceError, isOutOfReach, retryAfterOutage } from "../../platform/write
 import { checksumOfResult } from "../checksums.ts";
 import { EngineError, NotAProofError } from "../engine.ts";
 import { cpuSeconds } from "../host/machine.ts";
+import { describeShortage } from "../requirements.ts";
 import { hasSave, SHORT_TEST_SECONDS } from "../saves/saves.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { ExponentTest, type TestContext } from "../task/exponent-test.ts";
@@ -24,7 +25,7 @@ import type { Task, Tasks } from "./tasks.ts";
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
-	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, throttle, nice }: ComputeSettings,
+	{ dataDir, saveIntervalMs, saveBytesPerDay, progressIntervalMs, throttle, nice, workers }: ComputeSettings,
 	{ squarers, factoring, costs, lanes }: Capabilities,
 	tasks: Tasks,
 	send: (report: Report) => void,
@@ -130,6 +131,10 @@ export function createOrderRunner(
 				sendWithUsage({ type: "progress", id, progress });
 			},
 			onStep: (progress) => sendWithUsage({ type: "step", id, progress }),
+			checkRequirements: async (exponent) => {
+				const line = await describeShortage(exponent, { dataDir, workers });
+				if (line !== undefined) send({ type: "log", line });
+			},
 			onStageTwo: () => send({ type: "stage-two", id }),
 			onOverall: (overall) =>
 				sendWithUsage({ type: "overall", id, progress: { ...overall, secondsToGo: throttled(overall.secondsToGo) } }),
@@ -168,6 +173,9 @@ export function createOrderRunner(
 
 /** Modules that few orders need are imported on demand, so that small tests start sooner. */
 async function execute(order: WorkOrder, context: TestContext): Promise<WorkResult> {
+	const isTrialFactoring = order.type === "factor" && order.search.method === "TF";
+	// The exponent of a verification is in its file.
+	if (order.type !== "verify" && !isTrialFactoring) await context.checkRequirements?.(order.exponent);
 	switch (order.type) {
 		case "test": {
 			const test = new ExponentTest(order, context);

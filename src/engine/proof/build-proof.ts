@@ -18,6 +18,7 @@ import { dirname } from "node:path";
 import { sync } from "../../platform/atomic-file.ts";
 import { ensureFolder, open, rm } from "../../platform/retrying-files.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
+import { numberName } from "../limits.ts";
 import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { loadPower, multiplyBy } from "./powers.ts";
@@ -25,6 +26,8 @@ import { Challenge, encodeHeader } from "./proof-file.ts";
 
 interface ProofSource {
 	readonly power: number;
+	/** The proof of a cofactor differs only in its header. */
+	readonly knownFactors?: readonly string[] | undefined;
 	/**
 	 * Returns the residue after point / 2^power of the test, for the points 1 to 2^power,
 	 * little-endian.
@@ -42,7 +45,7 @@ interface ProofSource {
  */
 export async function buildProof(path: string, source: ProofSource, context: StageContext): Promise<void> {
 	const { power, residue, squarer } = source;
-	const header = Buffer.from(encodeHeader(power, `M${squarer.exponent}`));
+	const header = Buffer.from(encodeHeader(power, numberName(squarer.exponent, source.knownFactors)));
 	const length = Math.ceil(squarer.exponent / 8);
 	const save = new StageSave(savePathOf(path), plainBytes(squarer.exponent), context);
 	ensureFolder(dirname(path));

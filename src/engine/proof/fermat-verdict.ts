@@ -1,5 +1,5 @@
 // Derives from the final value of a probable-prime test whether the number is a probable prime.
-// verify-proof.ts has checked that value; this file interprets it.
+// The caller has checked that value; this file interprets it.
 //
 // The number is N = k * 2^n + c, and its test ends with final = base^(N - c) modulo N. If N is prime,
 // Fermat's little theorem gives final * base^c = base. For N = 2^p - 1 and base 3, that means
@@ -32,7 +32,7 @@ interface VerdictOptions {
 }
 
 export async function fermatVerdict(
-	{ number, base }: ProofHeader,
+	{ number, base }: Pick<ProofHeader, "number" | "base">,
 	final: Uint8Array,
 	{ squarer, pause, isOwn }: VerdictOptions,
 ): Promise<Outcome> {
@@ -48,18 +48,26 @@ export async function fermatVerdict(
 	await loadPower(squarer, BigInt(base), c - smaller, pause);
 	multiplyBy(squarer, final);
 	const left = squarer.readBytes();
-	const prime = areCongruent(left, right, number);
+	const prime = areCongruent(left, right, number, squarer);
 	const claim = { prime, ...reportedResidue(number, base, final) };
 	if (prime || isOwn) return { ...claim, refusal: null };
 	const roots = rootsExponent(number);
-	const hidesPrime = areCongruent(await powerOf(left, roots), await powerOf(right, roots), number);
+	const hidesPrime = areCongruent(await powerOf(left, roots), await powerOf(right, roots), number, squarer);
 	return { ...claim, refusal: hidesPrime ? "its residue is that of a prime, hidden by a root of unity" : null };
 }
 
-/** Whether x = y modulo N / f, where f is the product of the known factors. */
-export function areCongruent(x: Uint8Array, y: Uint8Array, number: ProvedNumber): boolean {
-	if (number.factors === 1n) return Buffer.compare(x, y) === 0;
-	return ((bytesToBigInt(x) - bytesToBigInt(y)) * number.factors) % number.modulus === 0n;
+/**
+ * Whether x = y modulo N / f, where f is the product of the known factors. That is the same as
+ * x f = y f modulo N. It may overwrite the squarer's value.
+ */
+export function areCongruent(x: Uint8Array, y: Uint8Array, { factors }: ProvedNumber, squarer: Squarer): boolean {
+	const timesFactors = (value: Uint8Array): Uint8Array => {
+		if (factors === 1n) return value;
+		squarer.load(value);
+		multiplyBy(squarer, factors);
+		return squarer.readBytes();
+	};
+	return Buffer.compare(timesFactors(x), timesFactors(y)) === 0;
 }
 
 /** The lowest 64 bits of base^(N - 1) if c is 1 or -1, and otherwise of `final`, as GIMPS reports them. */

@@ -3,7 +3,7 @@
 // 27*2^1002+1. Known factors may follow, as in (M947)/295130657; the test is then about N divided
 // by them.
 import { powerOfTwo } from "../integers/primes.ts";
-import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
+import { MAX_NUMBER_NAME_LENGTH, MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
 /** Why a file is not a proof that can be verified. The message is for the user. */
 export class InvalidProofError extends Error {
@@ -13,8 +13,6 @@ export class InvalidProofError extends Error {
 /** Numbers other than 2^n - 1 are squared with BigInt, which is slow for long ones. */
 const MAX_BIGINT_BITS = 100_000;
 const MAX_COEFFICIENT = 2 ** 31;
-/** Limits the size of the known factors, so that handling them stays cheap. */
-const MAX_TEXT_LENGTH = 2_047;
 /** k * 2^n + c, and the known factors. */
 const FORMULA = /^\(?(?:(\d+)\*)?2\^(\d+)([+-]\d+)\)?((?:\/\d+)*)$/;
 
@@ -30,7 +28,7 @@ export class ProvedNumber {
 	constructor(text: string) {
 		const excerpt = text.slice(0, 40);
 		const formula = text.replace(/^\(?M(\d+)/, "2^$1-1").replace(/^\(?F(\d+)/, (_, m) => `2^${2 ** Number(m)}+1`);
-		const match = text.length > MAX_TEXT_LENGTH ? null : FORMULA.exec(formula);
+		const match = text.length > MAX_NUMBER_NAME_LENGTH ? null : FORMULA.exec(formula);
 		if (match === null) throw new InvalidProofError(`its number ${excerpt} has an unknown form`);
 		const [, k = 1, n, c, factors = ""] = match;
 		this.text = text;

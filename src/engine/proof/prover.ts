@@ -21,6 +21,7 @@ import {
 } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
+import { numberName } from "../limits.ts";
 import { MAX_PROOF_POWER, proofFileBytes, residueFolder } from "../proof-power.ts";
 import { sync, syncFolder } from "../../platform/atomic-file.ts";
 import { explainIfRefused, isDiskFull, isSystemError } from "../../platform/file-error.ts";
@@ -224,7 +225,7 @@ export class Prover {
 			result.errors > 0
 				? squarers.different(exponent, result.transformLength, POWER_SLOTS)
 				: await squarers.fastest(exponent, { pause: pauseUnlessAborted(signal), slots: POWER_SLOTS });
-		const source = { power, residue, squarer, onProgress: this.#progressReporter() };
+		const source = { power, knownFactors: result.knownFactors, residue, squarer, onProgress: this.#progressReporter() };
 		await buildProof(this.#unverifiedPath, source, this.#context).finally(() => squarer.close());
 	}
 
@@ -278,7 +279,10 @@ export class Prover {
 			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
 		}
 		const verdict = await verifyProof(existing, this.#context);
-		const isValid = verdict.number === `M${this.#exponent}` && verdict.base === 3 && verdict.refusal === null;
+		const isValid =
+			verdict.number === numberName(this.#exponent, result.knownFactors) &&
+			verdict.base === 3 &&
+			verdict.refusal === null;
 		if (!isValid) return this.#log(`${existing} does not contain a proof of this test`);
 		assertSameResult(verdict, result);
 		return verdict.proof;
@@ -317,7 +321,7 @@ export class Prover {
 }
 
 function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {
-	if (verdict.res64 !== result.res64 || verdict.prime !== result.prime) {
+	if (verdict.res64 !== result.res64 || verdict.prime !== (result.isCofactorPrime ?? result.prime)) {
 		throw new FailedProofError(`it shows the residue ${verdict.res64}, and the test ${result.res64}`);
 	}
 }

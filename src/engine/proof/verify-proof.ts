@@ -59,6 +59,7 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		await using file = await openProof(path);
 		const started = now();
 		const { number, power, multiplicity, base, hashSize } = file.header;
+		await context.checkRequirements?.(number.n);
 		// This finds invalid residues before memory is allocated for the arithmetic.
 		for (let proof = 0; proof < multiplicity; proof++) for (let i = 0; i <= power; i++) await file.residue(proof, i);
 		const md5 = await md5Of(path);
@@ -154,7 +155,7 @@ class Attempt {
 			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
 			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
-			if (!areCongruent(reached, folded.b, number)) {
+			if (!areCongruent(reached, folded.b, number, squarer)) {
 				refusal = "the squarings do not lead from the start to the residue";
 			}
 			// This proof's B is the start of the next one.

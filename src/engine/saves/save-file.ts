@@ -192,14 +192,22 @@ export function decodeSave(file: Uint8Array): Save {
  * InvalidSaveError.
  */
 export function summaryOf(firstBytes: Uint8Array): {
+	readonly exponent: number;
+	readonly kind: SequenceState["kind"];
 	readonly isFinished: boolean;
 	readonly done: number;
 	readonly seconds: number;
 } {
-	const { current, iterations, history } = decodeHeader(firstBytes).header;
+	const { exponent, kind, current, iterations, history } = decodeHeader(firstBytes).header;
 	const iteration = Array.isArray(current) ? (current[0] ?? 0) : 0;
 	const done = iteration > 0 && iterations > 0 ? Math.min(1, iteration / iterations) : 0;
-	return { isFinished: Array.isArray(current) && iteration >= iterations, done, seconds: history?.seconds ?? 0 };
+	return {
+		exponent,
+		kind,
+		isFinished: Array.isArray(current) && iteration >= iterations,
+		done,
+		seconds: history?.seconds ?? 0,
+	};
 }
 
 /**

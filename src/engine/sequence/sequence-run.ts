@@ -58,6 +58,8 @@ export interface WorkContext {
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
 	readonly onProgress: (progress: TestProgress) => void;
 	readonly onStep?: (progress: StepProgress) => void;
+	/** Called before any work takes memory for its squarings. */
+	readonly checkRequirements?: (exponent: number) => Promise<void>;
 	/** Called before the second stage of P-1 takes its memory. */
 	readonly onStageTwo?: () => void;
 	readonly onSquarings: (count: number) => void;

@@ -150,7 +150,12 @@ export class ExponentTest {
 
 	/** Returns undefined if the proof has failed, and the test must be continued. */
 	async #testOnce(): Promise<ResidueResult | undefined> {
-		const { exponent, iterations = fullTestIterations(exponent, this.#kind), confirm = true } = this.#order;
+		const {
+			exponent,
+			iterations = fullTestIterations(exponent, this.#kind),
+			confirm = true,
+			knownFactors,
+		} = this.#order;
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
 		const mark = this.#findAdoptedMark();
@@ -163,7 +168,13 @@ export class ExponentTest {
 				pause: reportingPause(exponent, "tuning", this.#context),
 			});
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
-		const { result: first, last } = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
+		const run = await this.#run({ kind: this.#kind, iterations, createSquarer, suffix });
+		const { last } = run;
+		let first = run.result;
+		if (knownFactors !== undefined) {
+			const { withCofactorVerdict } = await import("./cofactor.ts");
+			first = await withCofactorVerdict(run, knownFactors, this.#context);
+		}
 		const result = first.prime && confirm ? await this.#confirmPrime(first) : first;
 		const isUnconfirmed = first.prime && !confirm;
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.

@@ -7,12 +7,14 @@
 //   --squarings all           skips none, which takes hours
 //   --proof FILE              keeps the proof in this file; if it exists, nothing is built
 //
-// With the chosen exponent and power, the final squarings must take at least a few seconds.
+// With the chosen exponent and power, the final squarings must take at least a few seconds. Above
+// the nodes' largest exponent, the rehearsal ends when the builder has folded its proof.
 import { existsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { isPrime } from "../../../src/engine/limits.ts";
 import { maxPower } from "../../../src/engine/proof-power.ts";
+import { LARGEST_EXPONENT } from "../../../src/protocol/limits.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { build } from "./build.ts";
 import { transferAndCheck } from "./nodes.ts";
@@ -33,8 +35,10 @@ const exponent = Number(values.exponent);
 const power = Number(values.power);
 const middles = Number(values.middles ?? power);
 const squarings = values.squarings === "all" ? Infinity : Number(values.squarings);
-if (!(isPrime(exponent) && power >= MIN_POWER && power <= maxPower(exponent) && squarings > 0)) {
-	throw new RangeError(`give a prime --exponent, a --power from ${MIN_POWER} up, and a positive --squarings or "all"`);
+const isForNodes = exponent <= LARGEST_EXPONENT;
+const minPower = isForNodes ? MIN_POWER : 2;
+if (!(isPrime(exponent) && power >= minPower && power <= maxPower(exponent) && squarings > 0)) {
+	throw new RangeError(`give a prime --exponent, a --power from ${minPower} up, and a positive --squarings or "all"`);
 }
 if (!(middles >= 2)) throw new RangeError("--middles must be at least 2");
 
@@ -45,7 +49,7 @@ for (const signal of ["SIGINT", "SIGTERM"]) {
 try {
 	const proof = { exponent, power, file: resolve(values.proof ?? join(bed.folder(), "made-up.proof")) };
 	if (!existsSync(proof.file)) await build(proof, middles, bed.folder());
-	await transferAndCheck(proof, squarings, bed);
+	if (isForNodes) await transferAndCheck(proof, squarings, bed);
 } finally {
 	await bed.close();
 }

@@ -2,7 +2,16 @@
 // autoprimenet.py (or several versions, separated as in PATH), further tests run that too, and
 // redirect all its requests to a fake server on this machine.
 import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+	existsSync,
+	mkdirSync,
+	mkdtempSync,
+	readFileSync,
+	realpathSync,
+	rmSync,
+	symlinkSync,
+	writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, join } from "node:path";
 import { promisify } from "node:util";
@@ -15,6 +24,7 @@ import { descendants, HAS_PROC } from "../../helpers/process-tree.ts";
 import { runGimpsNode } from "../gimps-node.ts";
 import { until } from "../../helpers/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
+import cofactors from "../../engine/vectors/cofactors.json" with { type: "json" };
 import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
 
 const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
@@ -150,6 +160,32 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		},
 	);
 
+	it.each([
+		['b"\\xe9".decode()', /code 1, after: UnicodeDecodeError.* as UTF-8/],
+		["threading.Thread(target=lambda: 1 / 0).start(); time.sleep(600)", /after: ZeroDivisionError/],
+		["os.kill(os.getpid(), 9)", /was ended by SIGKILL/],
+		["os._exit(0)", /exited with code 0/],
+		["os._exit(3)", /exited with code 3/],
+	])("pauses after %s, and status shows why and how long a result has waited", async (crash, reason) => {
+		writeFileSync(join(folder, "autoprimenet.py"), `import os, threading, time\n${crash}\n`);
+		const timestamp = new Date(Date.now() - 3 * 86_400_000).toISOString().slice(0, 19).replace("T", " ");
+		writeFileSync(join(folder, "results.json.txt"), `${JSON.stringify({ status: "C", exponent: 71, timestamp })}\n`);
+		const ended = start();
+		await until("it pauses", () => output.includes("AutoPrimeNet starts again in"));
+		const { out } = await runGimpsNode(["status", "--dir", folder], { dataDir: folder });
+		expect(out).toMatch(reason);
+		expect(out).toContain("the oldest has waited 3 d");
+		child?.kill("SIGINT");
+		expect(await ended).toBe(130);
+	});
+
+	it("gives AutoPrimeNet the real path of its folder", async () => {
+		writeFileSync(join(folder, "autoprimenet.py"), "import sys\nprint(*sys.argv)\n");
+		symlinkSync(folder, join(folder, "link"));
+		const { stderr } = await runInFolder("work --dir link --user me --primenet --workpref 100Mdigit --exit-when-done");
+		expect(stderr).toContain(`--workdir ${realpathSync(folder)} --username me --workpref 104 `);
+	});
+
 	it("names what is missing", async () => {
 		expect(await start("--autoprimenet", join(folder, "none.py"))).toBe(1);
 		expect(output).toContain("there is no");
@@ -164,7 +200,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	});
 
 	it("fetches only kinds of work that this program does", async () => {
-		for (const preference of ["153", "160", "5", "100Mdigit"]) {
+		for (const preference of ["2", "5", "8"]) {
 			output = "";
 			expect(await start("--workpref", preference)).toBe(2);
 			expect(output).toContain("--workpref: must be 150");
@@ -343,6 +379,38 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 				{ t: "uc", u: "ben", g: calls[0]!["g"] },
 				{ t: "ar", n: "9697", ec: "00000000", fftlen: expect.stringMatching(/^[1-9]/) },
 			]);
+		});
+
+		it.each(["160", "161"])(
+			"takes cofactors from --workpref %s to their uploaded proofs",
+			{ timeout: 300_000 },
+			async (preference) => {
+				const doubleCheck: Record<string, number> = preference === "161" ? { dc: 1, base: 3, rt: 5 } : {};
+				const results = cofactors.cases.slice(0, 2).map(({ result }) => result);
+				const work = results.map((result, i) => ({
+					...prp(`${i + 1}`, result.exponent),
+					...doubleCheck,
+					kf: result["known-factors"].join(),
+				}));
+				const { calls, proofs } = await startServerFor(
+					{ work, certificates: [], startValue: () => Buffer.alloc(0) },
+					real,
+				);
+				expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
+				expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
+				expect(calls.filter(({ t }) => t === "ar")).toMatchObject([
+					{ n: "130439", r: "151", nkf: "1" },
+					{ n: "110051", r: "150", nkf: "2", rt: "5", rd: results[1]!.res64 },
+				]);
+				expect(new Set(proofs.keys())).toEqual(new Set(results.map(({ proof }) => proof.md5)));
+				expect(output).not.toMatch(/New \w+ Prime/);
+			},
+		);
+
+		it.each(["153", "104"])("asks for numbers of 100 million digits with --workpref %s", async (preference) => {
+			const { calls } = await startServerFor({ work: [], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+			expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
+			expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
 		});
 
 		it("registers each worker, and does not add up their completion dates", async () => {

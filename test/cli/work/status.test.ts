@@ -53,7 +53,7 @@ describe("the status of a work folder", async () => {
 		put("proof/71-5.proof", "");
 		put("gimps-data/status.json", status(process.pid));
 		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(true);
-		expect(workReport(folder, false)).toBe(
+		expect(await workReport(folder, false)).toBe(
 			[
 				`folder   ${folder}: working`,
 				"worker 1 M89 LL 12.50 %",
@@ -62,7 +62,7 @@ describe("the status of a work folder", async () => {
 				"to send  2 results, 1 proof\n",
 			].join("\n"),
 		);
-		expect(JSON.parse(workReport(folder, true))).toMatchObject({
+		expect(JSON.parse(await workReport(folder, true))).toMatchObject({
 			running: true,
 			lines: 2,
 			primes: ["61"],
@@ -128,29 +128,31 @@ describe("the status of a work folder", async () => {
 		expect(written()[0]).toMatchObject({ running: false, workers: [{ worker: 1 }, { worker: 2 }] });
 	});
 
-	it("says that the work is running if its process belongs to another user, as a service does", () => {
+	it("says that the work is running if its process belongs to another user, as a service does", async () => {
 		const kill = vi.spyOn(process, "kill").mockImplementation(() => {
 			throw Object.assign(new Error("kill EPERM"), { code: "EPERM", syscall: "kill" });
 		});
 		onTestFinished(() => kill.mockRestore());
 		put("gimps-data/status.json", status(2 ** 30));
-		expect(workReport(folder, false)).toContain(": working\nworker 1 M89");
+		expect(await workReport(folder, false)).toContain(": working\nworker 1 M89");
 	});
 
-	it("goes by the time of the status if the process id is of another container or boot", () => {
+	it("goes by the time of the status if the process id is of another container or boot", async () => {
 		put("gimps-data/status.json", status(2 ** 30, { pidScope: "container" }));
-		expect(workReport(folder, false)).toContain(": working");
+		expect(await workReport(folder, false)).toContain(": working");
 		put("gimps-data/status.json", status(1, { ageMs: 60_000 }));
-		expect(workReport(folder, false)).toContain("not running");
+		expect(await workReport(folder, false)).toContain("not running");
 	});
 
-	it.each(["null", "[]", '{"running":true}'])("takes the status %s for none", (text) => {
+	it.each(["null", "[]", '{"running":true}'])("takes the status %s for none", async (text) => {
 		put("gimps-data/status.json", text);
-		expect(workReport(folder, false)).toContain("not running");
+		expect(await workReport(folder, false)).toContain("not running");
 	});
 
-	it("says that the work is not running if its process was killed", () => {
+	it("says that the work is not running if its process was killed", async () => {
 		put("gimps-data/status.json", status(2 ** 30));
-		expect(workReport(folder, false)).toContain("not running; start it again with: gimps-node work\nlines    0 left");
+		expect(await workReport(folder, false)).toContain(
+			"not running; start it again with: gimps-node work\nlines    0 left",
+		);
 	});
 });

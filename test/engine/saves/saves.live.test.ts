@@ -58,7 +58,7 @@ describe("the save format", () => {
 	});
 
 	it("shows in its first bytes whether the test has finished", () => {
-		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toEqual({
+		expect(summaryOf(Buffer.concat([...encodeSave(save(100))]).subarray(0, 4096))).toMatchObject({
 			isFinished: false,
 			done: 100 / EXPONENT,
 			seconds: 1.5,
