@@ -17,6 +17,7 @@ import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { type HuntResults, readHuntResults } from "./export/hunt-results.ts";
 import { computerOf, MembersExport } from "./export/members-export.ts";
+import type { NodeFolders } from "./export/own-folders.ts";
 import { ProofSource } from "./export/proof-source.ts";
 import type { Selection, StoredResult } from "./export/stored-results.ts";
 import { plural } from "./terminal/format.ts";
@@ -52,12 +53,8 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const describe = (results: number, proofs: number): string =>
 	`${plural(results, "result")} and ${plural(proofs, "proof")}`;
 
-/** `nodeFolders` contain the databases of the own nodes, and `folder` is the value of --export. */
-export async function exportForGimps(
-	nodeFolders: readonly string[],
-	folder: string,
-	config: ExportConfig,
-): Promise<void> {
+/** `folder` is the value of --export. */
+export async function exportForGimps(nodeFolders: NodeFolders, folder: string, config: ExportConfig): Promise<void> {
 	if (config.primenet && config.user === null) {
 		throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
 	}
@@ -77,7 +74,7 @@ export async function exportForGimps(
 		else await exportOwn(stored.own, target);
 		const exported = [...stored.own, ...stored.others].filter(({ record }) => target.has(record));
 		const exponents = exported.map(({ record }) => record.exponent);
-		for (const each of nodeFolders) noteExported(each, exponents);
+		for (const each of nodeFolders.own) noteExported(each, exponents);
 		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
 		if (config.all) logMembers(target.added.results);
 		else if (stored.own.length === 0) log("only this node's own results count; --all adds those of the other members");
@@ -95,7 +92,7 @@ function lowestToUpload({ from, given }: ExportConfig): number {
 	return given.has("from") ? Math.min(from, MIN_USEFUL_EXPONENT) : MIN_USEFUL_EXPONENT;
 }
 
-async function resultsToExport(nodeFolders: readonly string[], config: ExportConfig): Promise<HuntResults> {
+async function resultsToExport(nodeFolders: NodeFolders, config: ExportConfig): Promise<HuntResults> {
 	const stored = await readHuntResults(nodeFolders, config);
 	for (const [folder, { message }] of stored.unreadable) {
 		log(`the folder ${folder} is left out: ${message}`);

@@ -20,6 +20,7 @@ import { readPublicKey } from "../storage/identity.ts";
 import { MergedReader } from "../storage/merged-reader.ts";
 import type { BatchRange } from "../storage/reader.ts";
 import { defineCommand } from "./command.ts";
+import { type NodeFolders, sortByOwner } from "./export/own-folders.ts";
 import { namesIn } from "./export/stored-results.ts";
 import { isClosed, listOccupants, LOCAL_NODE_OPTIONS, select } from "./local-nodes.ts";
 import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
@@ -70,13 +71,15 @@ export const resultsCommand = defineCommand(
 				throw new UsageError("--export takes either --all or --mine: leave out one of them");
 			}
 			const folders = await findDatabaseFolders(config, node);
+			if (config.export !== null || config.mine) for (const line of folders.remarks) process.stderr.write(`${line}\n`);
 			await (config.export === null ? print(config, folders) : exportForGimps(folders, config.export, config));
 		},
 	},
 );
 
-async function print(config: Config<typeof RESULTS_OPTIONS>, folders: readonly string[]): Promise<void> {
+async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }: NodeFolders): Promise<void> {
 	const { from, to, mine } = config;
+	const folders = mine ? own : [...own, ...handedOver];
 	const range = { from, ...(to === null ? {} : { to }) };
 	const reader = new MergedReader(folders);
 	for (const { message } of reader.problems) process.stderr.write(`a folder is left out: ${message}\n`);
@@ -162,15 +165,17 @@ function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: Me
 async function findDatabaseFolders(
 	{ "data-dir": dataDir, port }: Config<typeof RESULTS_OPTIONS>,
 	node: number | null,
-): Promise<string[]> {
-	if (existsSync(databasePath(dataDir))) return [dataDir];
+): Promise<NodeFolders> {
+	const asNamed = (folder: string): NodeFolders => ({ own: [folder], handedOver: [], remarks: [] });
+	if (existsSync(databasePath(dataDir))) return asNamed(dataDir);
 	const { occupants, chosen } = await select({ "data-dir": dataDir, node });
 	const mayHaveDatabase = (folder: string): boolean => existsSync(databasePath(folder)) || isClosed(folder);
 	const all = occupants.filter(({ kind, folder }) => kind === "node" && mayHaveDatabase(folder));
 	const exact = all.find(({ number }) => number === (node ?? port));
-	if (exact !== undefined && (node !== null || all.every(({ job }) => job === undefined))) return [exact.folder];
-	const folders = all.filter((each) => chosen.includes(each)).map(({ folder }) => folder);
-	if (folders.length > 0) return folders;
+	if (exact !== undefined && node !== null) return asNamed(exact.folder);
+	if (exact !== undefined && all.every(({ job }) => job === undefined)) return sortByOwner([exact], all);
+	const nodes = all.filter((each) => chosen.includes(each));
+	if (nodes.length > 0) return sortByOwner(nodes, all);
 	const others = all.length === 0 ? "" : `; this one has ${listOccupants(all)}`;
 	const remedy = `give the node with --node, and the data folder with --data-dir${others}`;
 	throw new CommandError(`there is no database in ${join(dataDir, `node-${node ?? port}`)}: ${remedy}`);

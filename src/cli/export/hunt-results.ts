@@ -8,6 +8,7 @@ import { identityOfRecord } from "../../gimps/export-folder.ts";
 import { isSystemError } from "../../platform/file-error.ts";
 import { largestFirst } from "../../storage/merged-reader.ts";
 import { StorageError } from "../../storage/types.ts";
+import type { NodeFolders } from "./own-folders.ts";
 import {
 	proofFile,
 	readStoredResults,
@@ -23,7 +24,10 @@ export interface HuntResults extends StoredResults {
 }
 
 /** The folders lie side by side. Rejects with the error of the first if none can be read. */
-export async function readHuntResults(folders: readonly string[], selection: Selection): Promise<HuntResults> {
+export async function readHuntResults(
+	{ own: folders, handedOver }: NodeFolders,
+	selection: Selection,
+): Promise<HuntResults> {
 	const nodes = await findOccupants(
 		{ "data-dir": dirname(resolve(folders[0]!)) },
 		{ only: ({ kind }) => kind === "node" },
@@ -37,6 +41,7 @@ export async function readHuntResults(folders: readonly string[], selection: Sel
 	};
 	const merged = await merge(
 		largestFirst(folders).toSorted((a, b) => rankOf(a) - rankOf(b)),
+		selection.all ? handedOver : [],
 		selection,
 	);
 	const files = proofFilesByName([...new Set([resolve(merged.nodeFolder), ...byFolder.keys()])]);
@@ -49,23 +54,33 @@ export async function readHuntResults(folders: readonly string[], selection: Sel
 	return { ...merged, own: merged.own.map(withCopies), others: merged.others.map(withCopies) };
 }
 
-async function merge(folders: readonly string[], selection: Selection): Promise<HuntResults> {
+/** Nothing that a folder of `handedOver` says counts as computed or verified here. */
+async function merge(
+	folders: readonly string[],
+	handedOver: readonly string[],
+	selection: Selection,
+): Promise<HuntResults> {
 	const unreadable = new Map<string, Error>();
 	const own: StoredResult[] = [];
 	const others = new Map<string, StoredResult>();
 	let first: { nodeFolder: string; proved: Map<number, string>; listedFactors: number } | undefined;
-	for (const folder of folders) {
+	for (const folder of [...folders, ...handedOver]) {
 		try {
 			const stored = await readStoredResults(folder, selection);
-			for (const result of stored.own) own.push(result);
-			for (const result of stored.others) {
+			const isOwn = !handedOver.includes(folder);
+			if (isOwn) for (const result of stored.own) own.push(result);
+			for (const result of isOwn ? stored.others : [...stored.own, ...stored.others]) {
 				const known = others.get(idOf(result));
 				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
 				others.set(idOf(result), result);
 				// The first node cannot have checked a proof that it does not know.
 				first?.proved.delete(result.record.exponent);
 			}
-			first ??= { nodeFolder: folder, proved: new Map(stored.proved), listedFactors: stored.listedFactors };
+			first ??= {
+				nodeFolder: folder,
+				proved: new Map(isOwn ? stored.proved : []),
+				listedFactors: stored.listedFactors,
+			};
 		} catch (error) {
 			if (!(error instanceof StorageError) && !isSystemError(error)) throw error;
 			unreadable.set(folder, error);

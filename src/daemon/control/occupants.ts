@@ -7,6 +7,7 @@ import { attempt } from "../../common/attempt.ts";
 import { databasePath } from "../../storage/database.ts";
 import { isSilent, remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
+import { hasMarker } from "./markers.ts";
 import { continues, type Job, lastJobIn, type QueuedJob, queuedJobs } from "./slurm-queue.ts";
 import { DATA_DIR, STATUS_FILE } from "./work-files.ts";
 
@@ -132,10 +133,20 @@ function nodesIn(dataDir: string): Found[] {
 }
 
 function workIn(dir: string): Found[] {
-	const jobs = pathsIn(dir, /^work-\d+$/).map(workOfJob);
-	const folder = join(dir, DATA_DIR);
-	const hasOwnWork = existsSync(join(dir, "worktodo.txt")) || existsSync(join(folder, STATUS_FILE));
-	return hasOwnWork ? [{ kind: "work", name: "work", number: null, folder }, ...jobs] : jobs;
+	const jobs = pathsIn(dir, /^work-\d+$/)
+		.map(workOfJob)
+		.filter((job) => hasWork(job) || isExpected(job));
+	const own: Found = { kind: "work", name: "work", number: null, folder: join(dir, DATA_DIR) };
+	return hasWork(own) ? [own, ...jobs] : jobs;
+}
+
+function hasWork({ folder }: Found): boolean {
+	return existsSync(join(dirname(folder), "worktodo.txt")) || existsSync(join(folder, STATUS_FILE));
+}
+
+/** A job that has not begun to work may have only its note, or a request that waits for it. */
+function isExpected({ folder }: Found): boolean {
+	return lastJobIn(folder) !== undefined || hasMarker(folder, "paused") || hasMarker(folder, "leaving");
 }
 
 function workOfJob(path: string): Found {
