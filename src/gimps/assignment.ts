@@ -203,7 +203,7 @@ function parseLucasLehmer(
 /** PRP=1,2,p,-1,bits,tests saved,base,residue type,"known factors". PRPLL also accepts PRP=p. */
 function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: LineParts): TestAssignment {
 	const [p, ...others] = fields.length < 4 ? fields : reduceToExponent(fields);
-	const factorList = others.at(-1)?.startsWith('"') === true ? others.pop() : undefined;
+	const factorList = others.at(-1)?.startsWith('"') ? others.pop() : undefined;
 	const [bits, saved = "0", base = "3", type = "5"] = atMost(4, others);
 	// 0 means the default. Without known factors, residue type 5 equals type 1.
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {

@@ -146,8 +146,9 @@ export class AutoPrimeNet {
 				this.#failuresInARow = 0;
 				return true;
 			}
-			if (exit.code === EXIT_WRONG_USAGE)
+			if (exit.code === EXIT_WRONG_USAGE) {
 				throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
+			}
 			if (!this.#hasJustRegistered(exit)) this.#countFailure(exit);
 		}
 		return false;

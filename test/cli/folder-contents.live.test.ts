@@ -14,8 +14,9 @@ afterEach(() => bed.close());
 
 test("a folder is not one of work because of its name", async () => {
 	const home = bed.folder();
-	for (const name of ["work-2024", "work-2025/gimps-data/node-5001", "work-3"])
+	for (const name of ["work-2024", "work-2025/gimps-data/node-5001", "work-3"]) {
 		mkdirSync(join(home, name), { recursive: true });
+	}
 	writeFileSync(join(home, "work-3/worktodo.txt"), "");
 	expect(await findOccupants({ "data-dir": join(home, "gimps-data") })).toMatchObject([{ name: "work-3" }]);
 });

@@ -8,7 +8,7 @@ import { PASSWORD_OPTION } from "./password.ts";
 import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
 import { type Config, flagOption, type Options, UsageError } from "./reading.ts";
-import { KERNEL_CHOICES } from "../../engine/limits.ts";
+import { KERNEL_CHOICES, MAX_TRANSFORM_EXPONENT } from "../../engine/limits.ts";
 import {
 	EVICT_INTERVAL_MS,
 	GENERATE_INTERVAL_MS,
@@ -105,8 +105,8 @@ export const SHARED_OPTIONS = {
 		fallback: "shared",
 		read: parse.oneOf(["shared", "alone"] as const),
 	},
-	from: { help: "lowest exponent to search", fallback: "2", read: parse.integer(2, LARGEST_EXPONENT) },
-	to: { help: "highest exponent to search; default: no limit", read: parse.integer(3, LARGEST_EXPONENT) },
+	from: { help: "lowest exponent to search", fallback: "2", read: searchExponent(2) },
+	to: { help: "highest exponent to search; default: no limit", read: searchExponent(3) },
 	kind: {
 		help: "test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll",
 		fallback: "auto",
@@ -363,6 +363,17 @@ function withHelpGroups<Table extends Options>(table: Table): Table {
 	return Object.fromEntries(
 		Object.entries(table).map(([name, option]) => [name, { ...option, group: groupOf(name) }]),
 	) as Table;
+}
+
+/** The limit is part of the wire format, and lower than that of the engine. */
+function searchExponent(min: number): parse.Parser<number> {
+	const read = parse.integer(min, LARGEST_EXPONENT);
+	return parse.parser(read.type, (given) => {
+		const isTooLarge = ["string", "number"].includes(typeof given) && Number(given) > LARGEST_EXPONENT;
+		if (!isTooLarge) return read(given);
+		const remedy = `"gimps-node work" tests exponents up to ${MAX_TRANSFORM_EXPONENT}`;
+		throw new Error(`must be a whole number from ${min} to ${LARGEST_EXPONENT}, the limit of nodes (${remedy})`);
+	});
 }
 
 function kibOption(help: string, fallbackBytes: number, maxKib: number) {
