@@ -32,7 +32,7 @@ test.for(["0", "2"])("small cofactors get the verdict of Fermat's test, with pro
 		[29, 233],
 		[29, 1103, 233],
 		[29, 233 * 1103],
-		[683, 1367],
+		[881, 26_431],
 		[883, 8831],
 		[883, 8831, 63_577],
 	];
@@ -47,17 +47,17 @@ test.for(["0", "2"])("small cofactors get the verdict of Fermat's test, with pro
 });
 
 test("a probably prime cofactor is not taken for a Mersenne prime", async () => {
-	const folder = folderWith('PRP=1,2,683,-1,"1367"', "Test=61");
+	const folder = folderWith('PRP=1,2,881,-1,"26431"', "Test=61");
 	await run(folder, ...WORK, "--on-prime", "touch prime-$GIMPS_EXPONENT");
 	await until("the real prime is announced", () => existsSync(join(folder, "prime-61")));
-	expect(existsSync(join(folder, "prime-683"))).toBe(false);
+	expect(existsSync(join(folder, "prime-881"))).toBe(false);
 	expect(JSON.parse(await run(folder, "status", "--dir", ".", "--json"))).toMatchObject({
 		primes: ["61"],
-		primeCofactors: ["M683/1367"],
+		primeCofactors: ["M881/26431"],
 	});
-	const verified: GimpsResult = JSON.parse(await run(folder, "verify", "proof/683-5.proof"));
+	const verified: GimpsResult = JSON.parse(await run(folder, "verify", "proof/881-5.proof"));
 	for (const result of [resultsIn(folder)[0]!, verified]) {
-		expect(resultSentence(result)).toContain("the cofactor M683/1367 is a probable prime");
+		expect(resultSentence(result)).toContain("the cofactor M881/26431 is a probable prime");
 		expect(identityOfLine(result)).not.toBe(identityOfLine({ ...result, "known-factors": undefined }));
 		expect(new ListParser(3, 1_000).parseLine(JSON.stringify(result))).toBeNull();
 	}
