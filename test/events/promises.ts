@@ -78,7 +78,7 @@ export async function disagreements(site: Site): Promise<string[]> {
 function findersOf(site: Site, exponent: unknown): number[] {
 	return site.nodes.flatMap(({ history, log }) => {
 		const hasFound = log.some((line) => line.msg === "prime found" && line["exponent"] === exponent);
-		return hasFound || LOST_OUTPUT.some((name) => history.has(name)) ? log.at(-1)!.node : [];
+		return hasFound || LOST_OUTPUT.some((name) => history.has(name)) ? log.at(-1).node : [];
 	});
 }
 

@@ -1,8 +1,10 @@
 // The members of a shared search: their list for the node's state, and the events about them.
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../node-state.ts";
+import { KNOWN_EXPONENTS } from "../../../common/known-primes.ts";
 import { memberLabel, memberNames } from "../../../common/member-names.ts";
 import type { LinkStatus } from "../../../protocol/status.ts";
+import { blockOf } from "../../../search/blocks.ts";
 import type { KeyStatus, SharedStatus } from "../../../search/shared/status.ts";
 import type { Sources } from "./sources.ts";
 import { shortKey } from "../../logging/log-lines.ts";
@@ -106,9 +108,15 @@ export function distantWork(
 ): number | null {
 	const ownKey = keys.find(({ trust }) => trust === "own")?.key;
 	const exponents = [
-		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks)),
+		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks.filter((start) => !hasKnownPrime(start)))),
 		...reservations.flatMap(({ key, exponent }) => (key === ownKey ? [] : [exponent])),
 	];
 	const end = to ?? Math.max(frontier ?? from, SOON_REACHED);
 	return exponents.every((exponent) => exponent < from / 2 || exponent > 2 * end) ? (exponents[0] ?? null) : null;
+}
+
+/** A node leases such a block while it checks a claim, whatever its range is. */
+function hasKnownPrime(start: number): boolean {
+	const { end } = blockOf(start);
+	return KNOWN_EXPONENTS.values().some((exponent) => exponent >= start && exponent < end);
 }
