@@ -410,7 +410,8 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		it.each(["153", "104"])("asks for numbers of 100 million digits with --workpref %s", async (preference) => {
 			const { calls } = await startServerFor({ work: [], certificates: [], startValue: () => Buffer.alloc(0) }, real);
 			expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
-			expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
+			// AutoPrimeNet turns every request for first Lucas-Lehmer tests into one for PRP tests.
+			expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: "153" }));
 		});
 
 		it("registers each worker, and does not add up their completion dates", async () => {
