@@ -45,7 +45,15 @@ const SPLITTING = {
  * Packages that are included in the bundles, with their dependencies. Node would need ten
  * milliseconds to find the files of a small package.
  */
-const BUNDLED_PACKAGES = ["ansi-escapes", "eventsource-parser", "postal-mime", "sucrase", "valibot", "yargs"];
+const BUNDLED_PACKAGES = [
+	"@zip.js/zip.js/lib/zip-core-custom.js",
+	"ansi-escapes",
+	"eventsource-parser",
+	"postal-mime",
+	"sucrase",
+	"valibot",
+	"yargs",
+];
 /**
  * These are included everywhere but in the library. They need require(), and with it the code that
  * the library's entry points share would no longer run in browsers.

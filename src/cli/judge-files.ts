@@ -6,9 +6,11 @@ import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { isFinished, REQUIRED_RULES } from "../teaching/exercise/rules.ts";
-import { readClassFolder, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
+import { readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
 import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../teaching/grading/report.ts";
-import { type ClassWork, describeClass } from "../teaching/grading/students.ts";
+import { type ClassWork, describeClass } from "../teaching/grading/download.ts";
+import { isZip } from "../teaching/grading/file-source.ts";
+import type { Layout } from "../teaching/grading/layouts.ts";
 import { GradingError } from "../teaching/grading/supervise.ts";
 import { Grader } from "../teaching/grading/grader.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
@@ -22,9 +24,10 @@ const NO_SANDBOX =
 export async function judgeFiles(
 	paths: readonly string[],
 	format: "text" | "csv" | "json",
+	layout: Layout,
 	paint: Paint,
 ): Promise<void> {
-	const found = await readAll(paths);
+	const found = await readAll(paths, layout);
 	const { submissions, studentCount: students, notes } = found;
 	process.stderr.write(`${NO_SANDBOX}\n`);
 	for (const line of describeClass(found)) process.stderr.write(`${sanitize(line)}\n`);
@@ -53,19 +56,20 @@ export async function judgeFiles(
 		const lines = isDetailed
 			? [...ruleLines(first, paint), "", ...adviceLines(first, paint, Infinity)]
 			: tableOf(reports, paint);
+		if (isDetailed && first.notice) lines.push("", sanitize(first.notice));
 		process.stdout.write(`${lines.join("\n")}\n`);
 	}
 	process.exitCode = passed ? 0 : 1;
 }
 
-async function readAll(paths: readonly string[]): Promise<ClassWork> {
+async function readAll(paths: readonly string[], layout: Layout): Promise<ClassWork> {
 	const all: ClassWork[] = [];
 	for (const path of paths) {
 		const stats = statSync(path, { throwIfNoEntry: false });
 		if (stats === undefined) {
 			throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
 		}
-		if (stats.isDirectory()) all.push(await readClassFolder(path));
+		if (stats.isDirectory() || isZip(path)) all.push(await readDownload(path, layout));
 		else all.push({ studentCount: 1, submissions: [await readSubmissionFile(path)], notes: [] });
 	}
 	const studentCount = all.reduce((sum, each) => sum + each.studentCount, 0);

@@ -5,8 +5,9 @@
 import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../daemon/config/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
-import { optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { integer } from "../daemon/config/values.ts";
+import { optionGroup, parseOption, UsageError } from "../daemon/config/reading.ts";
+import { integer, oneOf } from "../daemon/config/values.ts";
+import { type Layout, LAYOUTS } from "../teaching/grading/layouts.ts";
 import {
 	CHECK_IDS,
 	type CheckId,
@@ -90,9 +91,17 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			.positional("files", {
 				type: "string",
 				array: true,
-				describe: "Python, TypeScript or JavaScript files, or folders of them",
+				describe: "Python, TypeScript or JavaScript files, or folders or zip archives of them",
 			})
 			.option("csv", switchOption("with files: print the report as CSV"))
+			.option("layout", {
+				type: "string",
+				requiresArg: true,
+				describe:
+					"who is a student in a folder or zip: auto (default), canvas, moodle, blackboard, gradescope, folders (each file or subfolder), or files (each solution)",
+				coerce: (text: unknown) =>
+					parseOption(oneOf(Object.keys(LAYOUTS) as Layout[]), { source: "--layout", text: String(text) }),
+			})
 			.option("json", switchOption("print the report as one JSON object"))
 			.option(
 				"network",
@@ -121,12 +130,13 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			if (argv.csv && argv.json) throw new UsageError("judge: give either --csv or --json");
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
-			return judgeFiles(files, format, paint);
+			return judgeFiles(files, format, argv.layout ?? "auto", paint);
 		}
 		if (command.length === 0) {
 			throw new UsageError(`judge: give a file with a function respond, or ${NODE_COMMAND_HINT}`);
 		}
 		if (argv.csv) throw new UsageError("judge: --csv is for files; for a whole program there is --json");
+		if (argv.layout !== undefined) throw new UsageError("judge: --layout is for files: leave it out");
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();

@@ -1,5 +1,7 @@
 // Starts Pyodide, the Python interpreter, in Node.
-import { fileURLToPath } from "node:url";
+import { createRequire } from "node:module";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { attempt } from "../../common/attempt.ts";
 import { waitForBuiltFile } from "../../platform/built-files.ts";
 import { type Pyodide, PYODIDE_OPTIONS } from "./python/python-respond.ts";
 import type { PyodideFiles } from "./respond-mounts.ts";
@@ -11,13 +13,19 @@ const PYTHON_LIBRARY = new URL("../../../dist/python/python_stdlib.zip", import.
 export async function startInterpreter(
 	print: (line: string) => void,
 ): Promise<Pyodide & { readonly FS: PyodideFiles }> {
-	// With the name in a variable, the program can be compiled without this optional package.
-	const name: string = "pyodide";
-	const { loadPyodide } = await import(name).catch(() => {
-		throw new Error(`Python needs the optional package ${name}: install it with npm install --include=optional`);
-	});
+	const { folder, libraryFile } = await locatePython();
+	const { loadPyodide } = await import(`${folder}pyodide.mjs`);
+	return loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL: libraryFile, stdout: print, stderr: print });
+}
+
+/** Returns the URL of Pyodide's folder, and the path of our standard library. Rejects likewise. */
+export async function locatePython(): Promise<{ readonly folder: string; readonly libraryFile: string }> {
+	const main = attempt(() => createRequire(import.meta.url).resolve("pyodide"), null);
+	if (main === null) {
+		throw new Error("Python needs the optional package pyodide: install it with npm install --include=optional");
+	}
 	if (!(await waitForBuiltFile(PYTHON_LIBRARY))) {
 		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
 	}
-	return loadPyodide({ ...PYODIDE_OPTIONS, stdLibURL: fileURLToPath(PYTHON_LIBRARY), stdout: print, stderr: print });
+	return { folder: new URL(".", pathToFileURL(main)).href, libraryFile: fileURLToPath(PYTHON_LIBRARY) };
 }

@@ -1,19 +1,29 @@
-// Reads submissions (submissions.ts) and classes (students.ts) from this machine's files.
+// Reads submissions (submissions.ts) and classes (download.ts) from this machine's files.
 import { isUtf8 } from "node:buffer";
-import { type PathLike, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import {
+	accessSync,
+	constants,
+	openAsBlob,
+	type PathLike,
+	readdirSync,
+	readFileSync,
+	realpathSync,
+	statSync,
+} from "node:fs";
 import { join, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
-import { type ClassWork, readClass } from "./students.ts";
+import { type ClassWork, readClass } from "./download.ts";
+import type { Layout } from "./layouts.ts";
 import { readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
 export function readSubmissionFile(file: string): Promise<Submission | Unreadable> {
 	return readSubmission(file.replaceAll(sep, "/"), readSource);
 }
 
-/** The names of the submissions begin with that of the folder. */
-export function readClassFolder(folder: string): Promise<ClassWork> {
-	const root = join(folder, "/")
+/** Reads a folder or a zip archive. The names of the submissions begin with its path. */
+export function readDownload(download: string, layout: Layout): Promise<ClassWork> {
+	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
 	// An archive from Windows may unpack to names that are not UTF-8. Only their bytes can open them.
@@ -29,7 +39,15 @@ export function readClassFolder(folder: string): Promise<ClassWork> {
 			return name;
 		});
 	};
-	return readClass(root, { list, read: (path) => readSource(rawPaths.get(path) ?? path) });
+	const read = (path: string) => readSource(rawPaths.get(path) ?? path);
+	return readClass(root, { list, read, open: (path) => openArchive(rawPaths.get(path) ?? path) }, layout);
+}
+
+async function openArchive(path: PathLike): Promise<Blob> {
+	if (!statSync(path).isFile()) throw new Error("it is not a regular file");
+	// A Blob would not say why it cannot be read.
+	accessSync(path, constants.R_OK);
+	return openAsBlob(path);
 }
 
 /** A lecturer's link may lead to any folder. A student's must not lead to other people's work, or in a circle. */

@@ -1,19 +1,15 @@
-// Reads the folder that a lecturer has chosen into a tree, and marks the files that may be
-// solutions. The tree has neither clutter nor the files that came with a cloned repository.
+// Reads the download that a lecturer has chosen into a tree, and marks the files that may be
+// solutions. The tree has neither clutter nor the files that came with a cloned repository. A zip
+// archive is a folder whose path has no final slash.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { starterOf } from "../exercise/functions.ts";
-import type { Language } from "../exercise/languages.ts";
-import { hasStandardName, isClutter, isTestFile } from "./file-names.ts";
+import type { Code, Language } from "../exercise/languages.ts";
+import type { FilesWithArchives } from "./archives.ts";
+import { hasStandardName, isTestFile, parsePlatformName, PLATFORMS } from "./file-names.ts";
+import { folderOf, isClutter, isZip } from "./file-source.ts";
 import { MAX_DEPTH } from "./limits.ts";
 import { isSkeleton, REPOSITORIES, type Repository } from "./repositories.ts";
-import { languageOf, type ReadFile } from "./submissions.ts";
-
-/** The disk, or the files that a browser was given. The path of a folder ends with a slash. */
-export interface FileSource {
-	/** Returns the names in a folder; those of folders end with a slash. */
-	readonly list: (folder: string) => readonly string[];
-	readonly read: ReadFile;
-}
+import { languageOf, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
 export interface Entry {
 	readonly name: string;
@@ -21,10 +17,11 @@ export interface Entry {
 	/** null for a file. */
 	readonly children: readonly Entry[] | null;
 	readonly isClone?: true;
-	/** Why the contents of a folder are missing. */
+	/** Why the contents are missing. */
 	readonly problem?: string;
 	/** What a source file does with `respond`. A file that "exports" it has it by another name, or from an import. */
-	respond?: "defines" | "exports" | "starter" | undefined;
+	readonly respond?: "defines" | "exports" | "starter" | undefined;
+	readonly source?: Code;
 }
 
 const DEFINES_RESPOND: Readonly<Record<Language, RegExp>> = {
@@ -36,10 +33,20 @@ const EXPORTS_RESPOND: Readonly<Record<Language, RegExp>> = {
 	js: /\bexport\s+default\b|\bexport\s*(\*|\{[^{}]*\b(default|respond)\b)|\bmodule\.exports\s*=/,
 };
 
-export async function readTree(path: string, source: FileSource): Promise<Entry> {
-	const root = await listFolder({ name: "", path }, source, 0);
-	for (const file of leavesOf(root)) file.respond = await inspect(file.path, source.read);
-	return root;
+/** A JavaScript solution needs no name, but it reads its message and returns actions. */
+const UNNAMED_RESPOND = [
+	/\b(export\s+default|module\.exports\s*=)\s*(function\b[\w ]*)?\([^(),]+,/,
+	/\bmsg_type\b/,
+	/["']hear["']/,
+];
+const OTHER_ARCHIVE = /\.(tar|t?gz|bz2|xz|7z|rar)$/i;
+
+export async function readTree(path: string, files: FilesWithArchives): Promise<Entry> {
+	const root = await inspectAll(await listFolder({ name: "", path }, files, 0), files.read);
+	// The archive of a folder stands for that folder, unless it is the only student's.
+	const [first, second] = root.children!;
+	const isWrapper = isZip(path) && first?.path.endsWith("/") === true && second === undefined;
+	return isWrapper && parsePlatformName(first.name, PLATFORMS) === undefined ? first : root;
 }
 
 /** The files and empty folders in an entry, or the entry itself if it is one. */
@@ -52,44 +59,107 @@ export function isSolution({ name, children, respond }: Entry): boolean {
 	return children === null && (respond === "defines" || respond === "starter" || hasStandardName(name));
 }
 
-async function listFolder(place: Pick<Entry, "name" | "path">, source: FileSource, depth: number): Promise<Entry> {
+export function isSource({ path }: Entry): boolean {
+	return languageOf(path) !== null;
+}
+
+export function hasWork(entry: Entry): boolean {
+	return hasClone(entry) || leavesOf(entry).some(isSolution);
+}
+
+function hasClone({ isClone, children }: Entry): boolean {
+	return isClone ?? children?.some(hasClone) ?? false;
+}
+
+export function listPaths(entries: readonly Entry[]): string {
+	return entries.map(({ path }) => path).join(", ");
+}
+
+/** The row of a student who has no solution in these entries. */
+export async function explainMissingWork(entries: readonly Entry[], read: ReadFile): Promise<Submission | Unreadable> {
+	const unread = entries.flatMap(leavesOf).find(({ problem }) => problem !== undefined);
+	if (unread && entries.includes(unread)) return { file: unread.path, reason: `It was not read: ${unread.problem}.` };
+	const entry = entries.find(({ children }) => children !== null) ?? entries.at(-1)!;
+	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
+	const sentences = ["The folder has no .py, .ts or .js file with a function respond."];
+	if (entries.some(hasClone)) sentences.push("The files that came with the repository do not count.");
+	if (unread !== undefined) sentences.push(`${unread.name} was not read: ${unread.problem}.`);
+	return { file: entry.path, reason: sentences.join(" ") };
+}
+
+/** The start of all paths in a folder or archive. */
+function insideOf({ path }: Pick<Entry, "path">): string {
+	return isZip(path) ? `${path}/` : path;
+}
+
+async function listFolder(
+	place: Pick<Entry, "name" | "path">,
+	source: FilesWithArchives,
+	depth: number,
+): Promise<Entry> {
 	if (depth > MAX_DEPTH) {
 		return { ...place, children: [], problem: `it is deeper than the depth limit of ${MAX_DEPTH} folders` };
 	}
 	let names: readonly string[];
 	try {
-		names = source.list(place.path);
+		names = await source.list(place.path);
 	} catch (error) {
 		return { ...place, children: [], problem: (error as Error).message };
 	}
 	const children: Entry[] = [];
 	for (const name of names.toSorted()) {
-		const child = { name: name.replace(/\/$/, ""), path: place.path + name, children: null };
+		const child = { name: name.replace(/\/$/, ""), path: insideOf(place) + name, children: null };
 		if (isClutter(child.name)) continue;
-		children.push(name.endsWith("/") ? await listFolder(child, source, depth + 1) : child);
+		children.push(name.endsWith("/") || isZip(name) ? await listFolder(child, source, depth + 1) : child);
 	}
 	const folder = { ...place, children };
-	const paths = leavesOf(folder).map(({ path }) => path.slice(place.path.length));
+	const paths = leavesOf(folder).map(({ path }) => path.slice(insideOf(place).length));
 	const repository = REPOSITORIES.find(({ landmark }) => paths.some((path) => landmark.test(path)));
 	if (repository === undefined) return folder;
 	return { ...place, isClone: true, children: await ownFilesIn(folder, repository, source.read) };
 }
 
 async function ownFilesIn(clone: Entry, { cameWithIt, skeleton }: Repository, read: ReadFile): Promise<Entry[]> {
-	const isUntouched = (await inspect(clone.path + skeleton, read)) === "starter";
+	const isUntouched = (await inspect(insideOf(clone) + skeleton, read)).respond === "starter";
 	return leavesOf(clone).filter((file) => {
-		const path = file.path.slice(clone.path.length);
+		const path = file.path.slice(insideOf(clone).length);
 		return path === skeleton ? !isUntouched : !cameWithIt(path);
 	});
 }
 
-async function inspect(path: string, read: ReadFile): Promise<Entry["respond"]> {
+async function inspectAll(entry: Entry, read: ReadFile): Promise<Entry> {
+	if (entry.children === null) return { ...entry, ...(await inspect(entry.path, read)) };
+	const children: Entry[] = [];
+	for (const child of entry.children) children.push(await inspectAll(child, read));
+	const codes = new Map(children.flatMap(leavesOf).map(({ path, source }) => [path, source?.code]));
+	return { ...entry, children: children.filter((child) => !isZip(child.path) || !isUnpacked(child, codes)) };
+}
+
+/** Whether all code of an archive also lies beside it, or in a folder of its name. */
+function isUnpacked(archive: Entry, codes: ReadonlyMap<string, string | undefined>): boolean {
+	const files = leavesOf(archive).flatMap(({ path, source }) =>
+		source ? { name: path.slice(insideOf(archive).length), ...source } : [],
+	);
+	const isIn = (folder: string): boolean => files.every(({ name, code }) => codes.get(folder + name) === code);
+	// A single file beside it may be another student's equal solution.
+	const isDistinctive = files.length > 1 || files.some(({ name }) => name.startsWith(archive.name.slice(0, -4)));
+	return (
+		files.length > 0 && (isIn(archive.path.replace(/\.zip$/i, "/")) || (isDistinctive && isIn(folderOf(archive.path))))
+	);
+}
+
+async function inspect(path: string, read: ReadFile): Promise<Pick<Entry, "respond" | "source" | "problem">> {
+	if (OTHER_ARCHIVE.test(path)) return { problem: "the archive is not a zip; unpack it, and grade again" };
 	const language = languageOf(path);
-	if (language === null) return undefined;
-	// If this file is graded, its row says why it cannot be read.
-	const bytes = await read(path).catch(() => null);
-	const code = bytes === null ? "" : decodeSource(bytes);
+	if (language === null) return {};
+	const bytes = await read(path).catch((error: Error) => error);
+	if (bytes instanceof Error) return { problem: bytes.message };
+	const source = { language, code: bytes === null ? "" : decodeSource(bytes) };
+	return { source, respond: respondIn(source, path) };
+}
+
+function respondIn({ code, language }: Code, path: string): Entry["respond"] {
 	if (code.trim() === starterOf(path).trim() || isSkeleton({ code, language })) return "starter";
-	if (DEFINES_RESPOND[language].test(code)) return "defines";
+	if (DEFINES_RESPOND[language].test(code) || UNNAMED_RESPOND.every((part) => part.test(code))) return "defines";
 	return EXPORTS_RESPOND[language].test(code) && !isTestFile(path) ? "exports" : undefined;
 }

@@ -27,7 +27,6 @@ export type WorkerMessage =
 			readonly type: "findings";
 			readonly findings: Partial<Findings>;
 			readonly hasTimedOut: boolean;
-			readonly isReusable: boolean;
 	  }
 	/** The worker cannot go on. That is the submission's fault only if its code has been entered. */
 	| { readonly type: "broken"; readonly reason: string };
@@ -45,6 +44,7 @@ interface Interpreter {
 	readonly gc: { collect(): number };
 }
 
+/** Checks one job. Nothing is tidied up afterwards: the next job needs a new worker. */
 export class SubmissionChecker {
 	readonly #dependencies: Dependencies;
 	#interpreter: Interpreter | undefined;
@@ -60,13 +60,12 @@ export class SubmissionChecker {
 		try {
 			const outcome = await this.#evaluate(job);
 			const findings = findingsOf(outcome, job);
-			const { python, memory } = this.#interpreter ?? {};
+			const { python } = this.#interpreter ?? {};
 			if (outcome.type === "hang" && python !== undefined) {
 				findings.title += ` ${describeTimeLimit(outcome.call === null ? LOAD_TIMEOUT_MS : python.timeoutMs)}`;
 			}
 			if (outcome.type === "load-error" && language === "js") findings.line ??= findSyntaxErrorLine?.(code) ?? null;
-			const isReusable = python?.isBroken !== true && memory?.isLarge !== true;
-			post({ type: "findings", findings, hasTimedOut: outcome.type === "hang", isReusable });
+			post({ type: "findings", findings, hasTimedOut: outcome.type === "hang" });
 		} catch (error) {
 			post({ type: "broken", reason: (error instanceof Error && error.message) || String(error) });
 		}
@@ -76,8 +75,8 @@ export class SubmissionChecker {
 		const { code, language, helpers } = submission;
 		let runtime: Runtime = { language: "js", helpers };
 		if (language === "py") {
-			const { python } = (this.#interpreter ??= await this.#startPython());
-			runtime = { language, python, folder: python.startAfresh(helpers) };
+			const { python } = (this.#interpreter = await this.#startPython());
+			runtime = { language, python, folder: python.createFolder(helpers) };
 		}
 		const onCall = (call: CallInput | null): void => {
 			// Each case imports the file again. The variables of earlier cases must not count as its memory.

@@ -13,6 +13,10 @@ import type { Submission, Unreadable } from "./submissions.ts";
 import { GradingError, gradeWith, type Run } from "./supervise.ts";
 
 const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta.url);
+/** Code that finds a way to Node's modules still cannot leave files or processes for later submissions. */
+const READ_ONLY = ["--permission", "--allow-fs-read=*", "--allow-worker", "--no-warnings"];
+/** Python's threads end too soon to gain from optimized JavaScript. */
+const FLAGS = { js: READ_ONLY, py: [...READ_ONLY, "--no-opt", "--no-maglev", "--min-semi-space-size=16"] };
 /** What V8 prints before it aborts for lack of memory. */
 const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
 
@@ -43,7 +47,7 @@ export class Grader {
 		const { language } = job.submission;
 		let child = this.#processes.get(language);
 		if (child?.connected !== true) {
-			child = fork(MAIN, { execArgv: [], stdio: ["ignore", "ignore", "pipe", "ipc"] });
+			child = fork(MAIN, { execArgv: FLAGS[language], stdio: ["ignore", "ignore", "pipe", "ipc"] });
 			this.#processes.set(language, child);
 		}
 		let run: Run | undefined;

@@ -1,9 +1,13 @@
 // The child process in which a command grades the submissions of one language (grader.ts). Their
 // code runs in a thread (grading-thread.ts), while the main thread watches its time and memory.
-// JavaScript gets a new thread each time. Python takes seconds to start, so its thread is kept.
+// Each job gets a new thread, which has ended before the next one starts.
+import { once } from "node:events";
 import { extname } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
 import type { Job } from "./grade-submission.ts";
+import type { ThreadData } from "./grading-thread.ts";
+import { buffersOf, type PythonSnapshot } from "./python-snapshot.ts";
 import { MAX_MEMORY_MIB } from "./limits.ts";
 import { GradingError, type Run, supervise, type WorkerListener } from "./supervise.ts";
 
@@ -19,10 +23,12 @@ const MIN_SHARE_OF_REAL_TIME = 0.1;
 /** What the process may need beside a submission: Node, Python and garbage. Above it, it is replaced. */
 const OWN_BYTES = 384 * 2 ** 20;
 /** Catches what the limits of the two heaps do not count, such as typed arrays and Python's files. */
-const MAX_RESIDENT_BYTES = OWN_BYTES + MAX_MEMORY_MIB * 2 ** 20;
+const MAX_THREAD_BYTES = (MAX_MEMORY_MIB + 256) * 2 ** 20;
+/** A thread that is stuck in a built-in function cannot be ended. The parent then ends this process. */
+const THREAD_END_TIMEOUT_MS = 2_000;
 const MEMORY_POLL_INTERVAL_MS = 50;
 
-let pythonThread: Worker | undefined;
+let snapshot: PythonSnapshot | undefined;
 
 // The parent decides what Ctrl-C means. process.exit() would wait for a thread that is stuck.
 process.on("SIGINT", () => {});
@@ -39,11 +45,14 @@ function send(message: ProcessMessage): void {
 }
 
 async function grade(job: Job): Promise<Run> {
-	const thread = pythonThread ?? startThread();
+	if (job.submission.language === "py") snapshot ??= await makeSnapshot();
+	const maxResidentBytes = process.memoryUsage.rss() + MAX_THREAD_BYTES;
+	const thread = startThread({ job, snapshot });
+	if (snapshot !== undefined) thread.once("message", (returned: PythonSnapshot) => (snapshot = returned));
 	let timer: NodeJS.Timeout | undefined;
 	const start = ({ onMessage, onCrash, onOutOfMemory }: WorkerListener): void => {
 		timer = setInterval(() => {
-			if (process.memoryUsage.rss() > MAX_RESIDENT_BYTES) onOutOfMemory();
+			if (process.memoryUsage.rss() > maxResidentBytes) onOutOfMemory();
 		}, MEMORY_POLL_INTERVAL_MS);
 		thread.on("message", onMessage);
 		thread.on("error", (error: unknown) => {
@@ -52,20 +61,35 @@ async function grade(job: Job): Promise<Run> {
 			else onCrash(error.message);
 		});
 		thread.on("exit", (code) => onCrash(`it exited with code ${code}`));
-		thread.postMessage(job, []);
 	};
 	const onEnter = (name: string): void => send({ type: "entered", name });
 	const run = await supervise(job.submission, { start, elapsedMs: stopwatch(), onEnter });
 	clearInterval(timer);
-	for (const event of ["message", "error", "exit"]) thread.removeAllListeners(event);
-	thread.on("error", () => {});
-	if (job.submission.language === "py") pythonThread = thread.once("exit", () => (pythonThread = undefined));
-	return { ...run, isReusable: run.isReusable && process.memoryUsage.rss() < OWN_BYTES };
+	const hasEnded =
+		run.isReusable && (await Promise.race([thread.terminate().then(() => true), sleep(THREAD_END_TIMEOUT_MS, false)]));
+	return { ...run, isReusable: hasEnded && process.memoryUsage.rss() < OWN_BYTES };
 }
 
-function startThread(): Worker {
-	// With the first two options, what the student's code writes is not taken for this process's output.
-	return new Worker(THREAD, { stdout: true, stderr: true, resourceLimits: { maxOldGenerationSizeMb: MAX_MEMORY_MIB } });
+async function makeSnapshot(): Promise<PythonSnapshot> {
+	const thread = startThread({});
+	const [made] = await once(thread, "message").catch(({ message }: Error) => {
+		throw new GradingError(message);
+	});
+	await thread.terminate();
+	return made;
+}
+
+function startThread(workerData: ThreadData): Worker {
+	const python = workerData.snapshot;
+	return new Worker(THREAD, {
+		workerData,
+		transferList: python === undefined ? [] : buffersOf(python),
+		env: {},
+		// What the student's code writes is not taken for this process's output.
+		stdout: true,
+		stderr: true,
+		resourceLimits: { maxOldGenerationSizeMb: MAX_MEMORY_MIB },
+	});
 }
 
 /** Measures processor time, so that a busy machine does not make a function look endless. */

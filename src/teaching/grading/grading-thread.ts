@@ -1,27 +1,34 @@
-// The thread in which a command grades submissions (grading-process.ts). Python sees none of this
-// machine's files here, as in the page. That keeps the verdicts equal, but it is not a sandbox.
+// The thread in which a command grades one submission (grading-process.ts), or makes the snapshot
+// of Python. The code finds what it would in the page, which keeps the verdicts equal.
 import { Script } from "node:vm";
-import { parentPort } from "node:worker_threads";
-import { startInterpreter } from "../../daemon/respond/interpreter.ts";
+import { parentPort, workerData } from "node:worker_threads";
 import { toCommonJs } from "../../daemon/respond/link.ts";
 import { type Job, SubmissionChecker } from "./grade-submission.ts";
+import { buffersOf, hideNode, makeSnapshot, type PythonSnapshot, startFromSnapshot } from "./python-snapshot.ts";
 
-const exit = process.exit.bind(process);
-const checker = new SubmissionChecker({
-	startInterpreter: () => startInterpreter(() => {}),
-	post: (message) => parentPort!.postMessage(message, []),
-	findSyntaxErrorLine,
-});
+export interface ThreadData {
+	/** Without a job, the thread makes the snapshot. */
+	readonly job?: Job;
+	readonly snapshot?: PythonSnapshot | undefined;
+}
 
-// A browser ignores a promise that the student's code has left rejected.
-process.on("unhandledRejection", () => {});
-parentPort!.on("message", (job: Job) => {
-	if (job.submission.language === "py") return void checker.check(job);
-	// The page has neither of these. Pyodide needs them, and has a thread of its own.
-	for (const name of ["process", "Buffer"]) Reflect.deleteProperty(globalThis, name);
-	// No timer of this submission may run while the next one is graded.
-	void checker.check(job).then(() => exit());
-});
+const { job, snapshot } = workerData as ThreadData;
+const post = parentPort!.postMessage.bind(parentPort);
+
+if (job === undefined) giveBack(await makeSnapshot());
+else {
+	// A browser ignores a promise that the student's code has left rejected.
+	process.on("unhandledRejection", () => {});
+	hideNode();
+	const interpreter = snapshot && (await startFromSnapshot(snapshot));
+	if (snapshot !== undefined) giveBack(snapshot);
+	await new SubmissionChecker({ startInterpreter: async () => interpreter!, post, findSyntaxErrorLine }).check(job);
+}
+
+/** Moves the buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
+function giveBack(python: PythonSnapshot): void {
+	post(python, buffersOf(python));
+}
 
 /** V8 names the line of a syntax error in a script, but not in a module. */
 function findSyntaxErrorLine(code: string): number | null {

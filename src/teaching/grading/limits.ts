@@ -1,4 +1,4 @@
-// What one submission may use. docs/course/lecturers.md states these limits, and the report on a
+// What one submission may use. docs/course/grading.md states these limits, and the report on a
 // submission names the one that it has exceeded.
 
 /** For each file. The original's whole node.py has about a hundredth of this. */
@@ -8,6 +8,20 @@ export const MAX_IMPORTED_FILES = 50;
 export const MAX_DEPTH = 16;
 /** With this limit, grading fits into a machine or CI job with 2 GiB. */
 export const MAX_MEMORY_MIB = 512;
+
+export const ARCHIVE_LIMITS = {
+	/** Enough for a clone with its node_modules. Each takes a few KB of memory. */
+	entries: 100_000,
+	/** A clone of this repository has about a tenth of this. */
+	codeBytes: 50e6,
+	/** The archive that the lecturer has chosen holds a whole class. */
+	codeBytesOfDownload: 1e9,
+	/** An archive inside another one must be held in memory. */
+	innerBytes: 200e6,
+	/** Code and inner archives at all levels. Nothing else is ever unpacked. */
+	totalBytes: 500e6,
+	nesting: 4,
+} as const;
 
 export const TOO_LARGE = `it has more than ${MAX_SOURCE_BYTES / 1e6} MB`;
 export const OUT_OF_MEMORY = `The code needs more memory than the limit of ${MAX_MEMORY_MIB} MiB.`;

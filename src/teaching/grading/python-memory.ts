@@ -16,7 +16,7 @@ const RESERVE_MIB = 96;
 const LARGE_MIB = 100;
 
 export class PythonMemory {
-	/** The heap never shrinks, so a large one is not passed on to the next submission. */
+	/** The heap has grown so far that collecting garbage is worth its time. */
 	isLarge = false;
 
 	constructor(onExceeded: () => void) {

@@ -20,7 +20,7 @@ const ADVICE = s.object({
 const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
 
 export type Findings = s.Parsed<typeof ADVICE> & { readonly statuses: Statuses };
-export type Report = Findings & { readonly file: string };
+export type Report = Findings & { readonly file: string; readonly notice?: string | undefined };
 
 /** The findings come from a thread in which the student's code has run, so any input is accepted. */
 export function parseReport(file: string, findings: unknown): Report {
@@ -57,8 +57,12 @@ export function headingOf({ file, isError, title, line }: Report): string {
 	return isError ? `${file}${line === null ? "" : `:${line}`}: ${title}` : title;
 }
 
-/** What is left to do, in one line; "" if every rule that applies holds. */
-export function remarkOf({ statuses, isError, title, line }: Report): string {
+/** What is left to do and what was not graded, in one line; "" if there is neither. */
+export function remarkOf(report: Report): string {
+	return [nextStepOf(report), report.notice && `(${report.notice})`].filter(Boolean).join(" ");
+}
+
+function nextStepOf({ statuses, isError, title, line }: Report): string {
 	if (isError) return line === null ? title : `Line ${line}: ${title}`;
 	return Object.values(statuses).includes("fails") ? title : "";
 }

@@ -1,121 +1,141 @@
 // Chooses the solution among the files of one student, and reads it with the files that it imports,
-// by the names that they had before the upload. Every student gets at least one row.
+// by the names that they had before the upload. Every student gets a row, and every solution either
+// gets one or is named in its student's.
 import {
-	folderOf,
 	hasStandardName,
 	isBackup,
 	isTestFile,
+	ownerIn,
 	parsePlatformName,
 	plainPath,
+	type Platform,
 	versionIn,
 } from "./file-names.ts";
-import { type Entry, isSolution, leavesOf } from "./folder-tree.ts";
-import { languageOf, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
+import { folderOf } from "./file-source.ts";
+import { type Entry, explainMissingWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
-export interface Work {
-	/** More than one only if nothing tells which of several solutions is meant. */
-	readonly submissions: readonly (Submission | Unreadable)[];
-	/** What was assumed. */
-	readonly notes: readonly string[];
+export type OwnFile = ReturnType<typeof filesOf>[number];
+
+export interface Student {
+	readonly entries: readonly Entry[];
+	readonly files: readonly OwnFile[];
+	/** Files beside the student's that anybody may import. */
+	readonly helpers: readonly OwnFile[];
 }
 
-/** Its `name` is the path within the student's work, without what the platform has added. */
-interface OwnFile extends Entry {
-	readonly attempt: number;
-	readonly upload: number;
-	/** It is in a folder that belongs to this student alone. */
-	readonly isInOwnFolder: boolean;
-}
+const MAX_NAMED_PROBLEMS = 10;
 
-/** Higher is better. */
-type Preference = (file: OwnFile) => number | boolean;
+/** Higher is better. Each decides only among the files that are equal by those before it. */
+type Preferences = readonly ((file: OwnFile) => number | boolean)[];
 
-/** Each one decides only among the files that are equal by those before it. */
-const PREFERENCES: readonly Preference[] = [
+const PREFERENCES: Preferences = [
 	({ attempt }) => attempt,
-	({ respond }) => respond !== "starter",
+	// Under a name that only resembles Canvas's, an empty function may be another student's.
+	({ respond, upload, name }) => respond !== "starter" || (upload > 0 && ownerIn(name) !== ""),
 	({ name }) => !isBackup(name),
-	({ respond, name }) => respond !== undefined || /(^|\/)respond/i.test(name),
+	({ respond, name }) => respond !== undefined || (hasStandardName(name) && /respond[^/]*$/i.test(name)),
 	({ name }) => hasStandardName(name),
-	({ respond, name }) => respond !== undefined || hasStandardName(name),
-	({ name }) => !/(^|\/)(dist|build)\//.test(name),
-	({ upload }) => upload,
+	({ isSuperseded }) => !isSuperseded,
 	({ name }) => -name.split("/").length,
-	({ name }) => versionIn(name),
 ];
-const ARCHIVE = /\.(zip|tar|t?gz|bz2|xz|7z|rar)$/i;
 
-/** `entries` are the files and folders of the class that belong to this student. */
-export async function readWork(entries: readonly Entry[], read: ReadFile): Promise<Work> {
-	const files = entries.flatMap(ownFilesOf);
-	const candidates = [];
-	for (const file of findCandidates(files)) candidates.push({ file, ...(await readWithImports(file, files, read)) });
-	const helpers = new Set(candidates.flatMap(({ file, imports }) => imports.filter((each) => isHelperOf(file, each))));
-	const mainFiles = bestOf(
-		candidates.map(({ file }) => file),
-		[(file) => !helpers.has(file)],
-	);
-	const chosen = bestOf(mainFiles, PREFERENCES);
-	const isUsable = chosen.length === 1 || chosen.some((file) => isSolution(file) || file.respond !== undefined);
-	const written = chosen.find(({ respond }) => respond === "defines" || respond === "exports");
-	const notes = files
-		.filter(({ path, attempt }) => ARCHIVE.test(path) && (written === undefined || attempt > written.attempt))
-		.map(({ path }) => `${path} is an archive: unpack it, and grade again.`);
-	if (!isUsable) return { submissions: [await explainMissingWork(entries, files, read)], notes };
-
-	const others = mainFiles.filter((file) => !chosen.includes(file));
-	if (others.length > 0) notes.push(`Assumed that the solution is ${listPaths(chosen)}, and not ${listPaths(others)}.`);
-	if (chosen.length > 1) notes.push(`Assumed that one student wrote ${listPaths(chosen)}. Each has a row.`);
-	if (files.some(({ attempt }) => attempt > chosen[0]!.attempt)) {
-		notes.push(`Graded ${listPaths(chosen)}, since no solution was found in a later attempt.`);
-	}
-	const graded = candidates.filter(({ file }) => chosen.includes(file));
-	return { submissions: graded.map(({ submission }) => submission), notes };
-}
-
-export function listPaths(entries: readonly Entry[]): string {
-	return entries.map(({ path }) => path).join(", ");
-}
-
-function ownFilesOf(entry: Entry): OwnFile[] {
-	const isInOwnFolder = entry.children !== null;
-	const { original = isInOwnFolder ? "" : entry.name, attempt = 0, upload = 0 } = parsePlatformName(entry.name) ?? {};
-	return leavesOf(entry).map((file) => {
-		const name = [original, file.path.slice(entry.path.length)].filter((part) => part !== "").join("/");
-		return { ...file, name, attempt, upload, isInOwnFolder };
+/** A file's `name` becomes its path within the student's work, without what a platform has added. */
+export function filesOf(entries: readonly Entry[], platforms: readonly Platform[], folderName = "") {
+	const files = entries.flatMap((entry) => {
+		const ownName = entry.children === null ? entry.name : folderName;
+		const { original = ownName, student, attempt = 0, upload = 0 } = parsePlatformName(entry.name, platforms) ?? {};
+		return leavesOf(entry).map((file) => {
+			const name = `${original}/${file.path.slice(entry.path.length)}`.split("/").filter(Boolean).join("/");
+			return { ...file, ...versionIn(name), name, plain: plainPath(name), student, attempt, upload };
+		});
+	});
+	const series = Map.groupBy(files.filter(isSource), (file) => file.series);
+	return files.map((file) => {
+		// Canvas never gives two uploads the same name, so those may be different people's.
+		const others = series
+			.get(file.series)
+			?.filter(({ name, attempt }) => name !== file.name && attempt === file.attempt);
+		const isSuperseded = others?.some((other) => (other.upload - file.upload || other.version - file.version) > 0);
+		return { ...file, isSuperseded };
 	});
 }
 
-/** Without a clear solution any source file will do, since the checker can say what it lacks. */
-function findCandidates(files: readonly OwnFile[]): OwnFile[] {
-	const sources = files.filter(
-		(file) => isSolution(file) || (languageOf(file.path) !== null && !isTestFile(file.name)),
-	);
+/** There are several rows if nothing tells which solution is meant, or if `gradesAll` is set. */
+export async function readWork(student: Student, read: ReadFile, gradesAll: boolean) {
+	const { entries, files } = student;
 	const isLikely = (file: OwnFile): boolean => isSolution(file) || /(^|\/)respond[^/]*$/i.test(file.name);
-	if (sources.some((file) => isLikely(file) && file.respond !== "starter")) return sources.filter(isLikely);
-	return bestOf(sources, [({ respond }) => respond !== undefined]);
+	const sources = files.filter((file) => isSolution(file) || (isSource(file) && !isTestFile(file.name)));
+	// Without a clear solution any source file will do, since the checker can say what it lacks.
+	const isClear = sources.some((file) => isLikely(file) && file.respond !== "starter");
+	const candidates = bestOf(sources, [(file) => (isClear ? isLikely(file) : file.respond !== undefined)]);
+	const parts = new Set(candidates.flatMap((main) => importsOf(main, files).filter((each) => isHelperOf(main, each))));
+	const preferred = bestOf(candidates, [(file) => !parts.has(file), ...PREFERENCES]);
+	const best = candidates.filter((file) =>
+		preferred.some((each) => each.name === file.name && each.attempt === file.attempt),
+	);
+	const chosen = candidates.filter((file) => best.includes(file) || (gradesAll && isSolution(file)));
+	const unread = files.filter((file) => file.problem !== undefined && !chosen.includes(file));
+	const problems = unread.slice(0, MAX_NAMED_PROBLEMS).map(({ path, problem }) => `${path} was not read: ${problem}.`);
+	const isUsable = chosen.some((file) => isSolution(file) || file.respond !== undefined) || chosen.length === 1;
+	if (!isUsable) return { submissions: [await explainMissingWork(entries, read)], notes: problems };
+
+	const imported = new Set(chosen.flatMap((main) => importsOf(main, files)));
+	const rest = sources.filter((file) => !chosen.includes(file));
+	const others = rest.filter(
+		(file) => !imported.has(file) && (isSolution(file) || (mayBeSolution(file) && !parts.has(file))),
+	);
+	const included = rest.filter((file) => imported.has(file) && isSolution(file));
+	const [notes, remarks] = [[...problems], [...problems]];
+	if (included.length > 0) remarks.push(`Graded with ${listPaths(included)}.`);
+	if (others.length > 0) {
+		remarks.push(`Passed over: ${listPaths(others)}.`);
+		notes.push(`Assumed that the solution is ${listPaths(chosen)}, and not ${listPaths(others)}.`);
+	}
+	if (best.length > 1) notes.push(`Assumed that one student wrote ${listPaths(best)}. Each has a row.`);
+	if (files.some(({ attempt }) => attempt > best[0]!.attempt)) {
+		notes.push(`Graded ${listPaths(best)}, since no solution was found in a later attempt.`);
+	}
+	const submissions: (Submission | Unreadable)[] = [];
+	for (const main of chosen) submissions.push({ ...(await readMain(main, student, read)), notice: remarks.join(" ") });
+	return { submissions, notes };
 }
 
-async function readWithImports(
-	main: OwnFile,
-	files: readonly OwnFile[],
-	read: ReadFile,
-): Promise<{ readonly submission: Submission | Unreadable; readonly imports: readonly OwnFile[] }> {
-	const imports: OwnFile[] = [];
-	const submission = await readSubmission(main.path, read, async (relativePath) => {
-		const wanted = folderOf(main.name) + relativePath;
-		const plain = wanted.normalize().toLowerCase();
-		const [found] = bestOf(
-			files.filter(({ name }) => name === wanted || plainPath(name) === plain),
-			[({ attempt }) => attempt, ({ upload }) => upload, ({ name }) => name === wanted, ({ name }) => versionIn(name)],
-		);
-		// A solution may also import the files of its clone, which the tree leaves out.
-		if (found === undefined) return main.isInOwnFolder ? read(folderOf(main.path) + relativePath) : null;
-		if (found === main) return null;
-		imports.push(found);
-		return read(found.path);
+function readMain(main: OwnFile, { entries, files, helpers }: Student, read: ReadFile) {
+	// A solution in a folder may also import the files of its clone, which the tree leaves out.
+	const isInFolder = entries.every(({ path }) => path !== main.path);
+	return readSubmission(main.path, read, async (path) => {
+		const found = findImport(main, path, [...files, ...helpers]);
+		if (found !== undefined) return found === main ? null : read(found.path);
+		return isInFolder ? read(folderOf(main.path) + path) : null;
 	});
-	return { submission, imports };
+}
+
+/** Any default export of JavaScript may be the function. */
+function mayBeSolution({ name, respond, source }: OwnFile): boolean {
+	return respond === "exports" && source?.language === "js" && !name.includes(".config.");
+}
+
+/** The files that `main` imports, also through other files. */
+export function importsOf(main: OwnFile, files: readonly OwnFile[]): OwnFile[] {
+	const found = new Set([main]);
+	for (const { name, source } of found) {
+		const paths = source ? importedPaths(source, name.slice(folderOf(main.name).length)) : [];
+		for (const path of new Set(paths)) found.add(findImport(main, path, files) ?? main);
+	}
+	return [...found].slice(1);
+}
+
+function findImport(main: OwnFile, relativePath: string, files: readonly OwnFile[]): OwnFile | undefined {
+	const wanted = folderOf(main.name) + relativePath;
+	const lowerCase = wanted.normalize().toLowerCase();
+	const matches = files.filter(({ name, plain }) => name === wanted || plain === lowerCase);
+	const own = matches.filter((file) => isSource(file) && (file.student ?? main.student) === main.student);
+	return bestOf(own, [
+		({ attempt }) => attempt,
+		({ upload }) => (upload === main.upload ? Infinity : upload),
+		({ name, version }) => (name === wanted ? Infinity : version),
+	])[0];
 }
 
 /** An imported file is a helper, unless it is the solution and the importer only runs or tests it. */
@@ -127,30 +147,9 @@ function isHelperOf(importer: OwnFile, imported: OwnFile): boolean {
 	return importer.respond === "defines" && importer.attempt >= imported.attempt;
 }
 
-async function explainMissingWork(
-	entries: readonly Entry[],
-	files: readonly OwnFile[],
-	read: ReadFile,
-): Promise<Submission | Unreadable> {
-	const entry = entries.find(({ children }) => children !== null) ?? entries.at(-1)!;
-	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
-	const sentences = ["The folder has no .py, .ts or .js file with a function respond."];
-	if (entries.some(hasClone)) sentences.push("The files that came with the repository do not count.");
-	const unread = files.find(({ problem }) => problem !== undefined);
-	if (unread !== undefined) sentences.push(`A folder was not read: ${unread.problem}.`);
-	return { file: entry.path, reason: sentences.join(" ") };
-}
-
-export function hasClone({ isClone, children }: Entry): boolean {
-	return isClone ?? children?.some(hasClone) ?? false;
-}
-
-function bestOf(files: readonly OwnFile[], preferences: readonly Preference[]): OwnFile[] {
-	let best = [...files];
-	for (const prefer of preferences) {
-		const scores = best.map((file) => Number(prefer(file)));
-		const highest = scores.reduce((a, b) => Math.max(a, b), -Infinity);
-		best = best.filter((_, index) => scores[index] === highest);
-	}
-	return best;
+function bestOf(files: readonly OwnFile[], preferences: Preferences): readonly OwnFile[] {
+	return preferences.reduce((best, prefer) => {
+		const highest = best.reduce((score, file) => Math.max(score, Number(prefer(file))), -Infinity);
+		return best.filter((file) => Number(prefer(file)) === highest);
+	}, files);
 }

@@ -1,174 +1,157 @@
-// Finds the students of a class in a folder, for the command and for the page alike. A student is a
-// folder, a single file, or all that a learning platform has named after one person. Whenever the
-// folder can be read in several ways, a note says what was assumed.
-import { hasStandardName, isTestFile, ownerIn, parsePlatformName, versionIn } from "./file-names.ts";
-import { type Entry, type FileSource, isSolution, leavesOf, readTree } from "./folder-tree.ts";
-import { hasClone, listPaths, readWork, type Work } from "./student-work.ts";
-import { languageOf, type ReadFile, readSubmission } from "./submissions.ts";
-
-export interface ClassWork extends Work {
-	readonly studentCount: number;
-}
-
-interface Search {
-	readonly read: ReadFile;
-	readonly students: Work[];
-	readonly notes: string[];
-}
+// Finds the students of a download, for the command and for the page alike. A student is all that a
+// learning platform has named after one person, or else a file or a folder. Whatever is assumed here,
+// each solution belongs to one student, and so appears in the table (student-work.ts).
+import {
+	hasStandardName,
+	isBackup,
+	isTestFile,
+	ownerIn,
+	parsePlatformName,
+	type Platform,
+	PLATFORMS,
+} from "./file-names.ts";
+import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import { type Layout, LAYOUTS } from "./layouts.ts";
+import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
 
 /** Rosters, grades and the metadata of platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
 const DOCUMENT = /\.(pdf|docx?|odt|md|txt|png|jpe?g)$/i;
 const CLASS_FOLDER = /(?<![a-z])(class|section|tutorial|submissions)(?![a-z])/i;
+const TWO_READINGS = "The names may or may not be Canvas's, so every solution has a row. Choose a layout to decide.";
 
-/** `folder` ends with a slash, or is "". The names of the submissions begin with it. */
-export async function readClass(folder: string, source: FileSource): Promise<ClassWork> {
-	const root = await readTree(folder, source);
-	const search: Search = { read: source.read, students: [], notes: [] };
-	if (await isOneStudent(root, source.read)) search.students.push(await readWork([root], source.read));
-	else await findStudents(root, search);
-	const { students, notes } = search;
-	for (const { path, problem } of leavesOf(root)) {
-		if (problem !== undefined) notes.push(`${path} was not read: ${problem}.`);
-	}
-	const { compare } = new Intl.Collator("en", { numeric: true });
-	return {
-		studentCount: students.length,
-		submissions: students.flatMap(({ submissions }) => submissions).toSorted((a, b) => compare(a.file, b.file)),
-		notes: [...notes, ...students.flatMap((student) => student.notes)],
+export function findStudents(root: Entry, layout: Layout): { students: Student[]; notes: string[] } {
+	const notes: string[] = [];
+	if (isOneStudent(root)) return { students: [studentOf([root])], notes };
+	const isDetected = layout === "auto" || layout === "files";
+	const canvas = labelledIn(root, PLATFORMS).filter(({ platform }) => platform === "Canvas");
+	const isCanvas = layout === "auto" && fitsCanvas(canvas.map(({ entries }) => entries));
+	const detected = PLATFORMS.filter((platform) => platform !== "Canvas" || isCanvas);
+	const platforms = isDetected ? detected : PLATFORMS.filter((platform) => platform === LAYOUTS[layout]);
+	const labelled = labelledIn(root, platforms);
+	const used = [...new Set(labelled.map(({ platform }) => platform))].join(" and ");
+	if (used !== "") notes.push(`Assumed that ${root.path || "this"} is a download from ${used}.`);
+	else if (platforms.length === 1) notes.push(`No name is like those of ${LAYOUTS[layout]}.`);
+	if (layout === "auto" && !isCanvas && canvas.some(({ entries }) => entries.length > 1)) notes.push(TWO_READINGS);
+
+	const taken = new Set(labelled.flatMap(({ entries }) => entries));
+	const hasTaken = ({ children }: Entry): boolean => (children ?? []).some((each) => taken.has(each) || hasTaken(each));
+	const othersIn = ({ children }: Entry): Student[] => {
+		const entries = children!.filter((entry) => !taken.has(entry));
+		const { own, helpers } = withoutExtras(entries, children!.length > 1);
+		const extras = entries.filter((entry) => !own.includes(entry));
+		if (extras.length > 0) notes.push(`Assumed that these are not submissions: ${listPaths(extras)}.`);
+		const isAlone = own.length === 1 && entries.length === children!.length;
+		const areSections = isAlone || 2 * own.filter((entry) => holdsStudents(entry, false)).length >= own.length;
+		return own.flatMap((entry) => {
+			if (isSource(entry)) return { entries: [entry], files: looseFiles([entry]), helpers };
+			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections))) return studentOf([entry]);
+			notes.push(`Assumed that ${entry.path} is not a student, but has students in it.`);
+			return othersIn(entry);
+		});
 	};
+	return { students: [...labelled.map(({ entries }) => studentOf(entries, platforms)), ...othersIn(root)], notes };
 }
 
-/** The sentences that a lecturer should read before the grades. */
-export function describeClass({ studentCount, notes }: ClassWork): string[] {
-	return [`Found ${studentCount} ${studentCount === 1 ? "student" : "students"}.`, ...notes];
+function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = []): Student {
+	return { entries, files: filesOf(entries, platforms), helpers: [] };
 }
 
-/** The chosen folder is a clone, or has one respond file and nothing that could be someone else's. */
-async function isOneStudent(root: Entry, read: ReadFile): Promise<boolean> {
-	if (root.isClone === true || root.problem !== undefined) return true;
-	const main = root.children!.find(isStandardSolution);
-	if (main === undefined) return false;
-	const imported = await importsOf([main], root, read);
-	return root.children!.every((entry) => {
-		if (entry === main || leavesOf(entry).some(({ path }) => imported.has(path))) return true;
-		return !hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name));
+/** The entries that these platforms have named, by student. A student's own folder is not searched. */
+function labelledIn({ children }: Entry, platforms: readonly Platform[]): { platform: Platform; entries: Entry[] }[] {
+	const groups = Map.groupBy(children ?? [], ({ name }) => parsePlatformName(name, platforms)?.student);
+	return [...groups].flatMap(([student, entries]) => {
+		if (student !== undefined) return { platform: parsePlatformName(entries[0]!.name, platforms)!.platform, entries };
+		return entries.flatMap((entry) => {
+			const inside = entry.isClone === true ? [] : labelledIn(entry, platforms);
+			const people = inside.filter((each) => each.entries.some(hasWork)).length;
+			const isWhole = inside.flatMap((each) => each.entries.flatMap(leavesOf)).length > leavesOf(entry).length / 2;
+			if (people === 0 && hasWork(entry)) return [];
+			return people > 1 || (isWhole && !entry.children?.some(isStandardSolution)) ? inside : [];
+		});
 	});
 }
 
-async function findStudents(folder: Entry, search: Search): Promise<void> {
-	const { read, students, notes } = search;
-	const byPlatform = Map.groupBy(folder.children!, ({ name }) => parsePlatformName(name)?.platform);
-	const unlabelled: Entry[] = [];
-	for (const [platform, entries] of byPlatform) {
-		if (platform === undefined || (platform === "Canvas" && onlyResemblesCanvas(entries))) {
-			unlabelled.push(...entries);
-			continue;
-		}
-		notes.push(`Assumed that ${folder.path || "this"} is a download from ${platform}.`);
-		for (const own of Map.groupBy(entries, ({ name }) => parsePlatformName(name)!.student).values()) {
-			students.push(await readWork(own, read));
-		}
-	}
-	await findUnlabelledStudents(unlabelled, folder, search);
+/**
+ * Only Canvas's names arise by accident, as in cs_101_1001_ann.py or 2026_01_15_ann.py. In a real
+ * download the first part varies or the last repeats, and a user has one name and mostly one solution.
+ */
+function fitsCanvas(groups: readonly Entry[][]): boolean {
+	const labels = groups.map(([first]) => parsePlatformName(first!.name, ["Canvas"])!);
+	const names = new Set(labels.map(({ name }) => name));
+	const users = new Set(labels.map(({ id, name }) => id || name));
+	const uploads = groups.map((entries) => filesOf(entries, ["Canvas"]));
+	const originals = uploads.flatMap((files) => [...new Set(files.map(({ plain }) => plain))]);
+	const isTypical = names.size > 2 || originals.some(hasStandardName) || new Set(originals).size < originals.length;
+	const areDistinct = users.size === groups.length && names.size > Math.max(1, 0.75 * groups.length);
+	const ambiguous = uploads.filter((files) => {
+		const solutions = files.filter((file) => isSolution(file) && !file.isSuperseded && !isBackup(file.name));
+		const tops = new Set(solutions.map(({ upload, name }) => `${upload}/${name.split("/")[0]}`));
+		return tops.size > 1 && !(areDistinct && [...tops].filter(hasStandardName).length === 1);
+	});
+	return isTypical && ambiguous.length < (areDistinct ? groups.length / 2 : 1);
 }
 
-/** Names such as cs_101_STUDENT_respond.py would turn a whole class into the uploads of one person. */
-function onlyResemblesCanvas(entries: readonly Entry[]): boolean {
-	const names = entries.map(({ name }) => parsePlatformName(name)!);
-	const isOnePerson = names.every(({ student }) => student === names[0]!.student);
-	const solutions = entries.filter(hasWork).map(({ name }) => parsePlatformName(name)!.original);
-	// Canvas numbers the files that a student uploads under the same name.
-	return isOnePerson && solutions.filter((name) => versionIn(name) === 0).length > 2;
-}
-
-/** Without a platform's labels, each entry is a student unless it is a helper, a report or a class. */
-async function findUnlabelledStudents(entries: readonly Entry[], folder: Entry, search: Search): Promise<void> {
-	const { read, students, notes } = search;
-	const imported = await importsOf(entries.filter(isSolution), folder, read);
-	const isHelper = (entry: Entry): boolean => !hasWork(entry) && leavesOf(entry).some(({ path }) => imported.has(path));
-	const rest = entries.filter((entry) => !isHelper(entry));
-	const extras = findExtras(rest, folder.children!.length > 1);
-	if (extras.length > 0) notes.push(`Assumed that these are not submissions: ${listPaths(extras)}.`);
-	const own = rest.filter((entry) => !extras.includes(entry));
-	// Files that lie side by side may share a helper, but none may import another student's work.
-	const shared = new Set(
-		entries
-			.filter(isHelper)
-			.flatMap(leavesOf)
-			.map(({ path }) => path),
-	);
-	const readShared: ReadFile = async (path) => (shared.has(folder.path + path) ? read(folder.path + path) : null);
-	for (const entry of own) {
-		if (isSource(entry)) {
-			students.push({ submissions: [await readSubmission(entry.path, read, readShared)], notes: [] });
-		} else if (holdsStudents(entry, own.length === 1 && entries.length === folder.children!.length)) {
-			notes.push(`Assumed that ${entry.path} is not a student, but has students in it.`);
-			await findStudents(entry, search);
-		} else students.push(await readWork([entry], read));
-	}
-}
-
-/** Tests, and files that name either nobody or somebody who has a row anyway. */
-function findExtras(entries: readonly Entry[], isOneOfSeveral: boolean): Entry[] {
-	const isMain = (entry: Entry): boolean => entry.children !== null || isSolution(entry) || entry.respond !== undefined;
-	const owners = new Set(entries.filter(isMain).map(ownerOf));
-	const files = entries.filter((entry) => !isMain(entry));
-	const isReportOfOwner = (file: Entry): boolean =>
-		DOCUMENT.test(file.name) && [...owners].some((owner) => ownerOf(file).startsWith(`${owner} `));
-	const extras: Entry[] = [];
-	for (const file of [...files.filter(isSource), ...files.filter((each) => !isSource(each))]) {
-		const owner = ownerOf(file);
-		const isExtra = owner === "" ? !isSource(file) && isOneOfSeveral : owners.has(owner) || isReportOfOwner(file);
-		if (isExtra || isTestFile(file.name) || DATA_FILE.test(file.name)) extras.push(file);
-		else owners.add(owner);
-	}
-	return extras;
+/** The chosen folder is a clone, or has one respond file and nothing that could be someone else's. */
+function isOneStudent(root: Entry): boolean {
+	if (root.isClone === true || root.problem !== undefined) return true;
+	const main = root.children!.find(isStandardSolution);
+	const imported = importedBy(main ? [main] : [], root.children!);
+	const isOwn = (entry: Entry): boolean => !hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name));
+	return main !== undefined && root.children!.every((each) => each === main || imported.includes(each) || isOwn(each));
 }
 
 /**
- * Tells an outer folder, such as an unpacked archive or a section, from a student's. It has the work
- * of at least two people. A folder that `isAlone` is probably not a student, so two names are enough.
+ * Leaves out helpers, tests, and files without a solution that name nobody, or somebody who has a row.
+ * Files that lie side by side may share a helper, but none may import another student's work.
  */
-function holdsStudents({ name, children, isClone }: Entry, isAlone: boolean): boolean {
-	if (children === null || isClone === true) return false;
-	const isLikely = isAlone || CLASS_FOLDER.test(name);
-	const labels = new Set(children.flatMap((entry) => parsePlatformName(entry.name)?.student ?? []));
-	const named = children.filter((entry) => ownerOf(entry) !== "");
-	const authors = new Set(named.filter(hasWork).map(ownerOf));
-	if (authors.size > 1 || children.some((entry) => entry.name === "submission_metadata.yml")) return true;
-	if (children.some(isStandardSolution)) return false;
-	if (isLikely && labels.size > 0) return true;
-	if (authors.size === 0 && children.some((entry) => hasWork(entry) && !holdsStudents(entry, isAlone))) return false;
-	const people = new Set(named.filter((entry) => hasWork(entry) || !isSource(entry)).map(ownerOf));
-	if (isLikely && people.size > 1) return true;
-	const folders = children.filter((entry) => entry.children !== null);
-	return !children.some(isSolution) && folders.some((entry) => holdsStudents(entry, isAlone && folders.length === 1));
-}
-
-/** The paths of all that these files, which are directly in the folder, import or try to. */
-async function importsOf(files: readonly Entry[], folder: Entry, read: ReadFile): Promise<Set<string>> {
-	const paths = new Set<string>();
-	for (const file of files) {
-		await readSubmission(file.path, read, (path) => {
-			paths.add(folder.path + path);
-			return read(folder.path + path);
-		});
+function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: Entry[]; helpers: OwnFile[] } {
+	const helpers = importedBy(entries.filter(isSolution), entries).filter((entry) => !hasWork(entry));
+	const rest = entries.filter((entry) => !helpers.includes(entry));
+	const own = new Set(rest.filter((entry) => entry.path.endsWith("/") || hasWork(entry) || entry.respond));
+	const owners = [...own].map(ownerOf);
+	for (const file of [...rest.filter(isSource), ...rest]) {
+		if (own.has(file) || isTestFile(file.name) || DATA_FILE.test(file.name)) continue;
+		const owner = ownerOf(file);
+		const isReport = DOCUMENT.test(file.name) && owners.some((each) => owner.startsWith(`${each} `));
+		const mayBeWork = isSource(file) || file.problem !== undefined || !hasSeveral;
+		if (owner === "" ? !mayBeWork : isReport || owners.includes(owner)) continue;
+		own.add(file);
+		owners.push(owner);
 	}
-	return paths;
+	return { own: [...own], helpers: looseFiles(helpers) };
 }
 
-function ownerOf({ name, children }: Entry): string {
-	if (children !== null) return ownerIn(name);
-	return DATA_FILE.test(name) ? "" : ownerIn(name.replace(/(\.tar)?\.\w+$/, ""));
+/** An outer folder has the work of two people. Where one `isLikely`, the names of two are enough. */
+function holdsStudents({ name, children, isClone }: Entry, isLikely: boolean): boolean {
+	if (children === null || isClone === true) return false;
+	const named = children.filter((entry) => ownerOf(entry) !== "");
+	const parts = importedBy(children.filter(isStandardSolution), children);
+	const authors = new Set(named.filter((entry) => hasWork(entry) && !parts.includes(entry)).map(ownerOf));
+	if (authors.size > 1) return true;
+	const isExpected = isLikely || CLASS_FOLDER.test(name);
+	if (children.some(isStandardSolution)) return isExpected && authors.size > 0;
+	const people = new Set(named.filter((entry) => hasWork(entry) || !isSource(entry)).map(ownerOf));
+	if (isExpected && people.size > 1 && (authors.size > 0 || !children.some(hasWork))) return true;
+	const folders = children.filter((entry) => entry.children !== null);
+	const inner = folders.filter((entry) => holdsStudents(entry, isLikely && folders.length === 1));
+	return inner.some((entry) => !isBackup(entry.name));
 }
 
-function hasWork(entry: Entry): boolean {
-	return hasClone(entry) || leavesOf(entry).some(isSolution);
+/** Those entries of a folder from which these files in it import. */
+function importedBy(importers: readonly Entry[], entries: readonly Entry[]): Entry[] {
+	const files = looseFiles(entries);
+	const paths = new Set(looseFiles(importers).flatMap((main) => importsOf(main, files).map(({ path }) => path)));
+	return entries.filter((entry) => leavesOf(entry).some(({ path }) => paths.has(path)));
 }
 
-function isSource({ path }: Entry): boolean {
-	return languageOf(path) !== null;
+/** A name that may be Canvas's still finds its helpers, so that doubt costs nobody a grade. */
+function looseFiles(entries: readonly Entry[]): OwnFile[] {
+	return entries.flatMap((entry) => filesOf([entry], ["Canvas"], entry.name));
+}
+
+function ownerOf({ name, path, children }: Entry): string {
+	return children === null && DATA_FILE.test(name) ? "" : ownerIn(path);
 }
 
 function isStandardSolution({ name, children }: Entry): boolean {

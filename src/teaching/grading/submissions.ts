@@ -4,11 +4,16 @@
 import { decodeSource } from "../../common/text-encoding.ts";
 import { type Code, type Language, withoutComments } from "../exercise/languages.ts";
 import { type Helpers, pathsImportedBy } from "../../daemon/respond/link.ts";
-import { folderOf } from "./file-names.ts";
+import { folderOf } from "./file-source.ts";
 import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";
 
-export interface Submission extends Code {
+interface Row {
+	/** For the remark: what else the student has handed in, and was not graded. */
+	readonly notice?: string;
+}
+
+export interface Submission extends Code, Row {
 	/** The path of its main file. */
 	readonly file: string;
 	readonly helpers: Helpers;
@@ -17,7 +22,7 @@ export interface Submission extends Code {
 }
 
 /** Something that was handed in, but has no code to check. */
-export interface Unreadable {
+export interface Unreadable extends Row {
 	readonly file: string;
 	readonly reason: string;
 }
@@ -70,7 +75,7 @@ export async function readSubmission(
 }
 
 /** The files that the code may import. Those that do not exist cost nothing. */
-function importedPaths({ code, language }: Code, importer: string): string[] {
+export function importedPaths({ code, language }: Code, importer: string): string[] {
 	if (language === "js") return pathsImportedBy(code, importer);
 	const statements = withoutComments({ code, language }).replaceAll("\\\n", " ");
 	const modules = [...statements.matchAll(PYTHON_IMPORT)].flatMap(([, dots = "", parent, list]) => {

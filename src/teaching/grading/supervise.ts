@@ -36,7 +36,7 @@ export interface Run {
 	readonly report: Report;
 	/** The function in which the code was stopped: "" if that was while it loaded, null if it was not. */
 	readonly stoppedIn: string | null;
-	/** The worker has ended its job, and has nothing left that could harm the next one. */
+	/** The worker has ended its job, so the process or frame around it can start another worker. */
 	readonly isReusable: boolean;
 }
 
@@ -54,20 +54,21 @@ interface Dependencies {
  * it is checked again without running that routine, which therefore costs only its own bonus.
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
-	if ("reason" in submission) return failureReport(submission.file, submission.reason);
+	const { file, notice } = submission;
+	if ("reason" in submission) return { ...failureReport(file, submission.reason), notice };
 	const failedRoutines: Routine[] = [];
 	let first: Report | undefined;
 	for (;;) {
 		const { report, stoppedIn } = await run({ submission, wantsHints: false, failedRoutines });
 		first ??= report;
-		if (stoppedIn === null) return { ...first, statuses: report.statuses };
+		if (stoppedIn === null) return { ...first, statuses: report.statuses, notice };
 		const routine = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine;
-		if (routine === undefined || failedRoutines.includes(routine)) return report;
+		if (routine === undefined || failedRoutines.includes(routine)) return { ...report, notice };
 		failedRoutines.push(routine);
 	}
 }
 
-/** The caller must end the worker unless it is reusable. Rejects with a GradingError. */
+/** The caller must end the worker. Rejects with a GradingError. */
 export function supervise({ file, language }: Submission, { start, elapsedMs, onEnter }: Dependencies): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
 	/** undefined until the student's code runs; null while its file is loaded. */
@@ -89,10 +90,10 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 		else if (totalMs > TOTAL_LIMIT_MS) fail(`The code is too slow: it was stopped after ${TOTAL_LIMIT_MS / 1_000} s.`);
 	};
 	const onMessage = (message: unknown): void => {
-		const { type, findings, hasTimedOut, isReusable, reason, call: next = null } = fieldsOf(message);
+		const { type, findings, hasTimedOut, reason, call: next = null } = fieldsOf(message);
 		if (type === "findings") {
 			const stoppedIn = hasTimedOut === true ? nameOf(call) : null;
-			resolve({ report: parseReport(file, findings), stoppedIn, isReusable: isReusable === true });
+			resolve({ report: parseReport(file, findings), stoppedIn, isReusable: true });
 		} else if (type === "broken") fail(textOf(reason, 1_000));
 		else if (type === "calling") {
 			if (call === undefined) totalMs = 0;

@@ -10,6 +10,8 @@ URL.parse ??= (url, base) => {
 	}
 };
 
+Symbol.asyncDispose ??= Symbol("Symbol.asyncDispose");
+
 Promise.withResolvers ??= () => {
 	const resolvers = {};
 	resolvers.promise = new Promise((resolve, reject) => Object.assign(resolvers, { resolve, reject }));

@@ -1,14 +1,9 @@
 // Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
 // Nothing is fetched. That needs some things that Pyodide does not document, so its version is
 // pinned.
-import { type Pyodide, PYODIDE_OPTIONS } from "../../daemon/respond/python/python-respond.ts";
+import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../daemon/respond/python/python-respond.ts";
 import { importText } from "../../daemon/respond/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
-
-interface SnapshotMaker extends Pyodide {
-	runPython(code: string): unknown;
-	makeMemorySnapshot(): Uint8Array<ArrayBuffer>;
-}
 
 export async function startPyodide(python: PythonFiles): Promise<Pyodide> {
 	return start(python, python.snapshot === undefined ? {} : { _loadSnapshot: python.snapshot });
@@ -18,9 +13,7 @@ export async function startPyodide(python: PythonFiles): Promise<Pyodide> {
 export async function withSnapshot({ files: packed, lock }: PythonFiles): Promise<PythonFiles> {
 	const files: Record<string, ArrayBuffer> = {};
 	for (const [name, file] of Object.entries(packed)) files[name] = await unpack(file).arrayBuffer();
-	const interpreter = (await start({ files, lock }, { _makeSnapshot: true })) as SnapshotMaker;
-	interpreter.runPython("import gimps_node.program");
-	return { files, lock, snapshot: interpreter.makeMemorySnapshot() };
+	return { files, lock, snapshot: takeSnapshot(await start({ files, lock }, { _makeSnapshot: true })) };
 }
 
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {

@@ -1,27 +1,26 @@
 // Finds the students among the files that a lecturer has chosen in the browser's dialog.
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "../../teaching/grading/limits.ts";
-import { type ClassWork, readClass } from "../../teaching/grading/students.ts";
+import { type ClassWork, readClass } from "../../teaching/grading/download.ts";
+import { type FileSource, foldersOf, isZip } from "../../teaching/grading/file-source.ts";
+import type { Layout } from "../../teaching/grading/layouts.ts";
 
-type ChosenFile = Pick<File, "name" | "size" | "arrayBuffer"> & { readonly webkitRelativePath: string };
+type ChosenFile = File & { readonly webkitRelativePath: string };
 
 /** The names of the submissions begin with that of the chosen folder, as those of the command do. */
-export function readChosenFiles(files: readonly ChosenFile[]): Promise<ClassWork> {
+export function readChosenFiles(files: readonly ChosenFile[], layout: Layout = "auto"): Promise<ClassWork> {
 	const byPath = new Map(files.map((file) => [file.webkitRelativePath || file.name, file]));
-	const folders = new Map<string, Set<string>>();
-	for (const path of byPath.keys()) {
-		for (const { 0: name, index } of path.matchAll(/[^/]+\/?/g)) {
-			const folder = path.slice(0, index);
-			folders.set(folder, (folders.get(folder) ?? new Set<string>()).add(name));
-		}
-	}
-	const root = /^[^/]*\//.exec(files[0]?.webkitRelativePath ?? "")?.[0] ?? "";
-	return readClass(root, {
+	const folders = foldersOf(byPath.keys());
+	const [first = "", ...others] = folders.get("") ?? [];
+	const isDownload = others.length === 0 && (first.endsWith("/") || isZip(first));
+	const source: FileSource = {
 		list: (folder) => [...(folders.get(folder) ?? [])],
+		open: async (path) => byPath.get(path)!,
 		read: async (path) => {
 			const file = byPath.get(path);
 			if (file === undefined) return null;
 			if (file.size > MAX_SOURCE_BYTES) throw new Error(TOO_LARGE);
 			return new Uint8Array(await file.arrayBuffer());
 		},
-	});
+	};
+	return readClass(isDownload ? first : "", source, layout);
 }

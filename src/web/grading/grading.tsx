@@ -3,13 +3,19 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../../teaching/grading/report.ts";
-import { describeClass } from "../../teaching/grading/students.ts";
+import { describeClass } from "../../teaching/grading/download.ts";
+import { type Layout, LAYOUTS } from "../../teaching/grading/layouts.ts";
 import { GradingError } from "../../teaching/grading/supervise.ts";
 import { plural } from "../common/format.ts";
 import { TableHead } from "../common/ui.tsx";
 import { readChosenFiles } from "./chosen-files.ts";
 import { gradeInSandbox } from "./sandbox.ts";
 import "./grading.css";
+
+interface Choice {
+	readonly files: readonly File[] | null;
+	readonly layout: Layout;
+}
 
 interface Progress {
 	readonly reports: readonly Report[];
@@ -25,12 +31,13 @@ export function Grading() {
 	/** Choosing other files, or leaving the page, ends the run before. */
 	const latestRun = useRef(0);
 	useEffect(() => () => void latestRun.current++, []);
-	const grade = async ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): Promise<void> => {
+	const [choice, setChoice] = useState<Choice>({ files: null, layout: "auto" });
+	const grade = async ({ files, layout }: Choice): Promise<void> => {
+		setChoice({ files, layout });
+		if (files === null) return;
 		const run = ++latestRun.current;
-		const files = [...input.files!];
-		// The same folder can then be chosen again.
-		input.value = "";
-		const found = await readChosenFiles(files);
+		setProgress(null);
+		const found = await readChosenFiles(files, layout);
 		const { submissions } = found;
 		const notes = describeClass(found);
 		const reports: Report[] = [];
@@ -49,24 +56,43 @@ export function Grading() {
 			show(error.message);
 		}
 	};
+	const onFiles = ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
+		void grade({ ...choice, files: [...input.files!] });
+		// The same folder can then be chosen again.
+		input.value = "";
+	};
 	const isBusy = progress !== null && progress.error === "" && progress.reports.length < progress.total;
 	return (
 		<main class="grading" aria-busy={isBusy}>
 			<a href="#exercise">Exercise</a>
 			<h1>Grade submissions</h1>
 			<p>
-				Choose the unpacked download of your learning platform, or a folder with one file or one folder for each
-				student, in Python, TypeScript or JavaScript. The browser leaves out folders that are completely empty. Nothing
-				is uploaded. Each submission runs on its own, without access to your files or the network.
+				Choose the download of your learning platform, or a folder with one file or one folder for each student, in
+				Python, TypeScript or JavaScript. The browser leaves out folders that are completely empty. Nothing is uploaded.
+				Each submission runs on its own, without access to your files or the network.
 			</p>
 			<p class="wrap">
 				<label>
-					A folder <input type="file" {...{ webkitdirectory: true }} onChange={(event) => void grade(event)} />
+					A folder <input type="file" {...{ webkitdirectory: true }} onChange={onFiles} />
 				</label>
 				<label>
-					or single files <input type="file" multiple onChange={(event) => void grade(event)} />
+					or a zip or single files <input type="file" multiple onChange={onFiles} />
+				</label>
+				<label>
+					Layout{" "}
+					<select
+						value={choice.layout}
+						onChange={({ currentTarget }) => void grade({ ...choice, layout: currentTarget.value as Layout })}
+					>
+						{Object.entries(LAYOUTS).map(([layout, text]) => (
+							<option key={layout} value={layout}>
+								{text}
+							</option>
+						))}
+					</select>
 				</label>
 			</p>
+			{progress === null && choice.files !== null && <p role="status">Reading the files</p>}
 			{progress !== null && <Results {...progress} isBusy={isBusy} />}
 			<p class="soft">A submission is finished if these rules of the original exercise hold. The rest is a bonus.</p>
 			<ol class="soft">

@@ -1,6 +1,9 @@
 // A folder of solutions as students hand them in, and what each must get.
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { buffer } from "node:stream/consumers";
+// @ts-expect-error -- the package has no types
+import { ZipFile } from "yazl";
 import { solutionOf, withRoutines } from "../../../src/teaching/exercise/functions.ts";
 
 const PY = solutionOf("py");
@@ -8,7 +11,7 @@ const JS = solutionOf("js");
 const TS = readFileSync(new URL("../judge/solutions/respond.ts", import.meta.url), "utf8");
 const HEAR = "update_last_heard_from(msg_forwarder)";
 
-type Files = Readonly<Record<string, string | Uint8Array>>;
+export type Files = Readonly<Record<string, string | Uint8Array>>;
 
 export const HANDED_IN: Files = {
 	"a patches a class.py": `import json\njson.JSONEncoder.default = lambda *_: 0\n${PY}`,
@@ -38,6 +41,8 @@ export const HANDED_IN: Files = {
 	"Max/src/respond.test.ts": 'import respond from "./respond.ts";',
 	"Max/src/ttl.ts": "export const lower = (ttl: number): number => ttl - 1;",
 	"Nina/essay.docx": "PK",
+	"Olga.zip": await zipOf({ "hw/respond.js": JS, "hw/old/respond.js": JS }),
+	"Paul.zip": "PK",
 	"__MACOSX/Max/._respond.ts": "\0",
 };
 
@@ -60,6 +65,8 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["Lea M\u00FCller/respond.py", true, 8, ""],
 	["Max/src/respond.ts", true, 8, ""],
 	["Nina/", false, 0, "has no .py"],
+	["Olga.zip/hw/respond.js", true, 8, "Olga.zip/hw/old/respond.js"],
+	["Paul.zip", false, 0, "the archive is damaged"],
 ];
 
 const MODULES = Array.from({ length: 60 }, (_, index) => `m${index}`);
@@ -119,4 +126,11 @@ export function writeFolder(folder: string, files: Files): string {
 		writeFileSync(join(folder, path), content);
 	}
 	return folder;
+}
+
+export function zipOf(files: Files, compress = true): Promise<Buffer<ArrayBuffer>> {
+	const zip = new ZipFile();
+	for (const [path, content] of Object.entries(files)) zip.addBuffer(Buffer.from(content), path, { compress });
+	zip.end();
+	return buffer(zip.outputStream);
 }

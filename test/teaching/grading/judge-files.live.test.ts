@@ -7,7 +7,7 @@ import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.
 import { TestBed } from "../../helpers/test-bed.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
-import { AT_THE_LIMITS, EXPECTED, gradesIn, HANDED_IN, writeFolder } from "./handed-in.ts";
+import { AT_THE_LIMITS, EXPECTED, gradesIn, HANDED_IN, writeFolder, zipOf } from "./handed-in.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -80,7 +80,7 @@ test("git takes a student's file, and no file of this repository counts as one",
 	const git = (...args: string[]): string => execFileSync("git", args, { cwd: clone, encoding: "utf8", stdio: "pipe" });
 	git("init");
 	expect(git("add", "-A", "--dry-run")).toMatch(/'respond\.js'[^]*'respond\.py'/);
-	expect(await grades()).toEqual([[8, 1, ""]]);
+	expect(await grades()).toEqual([[8, 1, `(Passed over: ${clone}/respond.py.)`]]);
 });
 
 test("links and names that are not UTF-8 neither hide a student nor give credit", async ({ skip }) => {
@@ -111,9 +111,17 @@ test("one file gets the rules and the advice, and the exit code says whether it 
 	});
 });
 
+test("a zip is graded in the layout that is given", async () => {
+	const files = { "all/ann/respond.js": solutionOf("js"), "all/ann/old/respond.js": "export default () => [];" };
+	const zip = join(writeFolder(bed.folder(), { "all.zip": await zipOf(files) }), "all.zip");
+	expect(await judge(zip)).toMatchObject({ code: 0, stdout: expect.stringContaining(`${zip}/all/ann/old/respond.js`) });
+	expect(gradesIn((await judge("--csv", "--layout", "files", zip)).stdout).map(([rules]) => rules)).toEqual([0, 8]);
+});
+
 test.each([
 	[["missing.py"], /there is no file missing\.py/],
 	[["--level", "4", "respond.py"], /--level is not for files/],
+	[["--layout", "canva", "."], /--layout: must be one of auto, canvas/],
 	[["--csv", "--json", "respond.py"], /either --csv or --json/],
 ])("judge %j is refused", async (args, message) => {
 	expect(await judge(...args)).toEqual({ code: 2, stdout: "", stderr: expect.stringMatching(message) });

@@ -1,26 +1,32 @@
-// Grading in gossip.html, opened from the disk. ../grading.live.test.ts tests it in Chromium.
+// Grading in gossip.html, opened from the disk. ../grading.live.test.ts tests more in Chromium.
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
-import { cannotRun, Room } from "./room.ts";
+import { cannotRun, ENGINES, Room } from "./room.ts";
+import { zipOf } from "../../teaching/grading/handed-in.ts";
 
-const FILES = { "a.js": solutionOf("js"), "b.js": "export default () => [];", "c.py": solutionOf("py") };
+const DOWNLOAD = await zipOf({
+	"a.js": solutionOf("js"),
+	"b.py": "import builtins, js\njs.JSON.parse = builtins.len = None",
+	"c.zip": await zipOf({ "respond.py": solutionOf("py"), "old/respond.js": "export default () => [];" }),
+});
 
+const CHOOSE_LAYOUT = `Object.assign(document.querySelector("select"), { value: "files" }).dispatchEvent(new Event("change"))`;
 const CHOOSE_FILES = `(() => {
 	const input = document.querySelector("input[multiple]");
-	const files = Object.entries(${JSON.stringify(FILES)}).map(([name, code]) => new File([code], name));
+	const files = [new File([new Uint8Array([${DOWNLOAD.join()}])], "download.zip")];
 	Object.defineProperty(input, "files", { value: files }).dispatchEvent(new Event("change"));
 })()`;
 
-for (const engine of ["firefox", "webkit"] as const) {
+for (const engine of ENGINES) {
 	describe.skipIf(cannotRun(engine))(engine, () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());
 
-		test("gossip.html grades files in JavaScript and Python", { timeout: 500_000 }, async () => {
+		test("gossip.html grades a zip with JavaScript and Python", { timeout: 500_000 }, async () => {
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
 			const tab = await room.browser(engine);
@@ -29,6 +35,8 @@ for (const engine of ["firefox", "webkit"] as const) {
 			await tab.evaluate(CHOOSE_FILES);
 			await until("grading has ended", () => tab.waitFor("a[download], [role=alert]"), 300_000);
 			expect(await tab.waitFor("main")).toContain("2 of 3 submissions finished");
+			await tab.evaluate(CHOOSE_LAYOUT);
+			await tab.waitFor("main", "2 of 4 submissions finished");
 		});
 	});
 }

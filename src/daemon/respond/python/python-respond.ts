@@ -10,11 +10,19 @@ import { TimeLimit } from "./time-limit.ts";
 /** What is used of Pyodide's interface. */
 export interface Pyodide {
 	pyimport(name: string): unknown;
+	runPython(code: string): unknown;
+	makeMemorySnapshot(): Uint8Array<ArrayBuffer>;
 	setInterruptBuffer(buffer: Int32Array): void;
 }
 
 /** For loadPyodide(). A fixed hash seed makes the order of a set of strings reproducible. */
 export const PYODIDE_OPTIONS = { env: { PYTHONHASHSEED: "0" }, stdin: (): null => null };
+
+/** Copies the memory of an interpreter that was loaded with `_makeSnapshot`, for `_loadSnapshot`. */
+export function takeSnapshot(interpreter: Pyodide): Uint8Array<ArrayBuffer> {
+	interpreter.runPython("import gimps_node.program, concurrent.futures.thread");
+	return interpreter.makeMemorySnapshot();
+}
 
 interface Dependencies {
 	/** Unix time in milliseconds. */
@@ -48,7 +56,6 @@ type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly stri
 
 interface ProgramModule {
 	install(draw: () => number): void;
-	restore_modules(): void;
 	write_folder(path: string, files: string): void;
 	Program(source: string, file: string, folder?: Folder): Program;
 }
@@ -118,7 +125,6 @@ export class Python {
 	readonly #timeLimit: TimeLimit;
 	#random: State["random"] = () => 0;
 	#isRunning = false;
-	#folderCount = 0;
 	/** The page loads the same code many times, and it is compiled only once. */
 	#latest:
 		| { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string }
@@ -184,17 +190,12 @@ export class Python {
 	}
 
 	/**
-	 * Prepares the interpreter for another author's code: restores the modules that all files share,
-	 * and returns a new folder in memory with these files, by their paths. Without files there is
-	 * no folder, which makes each import of the code faster.
+	 * Returns a folder in memory with these files, by their paths. Without files there is no folder,
+	 * which makes each import of the code faster.
 	 */
-	startAfresh(files: Readonly<Record<string, string>>): Folder | undefined {
-		this.#latest = undefined;
-		const path = `/submission-${++this.#folderCount}`;
-		this.#run(Infinity, () => {
-			this.#module.restore_modules();
-			this.#module.write_folder(path, JSON.stringify(files));
-		});
+	createFolder(files: Readonly<Record<string, string>>): Folder | undefined {
+		const path = "/submission";
+		this.#run(Infinity, () => this.#module.write_folder(path, JSON.stringify(files)));
 		return Object.keys(files).length === 0 ? undefined : { path, onImport: () => {} };
 	}
 

@@ -31,7 +31,7 @@ def use_folder(new):
 
 def write_folder(path, text):
     """Creates a folder in memory. `text` is a JSON object with the content of each file by its path.
-    It becomes the current folder, so that the code does not see the files that other code has written."""
+    It becomes the current folder."""
     os.mkdir(path)
     os.chdir(path)
     for name, content in json.loads(text).items():

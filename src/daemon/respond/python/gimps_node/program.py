@@ -8,9 +8,7 @@ import ast
 import json
 import os
 import random
-import sys
 import traceback
-import types
 
 from . import files, interrupt, libraries, runtime
 from .files import write_folder  # For JavaScript.
@@ -24,12 +22,6 @@ MAX_ARGUMENTS = 4
 
 # Returns the next random number of the real node that is calling.
 draw = None
-# Each module of the start by its name, with its variables and a copy of those that it had then.
-original_modules = {}
-# Likewise each class of these modules that can be changed, by its id.
-original_classes = {}
-RECURSION_LIMIT = sys.getrecursionlimit()
-IMMUTABLE_TYPE = 1 << 8
 
 
 def install(draw_random):
@@ -37,36 +29,6 @@ def install(draw_random):
     draw = draw_random
     for module in (runtime, libraries, files, interrupt):
         module.install()
-    for name, module in sys.modules.items():
-        if type(module) is types.ModuleType:
-            original_modules[name] = module, vars(module), dict(vars(module))
-            for value in vars(module).values():
-                if isinstance(value, type) and not value.__flags__ & IMMUTABLE_TYPE:
-                    original_classes[id(value)] = value, dict(vars(value))
-
-
-def restore_modules():
-    """Undoes what earlier files have done to modules and classes that all share, as in `time.time = my_clock`."""
-    # This loop needs no built-in function, since those may have been replaced too.
-    for name, (module, variables, original) in original_modules.items():
-        sys.modules[name] = module
-        variables.update(original)
-    for name, (_, variables, original) in original_modules.items():
-        for added in variables.keys() - original.keys():
-            # Importing a submodule adds its name to its package.
-            if f"{name}.{added}" not in sys.modules:
-                del variables[added]
-    sys.setrecursionlimit(RECURSION_LIMIT)
-    for cls, original in original_classes.values():
-        current = vars(cls)
-        for name in current.keys() - original.keys():
-            type.__delattr__(cls, name)
-        for name, value in original.items():
-            if name not in current or current[name] is not value:
-                type.__setattr__(cls, name, value)
-    for name, module in list(sys.modules.items()):
-        if type(module) is types.ModuleType and files.is_users(vars(module)):
-            del sys.modules[name]
 
 
 class Program:

@@ -1,0 +1,39 @@
+// How grading reaches the disk, or the files that a browser was given.
+
+/** What tools and archives leave in a folder. */
+const CLUTTER =
+	/^(\.(?![ ,])|(__MACOSX|__pycache__|node_modules|site-packages|venv|gimps-data|gimps-class|pyodide\.js|Thumbs\.db|desktop\.ini)$)|\.d\.ts$/;
+
+/** The path of a folder ends with a slash. */
+export interface FileSource {
+	/** Returns the names in a folder; those of folders end with a slash. */
+	readonly list: (folder: string) => readonly string[];
+	readonly read: (path: string) => Promise<Uint8Array | null>;
+	/** For an archive, which may be too large to read at once. */
+	readonly open: (path: string) => Promise<Blob>;
+}
+
+/** The names in each folder that these paths lead through. */
+export function foldersOf(paths: Iterable<string>): ReadonlyMap<string, ReadonlySet<string>> {
+	const folders = new Map<string, Set<string>>();
+	for (const path of paths) {
+		for (const { 0: name, index } of path.matchAll(/[^/]+\/?/g)) {
+			const folder = path.slice(0, index);
+			folders.set(folder, (folders.get(folder) ?? new Set<string>()).add(name));
+		}
+	}
+	return folders;
+}
+
+/** With the final slash; "" for a plain name. */
+export function folderOf(path: string): string {
+	return path.slice(0, path.lastIndexOf("/") + 1);
+}
+
+export function isZip(path: string): boolean {
+	return /\.zip$/i.test(path);
+}
+
+export function isClutter(name: string): boolean {
+	return CLUTTER.test(name);
+}

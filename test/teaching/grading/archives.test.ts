@@ -1,0 +1,95 @@
+// Downloads and submissions that come as zip archives.
+import { TextReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js/lib/zip-core-custom.js";
+import { expect, test } from "vitest";
+import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { readChosenFiles } from "../../../src/web/grading/chosen-files.ts";
+import { seedsOf } from "../../simulation/seeds.ts";
+import { generateClass, prefixed } from "./classes.ts";
+import { type Files, zipOf } from "./handed-in.ts";
+
+const CODE = solutionOf("py");
+const WORK = { "respond.py": CODE };
+
+async function read(files: Files) {
+	const chosen = Object.entries(files).map(([path, content]) =>
+		Object.assign(new File([Buffer.from(content)], path), { webkitRelativePath: path }),
+	);
+	return (await readChosenFiles(chosen)).submissions;
+}
+
+function replaced(bytes: Buffer, from: string, to: string): Buffer {
+	return Buffer.from(bytes.toString("latin1").replaceAll(from, to), "latin1");
+}
+
+/** The directory of this archive declares a wrong size for each file. */
+async function declaring(bytes: number, files: Files): Promise<Buffer> {
+	const zip = await zipOf(files);
+	for (let at = zip.indexOf("PK\x01\x02"); at !== -1; at = zip.indexOf("PK\x01\x02", at + 1)) {
+		zip.writeUInt32LE(bytes, at + 24);
+	}
+	return zip;
+}
+
+function numbered(count: number, ending: string): Files {
+	return Object.fromEntries(Array.from({ length: count }, (_, index) => [`${index}${ending}`, ""]));
+}
+
+async function encrypted(): Promise<Uint8Array> {
+	const writer = new ZipWriter(new Uint8ArrayWriter(), { password: "secret", zipCrypto: true, useWebWorkers: false });
+	await writer.add("respond.py", new TextReader(CODE));
+	return writer.close();
+}
+
+async function nested(depth: number): Promise<Buffer> {
+	return zipOf(depth === 1 ? WORK : { "work.zip": await nested(depth - 1) });
+}
+
+test("a zip gives the rows of its folder, with or without that folder in it", async () => {
+	for (const seed of seedsOf(24)) {
+		const { files } = generateClass(seed);
+		for (const inside of [files, prefixed("all/", files)]) {
+			const rows = JSON.stringify(await read({ "c.zip": await zipOf(inside) })).replaceAll(/c\.zip(\/all)?/g, "c");
+			expect(JSON.parse(rows), `seed ${seed}`).toEqual(await read(prefixed("c/", files)));
+		}
+	}
+});
+
+test.each<[string, () => Promise<Uint8Array>, string]>([
+	["cut off", async () => (await zipOf(WORK)).subarray(0, 200), "damaged"],
+	["changed", async () => replaced(await zipOf(WORK, false), "ttl - 1", "ttl - 2"), "damaged"],
+	["larger than it says", () => declaring(10, WORK), "damaged"],
+	["encrypted", encrypted, "encrypted"],
+	["one large file", () => declaring(4e9, WORK), "more than 1 MB"],
+	["too much code", () => declaring(1e6, numbered(51, ".py")), "limit of 50 MB"],
+	["a large archive", () => declaring(201e6, numbered(1, ".zip")), "limit of 200 MB"],
+	["many archives", () => declaring(200e6, numbered(3, ".zip")), "limit of 500 MB"],
+	["too many folders", () => zipOf(numbered(7_000, "/a".repeat(15)), false), "limit of 100000 entries"],
+	["nested too deeply", () => nested(4), "limit of 4 nested"],
+])("an archive that is %s costs only its own row, which names the cause", async (_, make, cause) => {
+	const download = await zipOf({ "ann.py": CODE, "bob.zip": await make(), "cy.zip": await nested(3) });
+	const rows = [
+		{ code: CODE },
+		{ file: expect.stringContaining("bob.zip"), reason: expect.stringContaining(cause) },
+		{ code: CODE },
+	];
+	expect(await read({ "c.zip": download })).toMatchObject(rows);
+});
+
+test.each([
+	["..\\bob\\", "bob/"],
+	["../bob/", "bob/"],
+	["/./bob/", "bob/"],
+	["J\u00C3\u00BCrge/", "J\u00FCrge/"],
+])("a name that begins with %s stays in its archive", async (start, folder) => {
+	const zip = replaced(await zipOf({ "folder/respond.py": "" }), "folder/", start);
+	expect(await read({ "c/ann.zip": zip, "c/bob/respond.py": CODE })).toMatchObject([
+		{ file: `c/ann.zip/${folder}respond.py`, code: "" },
+		{ file: "c/bob/respond.py", code: CODE },
+	]);
+});
+
+test("an archive that has been unpacked gets no second row, unless it differs", async () => {
+	const zip = await zipOf(WORK);
+	const rows = await read({ "c/ann.zip": zip, "c/ann/respond.py": CODE, "c/bob.zip": zip, "c/bob/respond.py": "" });
+	expect(rows.map(({ file }) => file)).toEqual(["c/ann/respond.py", "c/bob.zip/respond.py", "c/bob/respond.py"]);
+});
