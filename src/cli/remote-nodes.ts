@@ -4,7 +4,7 @@ import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { fieldsOf, textOf } from "../common/schema.ts";
 import { CommandError } from "../platform/shutdown.ts";
-import type { Password } from "../daemon/config/password.ts";
+import type { Password } from "../common/password.ts";
 
 /**
  * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still

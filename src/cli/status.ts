@@ -5,8 +5,9 @@
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
+import type { Password } from "../common/password.ts";
 import { type Config, optionGroup, UsageError } from "../daemon/config/reading.ts";
-import { type Password, PASSWORD_OPTION } from "../daemon/config/password.ts";
+import { PASSWORD_OPTION } from "../daemon/config/password.ts";
 import { httpRoot, integer } from "../daemon/config/values.ts";
 import { hasChannel } from "../daemon/control/channel.ts";
 import { fieldsOf } from "../common/schema.ts";

@@ -8,7 +8,7 @@ import { createServer, type IncomingMessage, type Server, type ServerResponse } 
 import { type AddressInfo, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { isLoopback } from "../../common/address.ts";
-import type { Password } from "../config/password.ts";
+import type { Password } from "../../common/password.ts";
 import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
 import { refuseSharedPort, urlOf } from "./server-url.ts";
 

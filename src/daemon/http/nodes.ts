@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
 import { type Fields, fieldsOf, listOf } from "../../common/schema.ts";
-import type { Password } from "../config/password.ts";
+import type { Password } from "../../common/password.ts";
 
 export interface NodeAddress {
 	/** URL of the node's HTTP server, such as http://127.0.0.1:9001. */

@@ -5,7 +5,7 @@ import { createHash, timingSafeEqual } from "node:crypto";
 import { isLoopback, parseHost, sourceOf } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { TokenBucket } from "../../common/token-bucket.ts";
-import type { Password } from "../config/password.ts";
+import type { Password } from "../../common/password.ts";
 
 export const SECONDS_PER_GUESS = 5;
 const GUESSES = { burst: 10, perSecond: 1 / SECONDS_PER_GUESS };

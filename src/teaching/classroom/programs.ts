@@ -12,7 +12,7 @@ import type { LinkEvent } from "./messages.ts";
 import { explainUnreachable, startProgram, waitUntilListening } from "./program-process.ts";
 import type { ObservedNode } from "./observed-node.ts";
 import { Relay } from "./relay.ts";
-import type { Password } from "../../daemon/config/password.ts";
+import type { Password } from "../../common/password.ts";
 
 /**
  * The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the

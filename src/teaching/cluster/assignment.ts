@@ -17,7 +17,7 @@ import { Grader } from "../grading/grader.ts";
 import type { RespondReport } from "../../daemon/respond/assignment-node.ts";
 import type { Cluster } from "./cluster.ts";
 import { addressOf } from "./conditions.ts";
-import type { Password } from "../../daemon/config/password.ts";
+import type { Password } from "../../common/password.ts";
 
 const WATCH_INTERVAL_MS = 500;
 const MAX_ERRORS = 5;

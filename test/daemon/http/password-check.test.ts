@@ -1,6 +1,6 @@
 // How guessing the password is slowed.
 import { expect, test } from "vitest";
-import { Password } from "../../../src/daemon/config/password.ts";
+import { Password } from "../../../src/common/password.ts";
 import { PasswordCheck } from "../../../src/daemon/http/password-check.ts";
 
 const basic = (password: string): string => `Basic ${btoa(`:${password}`)}`;

@@ -1,0 +1,29 @@
+// The password of the page and the HTTP API. An empty one is an error, so that a secret which failed
+// to arrive cannot leave the page open.
+
+/** Fits into the headers of any server and proxy. */
+const MAX_CHARACTERS = 1_000;
+
+/** The text is in a private field, so that printing or logging a config does not show it. */
+export class Password {
+	readonly #text: string;
+
+	/** Surrounding white space does not count. The error for a bad text does not quote it. */
+	constructor(text: string) {
+		this.#text = text.trim().normalize();
+		if (this.#text === "") throw new Error("must hold a password (it is empty)");
+		if (/\p{Cc}/u.test(this.#text) || this.#text.length > MAX_CHARACTERS) {
+			throw new Error(`must hold a password of one line, with at most ${MAX_CHARACTERS} characters`);
+		}
+	}
+
+	get text(): string {
+		return this.#text;
+	}
+
+	/** For a request with HTTP Basic authentication. */
+	get headers(): Readonly<Record<string, string>> {
+		const bytes = new TextEncoder().encode(`gimps:${this.#text}`);
+		return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` };
+	}
+}
