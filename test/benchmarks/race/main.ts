@@ -5,12 +5,13 @@
 // Each program starts alone. Then all stay alive on the same cores, and take short turns through
 // SIGSTOP and SIGCONT, so that a change of the machine's speed affects all alike.
 //
-//   --only tf,prp,cores,p-1   the kinds of work; cores: several workers, and several threads. Default: all
+//   --only tf,prp,cores,p-1   the kinds of work; cores: several workers, and several threads (workers: only
+//                             the former). Default: all
 //   --exponents P,P           the exponents for tf, prp and cores
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
 //   --avx2                    restricts all programs to AVX2 and FMA
-//   --untuned                 clones use their default shapes; RIVAL:untuned does that for one of them
+//   --untuned                 default transforms, and no large pages for mprime; RIVAL:untuned for one
 //   --processor-time          for a busy machine; implies --untuned, and leaves out cores
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { availableParallelism, cpus, tmpdir } from "node:os";
@@ -61,7 +62,7 @@ async function main(): Promise<void> {
 	if (!(Number(options.rounds) >= 1 && Number(options.seconds) > 0)) {
 		throw new Error("--rounds and --seconds take positive numbers");
 	}
-	const kinds = options.only.split(",").filter((kind) => kind !== "cores" || !isBusy);
+	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || !isBusy);
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
 	console.log(`Seconds of ${isBusy ? "processor" : "wall"} time for the whole work.\n`);

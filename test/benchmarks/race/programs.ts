@@ -1,12 +1,13 @@
 // How mprime, or a clone of this repository, is started on a piece of work. Both then print their
 // progress in mprime's format.
-import { existsSync, statSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { availableParallelism } from "node:os";
+import { dirname, join } from "node:path";
 import type { Work } from "./work.ts";
 
 export interface Settings {
 	readonly avx2: boolean;
-	/** Whether a clone measures its lengths and shapes first, as it does before a long test. */
+	/** Whether a clone measures its lengths and shapes first, and whether mprime is at its best. */
 	readonly tunes: boolean;
 }
 
@@ -27,7 +28,22 @@ export function commandFor(path: string, work: Work, folder: string, settings: S
 	writeFileSync(join(folder, "prime.txt"), mprimeSettings(work, settings));
 	const sections = work.exponents.map((exponent, i) => `[Worker #${i + 1}]\n${assignment(exponent, work)}\n`);
 	writeFileSync(join(folder, "worktodo.txt"), sections.join(""));
-	return [path, "-d", `-W${folder}`];
+	const command = [path, "-d", `-W${folder}`];
+	if (!settings.tunes) return command;
+	copyBenchmarks(join(dirname(path), "gwnum.txt"), folder);
+	// mprime's own large pages must be reserved by root. This gives it transparent ones, as we have.
+	return ["env", "GLIBC_TUNABLES=glibc.malloc.hugetlb=1", ...command];
+}
+
+/** mprime chooses its transforms by this file. The two settings select its results with all cores busy. */
+function copyBenchmarks(file: string, folder: string): void {
+	if (!existsSync(file)) {
+		throw new Error(
+			`${file} is missing: run mprime's Options/Benchmark with all FFT implementations and a worker on each core, or add --untuned`,
+		);
+	}
+	const cores = availableParallelism();
+	writeFileSync(join(folder, "gwnum.txt"), `BenchCores=${cores}\nBenchWorkers=${cores}\n${readFileSync(file, "utf8")}`);
 }
 
 function assignment(exponent: number, { search }: Work): string {
