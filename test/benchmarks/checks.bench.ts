@@ -12,11 +12,13 @@ const exponent = Number(process.argv[2] ?? 160_000_103);
 const clone = resolve(process.argv[3] ?? join(import.meta.dirname, "../.."));
 const load = (path: string) => import(pathToFileURL(join(clone, path)).href);
 const { ProbablePrime } = await load("src/engine/sequence/prp.ts");
+const { gerbiczBlockLength } = await load("src/engine/sequence/gerbicz.ts");
 const { ResidueStore, proofPoints } = await load("src/engine/proof/residue-store.ts");
 const { SaveStore } = await load("src/engine/saves/saves.ts");
 const { createSquarer } = await load("test/engine/squaring/create-squarer.ts");
 
 const SQUARINGS = 8;
+const BLOCKS = 5;
 const SQUARINGS_PER_CHECK = 1e6;
 const SECONDS_PER_SAVE = 1_800;
 
@@ -31,7 +33,7 @@ const folder = mkdtempSync(join(tmpdir(), "cost-"));
 const squarer = createSquarer(exponent);
 // A residue whose bits are all in use, as they are after the first 30 squarings.
 const start = { iteration: 0, shift: 0, residue: randomFillSync(new Uint8Array(Math.ceil(exponent / 8))).fill(0, -1) };
-const gerbicz = { block: 4, product: start.residue, checkDue: false };
+const gerbicz = { block: 2, product: start.residue, checkDue: false };
 const residues = new ResidueStore({ folder, exponent, power: 10, resumedAt: 0, onWarning: console.error });
 residues.nextIteration = (iteration: number) => (iteration < 1 ? 1 : Infinity);
 const { withChecksum = (point: object) => point } = await load("src/engine/checksums.ts").catch(() => ({}));
@@ -43,7 +45,7 @@ const save = () => store.write({ iterations: exponent, state: sequence.state(), 
 
 const storing = await seconds(() => sequence.advance(1));
 const saving = await seconds(save);
-sequence.advance(3);
+sequence.advance(1);
 // The save in the middle of a check is the one that needs the most memory.
 let savingInCheck = 0;
 const checking = await seconds(async () => {
@@ -51,6 +53,16 @@ const checking = await seconds(async () => {
 	if (!passed) throw new Error("the check has failed");
 });
 const squaring = (await seconds(() => squarer.square(SQUARINGS))) / SQUARINGS;
+const peakMb = Math.round((process.resourceUsage().maxRSS * 1024) / 1e6);
+// Without its squarings, a block is only its multiplication. The first block is not typical.
+const longBlocks = new ProbablePrime({
+	squarer,
+	iterations: exponent,
+	resume: { ...resume, gerbicz: { ...gerbicz, block: 1_000 } },
+});
+squarer.square = () => {};
+longBlocks.advance(1_000);
+const multiplying = (await seconds(() => longBlocks.advance(BLOCKS * 1_000))) / BLOCKS;
 squarer.close();
 rmSync(folder, { recursive: true });
 
@@ -59,4 +71,6 @@ const testSeconds = exponent * squaring;
 const share =
 	(costs.storing * proofPoints(exponent, 10).length + (costs.checking * exponent) / SQUARINGS_PER_CHECK) / testSeconds +
 	costs.saving / SECONDS_PER_SAVE;
-console.log({ squaring, ...costs, share, peakMb: Math.round((process.resourceUsage().maxRSS * 1024) / 1e6) });
+const block = gerbiczBlockLength(exponent);
+const shareOfBlocks = multiplying / squaring / block + block / SQUARINGS_PER_CHECK;
+console.log({ squaring, ...costs, share, multiplying, shareOfBlocks, peakMb });

@@ -31,10 +31,12 @@ import { shiftAfter, type Unshifted, unshifted } from "./shifts.ts";
 const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
  * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That
- * minimizes the overhead: S / L multiplications that each take as long as 12 squarings, plus a
+ * minimizes the overhead: S / L multiplications that each take as long as 3 squarings, plus a
  * check that takes as long as 1.5 L.
  */
-const BLOCK_COST_RATIO = 12 / 1.5;
+const BLOCK_COST_RATIO = 3 / 1.5;
+/** The same if each multiplication converts its residues, as in lanes, and in the saves of 1.3.0. */
+export const CONVERTING_COST_RATIO: number = 12 / 1.5;
 /**
  * A check pauses whenever it has squared this many bits in total, which typically takes less than a
  * tenth of a second.
@@ -49,7 +51,8 @@ export abstract class GerbiczSequence extends Sequence {
 	protected blockLength: number;
 	/** The block length in the save from which the sequence was resumed. */
 	readonly #savedBlockLength: number | undefined;
-	#product: Digits;
+	/** Undefined while the squarer holds it, which is from the first block until the check. */
+	#product: Digits | undefined;
 	/**
 	 * True at the end of a block that must be checked. Its residue is then not in #product, which is
 	 * d(k-1) in the equation above.
@@ -115,6 +118,7 @@ export abstract class GerbiczSequence extends Sequence {
 	/** Afterwards the sequence continues from exactly the bytes that were checked. */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
+		this.#product = this.#savedProduct();
 		this.#pointUnderCheck = point;
 		try {
 			if (this.#hasOldFinal) {
@@ -150,7 +154,7 @@ export abstract class GerbiczSequence extends Sequence {
 			iteration === undefined
 				? this.#begunCheck
 				: withChecksum({ iteration, shift: 0, residue: this.squarer.readBytes() });
-		const product = this.squarer.bytesOf(this.#product);
+		const product = this.squarer.bytesOf(this.#savedProduct());
 		const gerbicz = { block: this.blockLength, product, checkDue: this.#isCheckDue, final: this.#final, checking };
 		return { ...super.state(), gerbicz };
 	}
@@ -163,7 +167,7 @@ export abstract class GerbiczSequence extends Sequence {
 	override assertCountersAgree(): void {
 		super.assertCountersAgree();
 		// The equation reveals a wrong block length, but only if the block ever ends.
-		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations));
+		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations, CONVERTING_COST_RATIO));
 		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
 		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
 			const isInSave = hasMissedFinal || this.blockLength === this.#savedBlockLength;
@@ -215,7 +219,7 @@ export abstract class GerbiczSequence extends Sequence {
 		this.#multiplyBy(this.verified.residue);
 		const expected = this.#digest();
 		// The left side: d(k) = d(k-1) * the current residue.
-		squarer.restore(this.#product);
+		squarer.restore(this.#savedProduct());
 		this.#multiplyBy(point.residue);
 		// After an error that produces zero, all further residues are zero and satisfy the equation.
 		// A power of 3 is never zero.
@@ -227,7 +231,7 @@ export abstract class GerbiczSequence extends Sequence {
 	/** This takes minutes at record size, so a save in between has the value so far. */
 	async #squareProduct(pause: Pause): Promise<void> {
 		let done = this.#begunCheck?.iteration ?? 0;
-		if (this.#begunCheck === undefined) this.beginCheck(this.#product);
+		if (this.#begunCheck === undefined) this.beginCheck(this.#savedProduct());
 		else this.squarer.load(this.#begunCheck.residue);
 		this.#begunCheck = undefined;
 		const step = Math.max(1, Math.floor(CHECK_STEP_BITS / this.exponent));
@@ -250,17 +254,22 @@ export abstract class GerbiczSequence extends Sequence {
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;
 		this.#isCheckDue =
-			done >= this.blockLength ** 2 / BLOCK_COST_RATIO ||
+			done >= Math.min(this.blockLength ** 2 / BLOCK_COST_RATIO, MAX_UNCHECKED_SQUARINGS) ||
 			this.iteration >= this.iterations ||
 			this.verified.checksum === undefined;
-		if (!this.#isCheckDue) this.#multiplyIntoProduct();
+		if (this.#isCheckDue) return;
+		this.#handOverProduct();
+		this.squarer.multiplyIntoProduct();
 	}
 
-	#multiplyIntoProduct(): void {
-		const current = this.squarer.save();
-		this.squarer.multiply(this.#product);
-		this.#product = this.squarer.save(this.#product);
-		this.squarer.restore(current);
+	/** This is a separate method so that the digits can be freed when it returns. */
+	#handOverProduct(): void {
+		if (this.#product !== undefined) this.squarer.restoreProduct(this.#product);
+		this.#product = undefined;
+	}
+
+	#savedProduct(): Digits {
+		return this.#product ?? this.squarer.saveProduct();
 	}
 
 	/** This is a separate method so that the converted residue can be freed when it returns. */
@@ -279,6 +288,6 @@ export abstract class GerbiczSequence extends Sequence {
 }
 
 /** The best block length L for a sequence with this many squarings. */
-export function gerbiczBlockLength(iterations: number): number {
-	return Math.max(2, Math.ceil(Math.sqrt(BLOCK_COST_RATIO * Math.min(iterations, MAX_UNCHECKED_SQUARINGS))));
+export function gerbiczBlockLength(iterations: number, costRatio: number = BLOCK_COST_RATIO): number {
+	return Math.max(2, Math.ceil(Math.sqrt(costRatio * Math.min(iterations, MAX_UNCHECKED_SQUARINGS))));
 }

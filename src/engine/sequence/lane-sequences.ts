@@ -15,7 +15,7 @@ import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
 import type { Digits } from "../squaring/squarer.ts";
 import type { LaneSquarer } from "../squaring/transform-squarer.ts";
-import { gerbiczBlockLength } from "./gerbicz.ts";
+import { CONVERTING_COST_RATIO, gerbiczBlockLength } from "./gerbicz.ts";
 import { fullTestIterations } from "../limits.ts";
 import { firstPoint } from "./sequence.ts";
 import { randomShift, shiftAfter, shiftsAgree } from "./shifts.ts";
@@ -49,7 +49,9 @@ export class LaneSequences {
 		this.#shifts = this.#starts.map(({ shift }) => shift);
 		squarer.load(this.#starts.map(({ residue }) => residue));
 		this.#blockLength =
-			kind === "LL" ? Number.POSITIVE_INFINITY : gerbiczBlockLength(Math.max(...this.#iterationCounts));
+			kind === "LL"
+				? Number.POSITIVE_INFINITY
+				: gerbiczBlockLength(Math.max(...this.#iterationCounts), CONVERTING_COST_RATIO);
 		this.#products = squarer.readWords();
 		this.#previousProducts = this.#products;
 	}

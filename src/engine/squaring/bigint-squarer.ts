@@ -19,6 +19,7 @@ export class BigIntSquarer implements Squarer {
 	readonly #isMersenne: boolean;
 	readonly #slots: bigint[] = [];
 	#residue = 0n;
+	#product = 0n;
 
 	/** `modulus` defaults to 2^exponent - 1. squareMinusTwo() works only with that default. */
 	constructor(exponent: number, slots = 0, modulus?: bigint) {
@@ -80,6 +81,18 @@ export class BigIntSquarer implements Squarer {
 
 	multiply(digits: Digits): void {
 		this.#residue = this.#reduce(this.#residue * digitsToBigInt(digits));
+	}
+
+	restoreProduct(digits: Digits): void {
+		this.#product = digitsToBigInt(digits);
+	}
+
+	multiplyIntoProduct(): void {
+		this.#product = this.#reduce(this.#residue * this.#product);
+	}
+
+	saveProduct(): Digits {
+		return this.digitsOf(this.#product);
 	}
 
 	keep(slot: number): void {

@@ -49,11 +49,8 @@ export interface Squarer {
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;
-	/**
-	 * Returns a copy of x; with a transform this is much faster than read(). It may overwrite
-	 * `reusable`, an earlier copy, to avoid an allocation.
-	 */
-	save(reusable?: Digits): Digits;
+	/** Returns a copy of x; with a transform this is much faster than read(). */
+	save(): Digits;
 	restore(digits: Digits): void;
 	/** Converts another residue without changing x. This is fast for small numbers. */
 	digitsOf(residue: Residue): Digits;
@@ -71,6 +68,12 @@ export interface Squarer {
 	squareMinusTwo(count: number, shift: number): number;
 	/** x := x * y. */
 	multiply(digits: Digits): void;
+	/** Sets a second value, the running product. multiply() may overwrite it. */
+	restoreProduct(digits: Digits): void;
+	/** Multiplies the running product by x, and leaves x as it is. */
+	multiplyIntoProduct(): void;
+	/** Returns a copy of the running product. */
+	saveProduct(): Digits;
 	/** The number of slots. */
 	readonly slots: number;
 	/** Stores x in a slot. */

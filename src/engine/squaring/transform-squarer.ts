@@ -26,6 +26,8 @@ const PIECE_BYTES = 2 ** 22;
 export class TransformSquarer extends Transform implements Squarer {
 	readonly exponent: number;
 	readonly kernel: KernelName;
+	/** Room for a copy of x. It is freed whenever a conversion needs memory. */
+	#spare: Float64Array | undefined;
 
 	constructor({ exponent, ...settings }: TransformOptions) {
 		super({ ...settings, exponents: [exponent] });
@@ -53,9 +55,9 @@ export class TransformSquarer extends Transform implements Squarer {
 		return this.bytesOf(this.save());
 	}
 
-	save(reusable?: Digits): Digits {
+	save(): Digits {
 		this.#freeTemporaries();
-		return this.readWords(reusable && [reusable])[0]!;
+		return this.readWords()[0]!;
 	}
 
 	restore(digits: Digits): void {
@@ -80,6 +82,20 @@ export class TransformSquarer extends Transform implements Squarer {
 		this.multiplyByWords([digits]);
 	}
 
+	restoreProduct(digits: Digits): void {
+		this.loadWords([digits], "multiplier");
+	}
+
+	multiplyIntoProduct(): void {
+		if (this.#spare === undefined) this.#freeTemporaries();
+		this.#spare = this.multiplyIntoMultiplier(this.#spare);
+	}
+
+	saveProduct(): Digits {
+		this.#freeTemporaries();
+		return this.readWords("multiplier")[0]!;
+	}
+
 	override close(): void {
 		super.close();
 		this.#freeTemporaries();
@@ -102,6 +118,7 @@ export class TransformSquarer extends Transform implements Squarer {
 	 * once.
 	 */
 	#freeTemporaries(): void {
+		this.#spare = undefined;
 		if (this.exponent >= MIN_EXPONENT_FOR_GC) collectGarbage();
 	}
 }

@@ -38,15 +38,17 @@ export class MatrixWords {
 		});
 	}
 
-	/** Fills the arrays from the matrix that the kernel is squaring. */
-	read(residues: readonly Int32Array[]): void {
-		const { functions, fields } = this.#kernel;
-		for (let group = 0; group < this.#shape.groups; group++) {
-			functions.readGroup(group);
-			this.#copyGroup(fields.main, group, residues, "fromMatrix");
-			// readGroup() has undone the FFT of this group in place, so it must be done again.
-			functions.loadGroup(group);
-		}
+	/** Fills the arrays from the matrix at this address. */
+	read(matrix: number, residues: readonly Int32Array[]): void {
+		const { functions } = this.#kernel;
+		this.#kernel.withFields({ main: matrix }, () => {
+			for (let group = 0; group < this.#shape.groups; group++) {
+				functions.readGroup(group);
+				this.#copyGroup(matrix, group, residues, "fromMatrix");
+				// readGroup() has undone the FFT of this group in place, so it must be done again.
+				functions.loadGroup(group);
+			}
+		});
 	}
 
 	#copyGroup(

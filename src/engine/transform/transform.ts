@@ -36,6 +36,9 @@ export interface TransformSettings extends LayoutOptions {
 	readonly kernel: KernelName | LaneKernelName;
 }
 
+/** The current residue, or the one by which it is multiplied. */
+type Matrix = "main" | "multiplier";
+
 export class Transform {
 	/** The number of words of a residue. */
 	readonly transformLength: number;
@@ -75,16 +78,19 @@ export class Transform {
 		this.#team = threads === 1 ? undefined : new Team(code, memory, helperFields);
 	}
 
-	/** Returns the words of each current residue, in the given arrays or in new ones. */
-	readWords(
-		residues: Int32Array[] = this.#settings.exponents.map(() => new Int32Array(this.transformLength)),
-	): Int32Array[] {
-		this.#words.read(residues);
+	/** Returns the words of each residue. */
+	readWords(matrix: Matrix = "main"): Int32Array[] {
+		const residues = this.#settings.exponents.map(() => new Int32Array(this.transformLength));
+		this.#words.read(this.#layout[matrix], residues);
 		return residues;
 	}
 
-	loadWords(residues: readonly Int32Array[]): void {
-		this.#writeWords(this.#layout.main, residues);
+	loadWords(residues: readonly Int32Array[], matrix: Matrix = "main"): void {
+		const haveRightLength = residues.every((words) => words.length === this.transformLength);
+		if (residues.length !== this.#settings.exponents.length || !haveRightLength) {
+			throw new RangeError("the words do not fit this transform");
+		}
+		this.#words.write(this.#layout[matrix], residues);
 	}
 
 	square(count: number): void {
@@ -116,17 +122,28 @@ export class Transform {
 	}
 
 	multiplyByWords(multipliers: readonly Int32Array[]): void {
-		const { multiplier } = this.#layout;
-		this.#writeWords(multiplier, multipliers);
-		this.#kernel.prepareMultiplier(multiplier);
-		this.#iterate(1, OPERATION.multiply, multiplier);
+		this.loadWords(multipliers, "multiplier");
+		this.#multiply();
+	}
+
+	/**
+	 * Multiplies the multiplier by the current residue, which waits in `spare` meanwhile. That is much
+	 * faster than converting both to words and back. Returns the spare array, for the next call.
+	 */
+	protected multiplyIntoMultiplier(spare: Float64Array | undefined): Float64Array {
+		const main = this.#matrixAt(this.#layout.main);
+		spare ??= new Float64Array(main.length);
+		spare.set(main);
+		this.#multiply();
+		this.#matrixAt(this.#layout.multiplier).set(main);
+		main.set(spare);
+		return spare;
 	}
 
 	/** Stores the current residue in a slot. */
 	keep(slot: Slot): void {
-		const doubles = this.#layout.slotBytes / Float64Array.BYTES_PER_ELEMENT;
 		const address = this.#slotAddress(slot);
-		this.#doublesAt(address, doubles).set(this.#doublesAt(this.#layout.main, doubles));
+		this.#matrixAt(address).set(this.#matrixAt(this.#layout.main));
 		this.#kernel.prepareMultiplier(address);
 	}
 
@@ -236,12 +253,14 @@ export class Transform {
 		for (let item = first; item < end; item++) runItem(item);
 	}
 
-	#writeWords(address: number, residues: readonly Int32Array[]): void {
-		const haveRightLength = residues.every((words) => words.length === this.transformLength);
-		if (residues.length !== this.#settings.exponents.length || !haveRightLength) {
-			throw new RangeError("the words do not fit this transform");
-		}
-		this.#words.write(address, residues);
+	#multiply(): void {
+		const { multiplier } = this.#layout;
+		this.#kernel.prepareMultiplier(multiplier);
+		this.#iterate(1, OPERATION.multiply, multiplier);
+	}
+
+	#matrixAt(address: number): Float64Array {
+		return this.#doublesAt(address, this.#layout.slotBytes / Float64Array.BYTES_PER_ELEMENT);
 	}
 
 	#slotAddress(slot: Slot): number {

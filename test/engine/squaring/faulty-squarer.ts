@@ -42,8 +42,8 @@ export class FaultySquarer implements Squarer {
 	readBytes(): Uint8Array {
 		return this.#inner.readBytes();
 	}
-	save(reusable?: Digits): Digits {
-		return this.#inner.save(reusable);
+	save(): Digits {
+		return this.#inner.save();
 	}
 	restore(digits: Digits): void {
 		this.#inner.restore(digits);
@@ -56,6 +56,15 @@ export class FaultySquarer implements Squarer {
 	}
 	multiply(digits: Digits): void {
 		this.#inner.multiply(digits);
+	}
+	restoreProduct(digits: Digits): void {
+		this.#inner.restoreProduct(digits);
+	}
+	multiplyIntoProduct(): void {
+		this.#inner.multiplyIntoProduct();
+	}
+	saveProduct(): Digits {
+		return this.#inner.saveProduct();
 	}
 	get slots(): number {
 		return this.#inner.slots;

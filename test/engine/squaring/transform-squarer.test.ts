@@ -2,6 +2,7 @@
 // lengths and shapes, and the self-check.
 import { readFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { largestExponent, supportedLength, lengthFor, nextLength } from "../../../src/engine/squaring/lengths.ts";
@@ -92,6 +93,22 @@ test("the shortest length that suffices is chosen", () => {
 	}
 	expect(() => lengthFor(2 * MAX_TRANSFORM_EXPONENT)).toThrow(RangeError);
 	expect(nextLength(lengthFor(MAX_TRANSFORM_EXPONENT, "wasm-128"))).toBeLessThan(MAX_LENGTH);
+});
+
+test.each(availableKernels())("%s keeps a running product beside the residue, also across a copy", (kernel) => {
+	const squarers = [createSquarer(20_011, { kernel }), new BigIntSquarer(20_011)];
+	const [actual, expected] = squarers.map((squarer) => {
+		squarer.load(3n);
+		squarer.restoreProduct(squarer.digitsOf(5n));
+		return [1, 3].map((blocks) => {
+			for (let block = 0; block < blocks; block++) {
+				squarer.square(20);
+				squarer.multiplyIntoProduct();
+			}
+			return { product: [...squarer.bytesOf(squarer.saveProduct())], residue: squarer.read() };
+		});
+	});
+	expect(actual).toEqual(expected);
 });
 
 test("a number that is not a residue is refused", () => {
