@@ -134,7 +134,7 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 }
 
 /** Below this size huge pages gain nothing. */
-const MIN_HUGE_PAGES_BYTES = 2 ** 26;
+const MIN_HUGE_PAGES_BYTES = 2 ** 24;
 const MADV_HUGEPAGE = 14;
 
 /**

@@ -19,6 +19,8 @@ interface Preferences {
 	/** Those are fastest with narrow groups of this many columns, and at most this many row stages. */
 	readonly uncachedGroupColumns: number;
 	readonly maxUncachedRowStages: number;
+	/** Overrides the other rules for long transforms, so that a group of columns stays small. */
+	readonly longRows?: readonly { readonly fromLength: number; readonly stages: number }[];
 	/** This many stages are left for the columns, provided that the rows get their minimum. */
 	readonly columnStages: number;
 	readonly minRowStages: { readonly withOddStage: number; readonly without: number };
@@ -42,6 +44,10 @@ const PREFERENCES: Readonly<Record<"avx512" | "avx2" | "webAssembly", Preference
 		maxCachedLength: 2 ** 20,
 		uncachedGroupColumns: NARROW_GROUP_BYTES / COLUMN_BYTES.avx2,
 		maxUncachedRowStages: 6,
+		longRows: [
+			{ fromLength: 3 * 2 ** 20, stages: 6 },
+			{ fromLength: 16 * 2 ** 20, stages: 7 },
+		],
 		columnStages: 2,
 		minRowStages: { withOddStage: 5, without: 4 },
 		separatesOddStages: (length) => length > 2 ** 15,
@@ -79,15 +85,20 @@ export function defaultShape(
 ): Shape {
 	const preferences = preferencesOf(kernel);
 	const fitsCache = length <= preferences.maxCachedLength;
+	// A product of polynomials needs memory for whole rows, so those stay short.
+	const longRows = isForPolynomials
+		? undefined
+		: preferences.longRows?.findLast(({ fromLength }) => length >= fromLength);
 	const groups = threads === 1 ? 1 : 2 ** Math.ceil(Math.log2(GROUPS_PER_THREAD * threads));
 	const penalty = (shape: Shape): number => {
 		const missingRows = isForPolynomials ? Math.max(0, POLYNOMIAL_ROWS - shape.rows) : 0;
 		const hasWrongOddStages = hasSeparateOddStages(shape) !== preferences.separatesOddStages(length, fitsCache);
+		const rowStages = longRows?.stages ?? bestRowStages(shape, preferences, fitsCache);
 		const bestGroupColumns = fitsCache ? shape.columns / groups : preferences.uncachedGroupColumns;
 		return (
 			PENALTY.missingRow * missingRows +
 			PENALTY.oddStages * Number(hasWrongOddStages) +
-			PENALTY.rowStage * Math.abs(shape.rowStages - bestRowStages(shape, preferences, fitsCache)) +
+			PENALTY.rowStage * Math.abs(shape.rowStages - rowStages) +
 			PENALTY.doublingOfGroup * Math.abs(Math.log2(shape.groupColumns / bestGroupColumns))
 		);
 	};

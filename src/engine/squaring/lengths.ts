@@ -32,10 +32,10 @@ const MARGIN_BITS = 0.09;
 const MIN_LENGTH_WITHOUT_MARGIN = 7 * 2 ** 20;
 
 /**
- * Bits per word to subtract for lengths 9 * 2^n and 15 * 2^n. Their odd-radix stage reuses a few
+ * Bits per word to subtract for lengths of 9, 15 or 45 times 2^n. Their odd-radix stage reuses a few
  * constants, whose rounding errors add up.
  */
-const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04 };
+const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04, 45: 0.03 };
 
 /** Bits per word to subtract if the kernel has no fused multiply-add. */
 const NO_FMA_PENALTY = 0.06;

@@ -23,7 +23,10 @@ const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
  * From this length on, machine code keeps its default shape. On Zen 3 and Skylake no other gained more
  * than 1 %, and finding that out delayed a test by up to 80 s.
  */
-const MIN_UNTUNED_LENGTH = 7 * 2 ** 20;
+const MIN_UNTUNED_LENGTH: Partial<Record<KernelName, number>> = {
+	"native-256": 2 * 2 ** 20,
+	"native-512": 7 * 2 ** 20,
+};
 
 export interface TuningOptions {
 	readonly threads: number;
@@ -45,7 +48,7 @@ export class TuningPolicy {
 	/** Notes that more squarings are coming, and makes the measurements that are now worthwhile. */
 	async prepareFor(squarings: number, exponent: number, length: number, pause: Pause): Promise<void> {
 		const kernels = this.#kernelsToMeasure(length);
-		if (length >= MIN_UNTUNED_LENGTH && kernels.every(isNative)) return;
+		if (kernels.every((kernel) => length >= (MIN_UNTUNED_LENGTH[kernel] ?? Infinity))) return;
 		const { plans, threads } = this.#options;
 		const counts = this.#counts.get(length) ?? { squarings: 0, measurements: 0 };
 		this.#counts.set(length, counts);

@@ -44,6 +44,9 @@ const ROW_PADDING_BYTES = 128;
  */
 const LONG_ROW_BYTES = 2 ** 17;
 const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + PAGE_BYTES + NARROW_GROUP_BYTES;
+/** With the longest rows, this padding was 2 to 4 % faster on Zen 3. */
+const LONGEST_ROW_BYTES = 2 ** 20;
+const LONGEST_ROW_PADDING_BYTES = 3 * NARROW_GROUP_BYTES;
 /** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
@@ -139,6 +142,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 
 function paddingOf(rowBytes: number, rows: number): number {
 	if (rows * rowBytes <= MAX_UNPADDED_BYTES) return 0;
+	if (rowBytes >= LONGEST_ROW_BYTES) return LONGEST_ROW_PADDING_BYTES;
 	return rowBytes >= LONG_ROW_BYTES ? LONG_ROW_PADDING_BYTES : ROW_PADDING_BYTES;
 }
 

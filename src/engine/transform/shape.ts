@@ -64,8 +64,16 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
-	...[5, 7, 9, 15, 25, 33, 35, 63, 65, 75].flatMap((oddRadix) => [4, 8].map((points) => [points, oddRadix] as const)),
+	...[5, 7, 9, 15, 25, 33, 35, 45, 63, 65, 75].flatMap((oddRadix) =>
+		[4, 8].map((points) => [points, oddRadix] as const),
+	),
 ];
+
+/** These pay only beyond this length, where the matrix leaves the cache. */
+const MAX_CACHED_LENGTH = 2 ** 20;
+const UNCACHED_RADIX_PAIRS: typeof RADIX_PAIRS = [3, 21].flatMap((oddRadix) =>
+	[4, 8].map((points) => [points, oddRadix] as const),
+);
 
 /** Further pairs for AVX-512. */
 const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = WIDE_POINT_COUNTS.map((points) => [points, 1] as const);
@@ -76,7 +84,7 @@ const MIN_GROUP_COLUMNS = 4;
 export function shapesFor(length: number, lanes: number, independentLanes = false): Shape[] {
 	const shapes: Shape[] = [];
 	const lanesPerResidue = independentLanes ? 1 : lanes;
-	for (const [points, oddRadix] of radixPairsFor(lanes, independentLanes)) {
+	for (const [points, oddRadix] of radixPairsFor(length, lanes, independentLanes)) {
 		const chunks = points * oddRadix;
 		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
 		const stages = Math.log2(length / 2 / chunks / lanesPerResidue) / 2;
@@ -102,9 +110,10 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 	return shapes;
 }
 
-function radixPairsFor(lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
+function radixPairsFor(length: number, lanes: number, independentLanes: boolean): typeof RADIX_PAIRS {
 	if (independentLanes) return RADIX_PAIRS;
-	return [...(isWide(lanes) ? WIDE_RADIX_PAIRS : []), ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
+	if (isWide(lanes)) return [...WIDE_RADIX_PAIRS, ...RADIX_PAIRS, ...LONG_RADIX_PAIRS];
+	return [...RADIX_PAIRS, ...LONG_RADIX_PAIRS, ...(length > MAX_CACHED_LENGTH ? UNCACHED_RADIX_PAIRS : [])];
 }
 
 type ShapeIdentity = Pick<Shape, "points" | "columnStages" | "groupColumns">;
@@ -134,7 +143,8 @@ const SHORTEST_OF_ODD_PARTS = [
 	5376,
 	12_800,
 	33 * 2 ** 18,
-	35 * 2 ** 17,
+	35 * 2 ** 15,
+	45 * 2 ** 15,
 	63 * 2 ** 16,
 	65 * 2 ** 17,
 	75 * 2 ** 16,

@@ -66,7 +66,7 @@ describe("the largest exponent of a length", () => {
 	});
 
 	// The shortest lengths with two stages of odd radix.
-	test.for([4032, 4480, 4800])("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
+	test.for([1120, 1344, 1440, 4032, 4800])("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
 		const length = 1024 * kibiwords;
 		const kernel = availableKernels()[0]!;
 		const exponent = largestExponent(length, kernel);
