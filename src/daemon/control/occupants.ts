@@ -99,7 +99,7 @@ export async function findUnstartedJobs(
 
 function folderBeside({ kind, folder }: Found, { index }: Job): Found {
 	if (kind === "node") return namedAfter(join(folder, "..", `node-${index}`), "node");
-	return workOfJob(join(folder, "../../..", `work-${index}`));
+	return workOfJob(join(folder, "../..", `work-${index}`));
 }
 
 /** The folder that hunt.sbatch will choose. Undefined unless it is a default one. */
