@@ -13,6 +13,7 @@ import { ARCHIVE_LIMITS as LIMITS, MAX_DEPTH, MAX_SOURCE_BYTES, TOO_LARGE } from
 import { languageOf, type ReadFile } from "./submissions.ts";
 
 interface Archive {
+	/** Only code and archives, since an entry takes 8 KB of memory. */
 	readonly files: ReadonlyMap<string, FileEntry>;
 	readonly folders: ReturnType<typeof foldersOf>;
 }
@@ -108,7 +109,7 @@ export class FilesWithArchives {
 		const maxCodeBytes = path === this.#download ? LIMITS.codeBytesOfDownload : LIMITS.codeBytes;
 		if (codeBytes > maxCodeBytes) throw exceeds(`${inMb(maxCodeBytes)} of unpacked code`);
 		const own = {
-			entries: files.length + archive.folders.size,
+			entries: [...archive.folders.values()].reduce((sum, names) => sum + names.size, 0),
 			bytes: codeBytes + unpackedBytes(files, isZip, LIMITS.innerBytes),
 		};
 		if (totals.some(({ entries }) => entries + own.entries > LIMITS.entries)) {
@@ -126,7 +127,7 @@ export class FilesWithArchives {
 
 /** The paths begin with that of the archive. Clutter is left out, but not its folder. */
 async function listFiles(blob: Blob, path: string): Promise<Archive> {
-	const folders = new Set<string>();
+	const paths = new Set<string>();
 	const files = new Map<string, FileEntry>();
 	let count = 0;
 	for await (const entry of new ZipReader(new BlobReader(blob), READER_OPTIONS).getEntriesGenerator()) {
@@ -136,10 +137,11 @@ async function listFiles(blob: Blob, path: string): Promise<Archive> {
 		const end = names.findIndex((name, depth) => isClutter(name) || depth > MAX_DEPTH);
 		const kept = [path, ...(end === -1 ? names : names.slice(0, end))].join("/");
 		if (kept.length > MAX_PATH_CHARACTERS) continue;
-		if (entry.directory || end !== -1) folders.add(`${kept}/`);
-		else files.set(kept, entry);
+		const isFile = !entry.directory && end === -1;
+		paths.add(isFile ? kept : `${kept}/`);
+		if (isFile && (isZip(kept) || languageOf(kept) !== null)) files.set(kept, entry);
 	}
-	return { files, folders: foldersOf([...folders, ...files.keys()]) };
+	return { files, folders: foldersOf(paths) };
 }
 
 /** Larger files are never unpacked. */

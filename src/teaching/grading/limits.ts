@@ -10,7 +10,7 @@ export const MAX_DEPTH = 16;
 export const MAX_MEMORY_MIB = 512;
 
 export const ARCHIVE_LIMITS = {
-	/** Enough for a clone with its node_modules. Each takes a few KB of memory. */
+	/** Enough for a clone with its node_modules. */
 	entries: 100_000,
 	/** A clone of this repository has about a tenth of this. */
 	codeBytes: 50e6,
