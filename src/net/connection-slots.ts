@@ -78,14 +78,16 @@ export class ConnectionSlots {
 		const isLimited = isInRoom !== true && !isExempt(host, this.#limits);
 		if (isLimited && sameSource.length >= linksPerSource) return { refusal: "too many links of one address" };
 		const isOnLan = reachOf(host) === "private";
-		const isNetworkFull = isLimited && !isOnLan && sameNetwork.length >= linksPerNetwork;
+		const hasItsShare = isLimited && sameNetwork.length >= linksPerNetwork;
+		const isNetworkFull = hasItsShare && !isOnLan;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
-		const rivals = isNetworkFull ? sameNetwork : all;
+		// A LAN may exceed the limit while slots are free. After that, its sources compete with each other.
+		const rivals = hasItsShare ? sameNetwork : all;
 		// A flood from many networks could otherwise lock a lone peer out by having it evicted once.
 		const isLone = !isOnLan && sameNetwork.length === 0;
 		const mustYield = isVisitor === true || (isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs));
-		const grouping = isNetworkFull ? "source" : "network";
+		const grouping = hasItsShare ? "source" : "network";
 		const candidates = mustYield
 			? evictableForFairness(rivals, newcomer, nowMs)
 			: evictable(rivals, newcomer, grouping, nowMs);
@@ -107,7 +109,9 @@ export class ConnectionSlots {
 	add(link: number, { host, isInRoom = false }: Client, nowMs: number): number | undefined {
 		const slot = { link, source: sourceOf(host), network: networkOf(host), isInRoom, openedAtMs: nowMs };
 		this.#slots.set(link, { ...slot, isSilent: true, usefulAtMs: -Infinity, minPingMs: Infinity });
-		const evicted = isInRoom || isExempt(host, this.#limits) ? undefined : this.#silent.enter(link, host);
+		// All machines of a room or a LAN connect at once when this node restarts.
+		const isNearby = isInRoom || reachOf(host) === "private" || isExempt(host, this.#limits);
+		const evicted = isNearby ? undefined : this.#silent.enter(link, host);
 		if (evicted !== undefined) this.remove(evicted);
 		return evicted;
 	}

@@ -228,6 +228,13 @@ describe("inbound links", () => {
 		},
 	);
 
+	it("of a private network are evicted from its busiest source", async () => {
+		const listener = await listen();
+		const busy = listener.connectAll(Array<string>(4).fill("192.168.0.200"));
+		listener.connectAll(Array.from({ length: LIMIT - 4 }, (_, host) => `192.168.0.${host}`));
+		expect(listener.closedFor("192.168.0.100")).toEqual(busy.slice(-1));
+	});
+
 	it("never exceed the link limit", async () => {
 		const step = fc.record({ host: fc.nat(40), network: fc.nat(6), isSilent: fc.boolean(), linkToClose: fc.nat(100) });
 		await fc.assert(

@@ -40,7 +40,7 @@ const visit = (left) => {
 	if (left === 0) return;
 	const socket = net.connect({ host: "${target}", port: ${PORT} }, () => setTimeout(() => socket.write(message("PING", 6001)), ${afterMs}));
 	let welcome = false;
-	socket.on("data", () => { welcome = true; socket.destroy(); }).on("error", () => {}).on("close", () => { report({ welcome }); setTimeout(visit, 250, left - 1); });
+	socket.on("data", (data) => { welcome = data.includes("msg_type"); socket.destroy(); }).on("error", () => {}).on("close", () => { report({ welcome }); setTimeout(visit, 250, left - 1); });
 };
 visit(${times});`;
 
