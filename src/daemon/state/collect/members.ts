@@ -107,15 +107,16 @@ export function distantWork(
 	{ from, to }: Range,
 ): number | null {
 	const ownKey = keys.find(({ trust }) => trust === "own")?.key;
+	// Nodes that have finished their range lease the block of a claimed prime while they check it.
+	const isCheck = (start: number): boolean => frontier === null && hasKnownPrime(start);
 	const exponents = [
-		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks.filter((start) => !hasKnownPrime(start)))),
+		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks.filter((start) => !isCheck(start)))),
 		...reservations.flatMap(({ key, exponent }) => (key === ownKey ? [] : [exponent])),
 	];
 	const end = to ?? Math.max(frontier ?? from, SOON_REACHED);
 	return exponents.every((exponent) => exponent < from / 2 || exponent > 2 * end) ? (exponents[0] ?? null) : null;
 }
 
-/** A node leases such a block while it checks a claim, whatever its range is. */
 function hasKnownPrime(start: number): boolean {
 	const { end } = blockOf(start);
 	return KNOWN_EXPONENTS.values().some((exponent) => exponent >= start && exponent < end);

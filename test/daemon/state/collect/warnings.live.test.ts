@@ -38,6 +38,12 @@ async function command(node: RunningNode, name: string): Promise<string> {
 	return run.stdout + run.stderr;
 }
 
+const keyArgs = (byte: number): string[] => {
+	const file = join(bed.folder(), "network.key");
+	writeFileSync(file, formatNetworkKey(Buffer.alloc(32, byte)), { mode: 0o600 });
+	return ["--network-key", file];
+};
+
 function replaceWithFile(folder: string): void {
 	mkdirSync(folder, { recursive: true });
 	renameSync(folder, `${folder}-old`);
@@ -68,11 +74,6 @@ it("gives the latest cause for having no peer, while it has none", async () => {
 });
 
 it("names a host with another network key", async () => {
-	const keyArgs = (byte: number): string[] => {
-		const file = join(bed.folder(), "network.key");
-		writeFileSync(file, formatNetworkKey(Buffer.alloc(32, byte)), { mode: 0o600 });
-		return ["--network-key", file];
-	};
 	const other = await bed.node(keyArgs(1));
 	const node = await bed.node([...keyArgs(2), "--peers", String(other.port)]);
 	await untilWarns(node, /^No peer is connected: .*127\.0\.0\.1.*another network key/);
@@ -86,8 +87,8 @@ it("says that the other nodes search far away", async () => {
 });
 
 it("says that another member still searches when its own range is done", async () => {
-	const done = await bed.node([...testOf(4_253), "--name", "Ada", "--stale-after", "600"]);
-	const peers = ["--peers", String(done.port), "--stale-after", "600"];
+	const done = await bed.node([...testOf(4_253), ...keyArgs(1), "--name", "Ada", "--stale-after", "600"]);
+	const peers = [...keyArgs(1), "--peers", String(done.port), "--stale-after", "600"];
 	await bed.node([..."--workers 1 --from 3021377 --to 3021377 --throttle 5 --name Bob".split(" "), ...peers]);
 	await untilWarns(done, /This node's range is done, but Bob searches from 3021377/);
 });
