@@ -127,6 +127,8 @@ class Lan {
 		const rates = this.#nodes.map((node, index) => (bytesSentBy(node) - earlierBytes[index]!) / REST_SECONDS);
 		const [seedRate = 0, ...otherRates] = rates.map(Math.round);
 		print(`changes of links: ${earlierChanges} at first, and ${changes} in the third minute`);
+		const closings = Map.groupBy(this.#lines(/"link closed"/), (line) => String(JSON.parse(line).reason));
+		for (const [reason, { length }] of closings) print(`  ${length} closed: ${reason}`);
 		print(`B/s sent, with headers: mean ${mean(rates)}, seed ${seedRate}, others at most ${Math.max(...otherRates)}`);
 		print(`MB of memory (proportional set size): mean ${mean(this.#nodes.map(megabytesOf))}`);
 		return [...(changes === 0 ? [] : ["the links do not come to rest"]), ...this.#lines(warning).slice(0, 5)];
