@@ -16,6 +16,7 @@ import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { readPublicKey } from "../storage/identity.ts";
 import { huntFoldersReport } from "./hunt-folders.ts";
 import {
+	ask,
 	askNodes,
 	describeNoNode,
 	listOccupants,
@@ -164,7 +165,9 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
 	// Programs that ask for JSON have always got the node on the default HTTP port.
 	if (haveChannels && !isJson) return askLocally(selection);
-	return askOverHttp(defaultRoot, null).then((report) => withOtherNodes(report, selection, defaultRoot), askInstead);
+	const complete = async (report: Report): Promise<Report> =>
+		mentionOmitted(isJson ? report : await addOmitted(report, selection), selection, defaultRoot);
+	return askOverHttp(defaultRoot, null).then(complete, askInstead);
 }
 
 async function askLocally(selection: Selection): Promise<Report> {
@@ -180,10 +183,21 @@ async function askOverHttp(root: string, node: number | null, password: Password
 	return { states: chosen, remarks: "" };
 }
 
-/** Mentions the running nodes of the folder that the report leaves out. Their keys tell which those are. */
-function withOtherNodes({ states, remarks }: Report, selection: Selection, root: string): Report {
+/** The running nodes of the folder that have none of these states. Their keys tell which those are. */
+function omittedNodes(states: Report["states"], { runningNodes }: Selection): Selection["runningNodes"] {
 	const keys = new Set(states.map((state) => fieldsOf(state)["key"]));
-	const others = selection.runningNodes.filter(({ folder }) => !keys.has(attempt(() => readPublicKey(folder), null)));
+	return runningNodes.filter(({ folder }) => !keys.has(attempt(() => readPublicKey(folder), null)));
+}
+
+/** Adds the nodes that were started by hand beside a cluster, which its dashboard does not know. */
+async function addOmitted({ states, remarks }: Report, selection: Selection): Promise<Report> {
+	const asked = omittedNodes(states, selection).map(({ folder }) => ask(folder, { command: "state" }));
+	const added = (await Promise.all(asked)).flatMap(({ state }) => state ?? []);
+	return { states: [...states, ...added], remarks };
+}
+
+function mentionOmitted({ states, remarks }: Report, selection: Selection, root: string): Report {
+	const others = omittedNodes(states, selection);
 	if (others.length === 0) return { states, remarks };
 	const remedy = `--data-dir ${selection["data-dir"]} asks them, and --node one of them`;
 	return {
