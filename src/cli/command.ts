@@ -12,6 +12,7 @@ import {
 } from "../daemon/config/reading.ts";
 import { path } from "../daemon/config/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import { formatNotes } from "./notes/notes.ts";
 
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;
@@ -39,7 +40,9 @@ export function defineCommand<Table extends Options, Args>(
 	const { builder, handler, ...help } = definition;
 	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
 		handler(readConfig(options, argv, process.env), argv);
-	const build = (yargs: Argv): Argv<Args> => addOptions(builder(yargs), options);
+	const [usage = ""] = [help.command].flat();
+	const [name = ""] = usage.split(" ");
+	const build = (yargs: Argv): Argv<Args> => addNotes(addOptions(builder(yargs), options), name);
 	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });
 	return { addTo, options, summary: help.describe || "" };
 }
@@ -50,6 +53,11 @@ function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 	return first === undefined
 		? yargs
 		: yargs.epilogue(`Most options can also be set in the environment, as in ${environmentName(first)}.`);
+}
+
+function addNotes<T>(yargs: Argv<T>, command: string): Argv<T> {
+	for (const paragraph of formatNotes(command)) yargs.epilogue(`\n${paragraph}`);
+	return yargs;
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {

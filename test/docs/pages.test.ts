@@ -1,6 +1,6 @@
 // The documentation must be up to date: everything that it names exists.
 import { existsSync, globSync, readFileSync } from "node:fs";
-import { dirname, join } from "node:path";
+import { dirname, join, posix } from "node:path";
 import { fileURLToPath } from "node:url";
 import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
@@ -12,7 +12,7 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((file) => file.replaceAll("\\", "/"));
 const guides = pages.filter((page) => /^docs\/(running|hunting|course|troubleshooting|CONTRIBUTING)/.test(page));
 const textOf = (file: string): string => readFileSync(join(root, file), "utf8");
-const { scripts } = JSON.parse(textOf("package.json")) as { readonly scripts: Readonly<Record<string, string>> };
+const { scripts, files } = JSON.parse(textOf("package.json")) as { scripts: Record<string, string>; files: string[] };
 
 /**
  * Returns the anchor that GitHub makes from a heading: in lower case, with hyphens for spaces,
@@ -43,6 +43,21 @@ describe.each(pages)("%s", (page) => {
 			return !existsSync(join(root, file)) || (anchor !== undefined && !anchorsOf(file).includes(anchor));
 		});
 		expect(broken).toEqual([]);
+	});
+
+	it("links only to files of the package", () => {
+		const targets = [...text.matchAll(/\]\((?!https?:|mailto:)([^)#\s]+)/g)].map(([, path]) =>
+			posix.join(posix.dirname(page), path!),
+		);
+		const isPacked = (file: string): boolean =>
+			["README.md", ...files].some((entry) => `${file}/`.startsWith(`${entry}/`));
+		expect(targets.filter((file) => !isPacked(file))).toEqual([]);
+	});
+
+	it("has no comments in commands, which zsh takes for arguments when they are pasted", () => {
+		const blocks = [...text.matchAll(/^ *```(\w*)\n([^]*?)^ *```/gm)];
+		const commands = blocks.flatMap(([, language, code]) => (["", "sh"].includes(language!) ? code!.split("\n") : []));
+		expect(commands.filter((line) => /(^|\s)#/.test(line))).toEqual([]);
 	});
 
 	it("names files, folders and scripts that exist", () => {

@@ -21,7 +21,7 @@ test.skipIf(!hasJq)(
 	"the command of docs/running/monitoring.md follows a PRIME through four nodes, as shown there",
 	async () => {
 		const section = readFileSync(`${ROOT}docs/running/monitoring.md`, "utf8").split("## Follow a PRIME")[1]!;
-		const [, command, , shown] = section.split("```\n");
+		const [, command, , shown] = section.split(/```(?:sh)?\n/);
 		const firstPort = await freePorts(4);
 		const start = (index: number, args: readonly string[]) => {
 			const identity = ["--port", String(firstPort + index), "--id", String(5_001 + index)];

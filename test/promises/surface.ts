@@ -66,7 +66,9 @@ export async function surface(): Promise<Surface> {
 				},
 			]),
 		);
-		words[name] = [...new Set([...help.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
+		// The notes also name options of other commands.
+		const withoutNotes = help.replaceAll(/^- .*/gm, "");
+		words[name] = [...new Set([...withoutNotes.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
 			.filter((word) => !/^\[(string|boolean|number|default|required)\]$/.test(word))
 			.toSorted();
 	}

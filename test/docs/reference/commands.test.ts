@@ -3,6 +3,7 @@ import { expect, it } from "vitest";
 import yargs, { type Argv, type Options as YargsOption } from "yargs";
 import type { Command } from "../../../src/cli/command.ts";
 import { COMMAND_GROUPS } from "../../../src/cli/commands.ts";
+import { notesOf } from "../../../src/cli/notes/notes.ts";
 import { environmentName } from "../../../src/daemon/config/reading.ts";
 import { portableDefault, surface } from "../../promises/surface.ts";
 import { code, expectPage, table } from "./page.ts";
@@ -31,6 +32,21 @@ it("the reference has every command, option and variable", async () => {
 	]);
 });
 
+it("the reference explains the output of status", async () => {
+	await expectPage("status", [
+		"# Status",
+		"What [`gimps-node status`](../running/control.md) prints. See also [the glossary](glossary.md), and [the fields of a node's state](http.md).",
+		...noteSections("status", "##"),
+	]);
+});
+
+function noteSections(command: string, level: string): string[] {
+	return notesOf(command).flatMap(([heading, section]) => {
+		const items = Object.entries(section).map(([topic, text]) => `- **${topic}:** ${text}`);
+		return [`${level} ${heading}`, items.join("\n")];
+	});
+}
+
 function sectionOf(name: string, command: Command): string[] {
 	const { usage, positionals, options, examples } = declarationsOf(command);
 	const rowOf = ([option, { describe = "", default: value, choices }]: [string, YargsOption]): string[] => {
@@ -47,9 +63,10 @@ function sectionOf(name: string, command: Command): string[] {
 	return [
 		`## ${name}`,
 		`\`gimps-node ${usage}\`: ${command.summary}.`,
-		examples.length === 0 ? "" : ["```sh", ...examples, "```"].join("\n"),
+		table(["Examples", "meaning"], examples),
 		table(["Arguments", "meaning"], positionals),
 		...[...groups].map(([group, rows]) => table([group, "meaning", "default", "variable"], rows.map(rowOf))),
+		...(name === "status" ? ["See [what each line means](status.md)."] : noteSections(name, "###")),
 	];
 }
 
@@ -59,7 +76,7 @@ function declarationsOf({ addTo }: Command) {
 		usage: "",
 		positionals: [] as string[][],
 		options: new Map<string, YargsOption>(),
-		examples: [] as string[],
+		examples: [] as string[][],
 	};
 	const recorders = {
 		command({ command, builder }) {
@@ -69,7 +86,7 @@ function declarationsOf({ addTo }: Command) {
 		positional: (name, { describe }) => declared.positionals.push([code(name), describe]),
 		option: (name, option) => declared.options.set(name, option),
 		options: (options) => Object.entries(options).forEach(([name, option]) => recorders.option(name, option)),
-		example: (line, meaning) => declared.examples.push(`# ${meaning}`, line.replaceAll("$0", "gimps-node")),
+		example: (line, meaning) => declared.examples.push([code(line.replaceAll("$0", "gimps-node")), meaning]),
 	};
 	const recorder: Argv = new Proxy(yargs(), {
 		get:
