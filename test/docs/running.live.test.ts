@@ -1,0 +1,167 @@
+// Runs the commands of the guides in docs/running as they are written. Each guide gets a virtual
+// network with the hosts lab1 and lab2, in which its ports are free and there is no internet.
+import { spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
+import { CLI, ROOT } from "../helpers/daemon-process.ts";
+import { labSkipReason, NetworkLab } from "../helpers/network-lab.ts";
+import { TestBed } from "../helpers/test-bed.ts";
+import { until } from "../helpers/until.ts";
+
+const bed = new TestBed();
+afterAll(() => bed.close());
+
+const HOSTS = ["lab1", "lab2"];
+const SLOWLY = { interval: 1_000 };
+const FOLLOWED = ["cluster", "control", "lab", "monitoring", "networks", "resources"];
+const NOT_FOLLOWED = {
+	backups: "test/helpers/backup-guide.ts runs its commands",
+	docker: "needs a Docker engine: npm run verify:compose",
+	install: "needs a registry; test/end-to-end/install installs from npm's cache",
+	services: "needs systemd: test/cli/service/systemd.live.test.ts",
+	windows: "needs Wine: npm run verify:windows",
+};
+
+const missingTool = ["jq", "logrotate"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);
+const skipReason = labSkipReason() ?? (missingTool && `there is no ${missingTool} here`);
+if (skipReason !== undefined) process.stderr.write(`skipped: the commands of docs/running, because ${skipReason}\n`);
+
+test("every guide is followed here, or has a reason why not", () => {
+	const known = [...FOLLOWED, ...Object.keys(NOT_FOLLOWED)].map((name) => `${name}.md`);
+	expect(readdirSync(`${ROOT}docs/running`).toSorted()).toEqual(known.toSorted());
+});
+
+describe.skipIf(skipReason !== undefined)("the commands of", () => {
+	test("cluster.md start four nodes, and a fifth that status shows too", async () => {
+		const { find, start, run } = await openGuide("cluster");
+		await start(find("gimps-node cluster")).prints("localhost:8080");
+		await start(find("--peers")).prints('"gossip"');
+		const shownPorts = async () => (await run(find("gimps-node status"))).match(/^\d{4}(?= )/gm);
+		await expect.poll(shownPorts, SLOWLY).toEqual(["5001", "5002", "5003", "5004", "5005"]);
+	});
+
+	test("control.md show a node, pause it and let it leave", async () => {
+		const { text, find, start, run } = await openGuide("control");
+		const node = start("gimps-node --port 5002");
+		await node.prints("prime found");
+		expect(await run(find("gimps-node status"))).toContain("Largest prime");
+		expect(await run(find("status --node"))).toContain("This node      5002 Robinson");
+		expect(text).toContain(`\`\`\`\n${await run(find("gimps-node pause"))}\`\`\``);
+		await run(find("gimps-node resume"));
+		await run(find("gimps-node leave"));
+		expect(await node.exitCode).toBe(0);
+	});
+
+	test("lab.md let two computers find each other, and show them on one page", async () => {
+		const { find, start, run } = await openGuide("lab");
+		await run(find("gimps-node key"));
+		await start(find("gimps-node dht")).prints("49737");
+		await run("umask 077 && echo secret > password.txt && cp club.key password.txt ../lab2");
+		const command = `${find("gimps-node --join")} ${find("--http-allow")}`;
+		for (const host of HOSTS) await start(command.replace("NAME", host), host).prints("table reached");
+		await start(find("gimps-node dashboard")).prints("8090");
+		const peerCounts = async () => {
+			const lines = await run("gimps-node status --json --http 8090 --http-password-file password.txt");
+			return lines.match(/^\{.*/gm)?.map((line) => Object.keys(JSON.parse(line).peers).length);
+		};
+		await expect.poll(peerCounts, SLOWLY).toEqual([1, 1]);
+	});
+
+	test("monitoring.md filter, search and rotate a log", async () => {
+		const { text, folder, find, start, run } = await openGuide("monitoring");
+		const log = () => readFileSync(join(folder, "5001.log"), "utf8");
+		const sendJunk = () => run("echo junk > /dev/tcp/127.0.0.1/5001");
+		start(`GIMPS_NODE_WORKERS=0 ${find("gimps-node --port")}`);
+		await expect.poll(log).toContain("listening");
+		start("gimps-node --port 5002 --peers 5001 --to 13 --generate-every 1");
+		await expect.poll(() => run(find("jq ")), SLOWLY).toContain('{"node":5001,"originator":5002,"forwarder":5002');
+
+		const warnings = start(find("pino-pretty"));
+		await expect.poll(() => sendJunk().then(warnings.output), SLOWLY).toContain("not-json");
+		expect(warnings.output()).not.toContain("INFO");
+
+		const [settings] = /^\/home\/you[^`]*/m.exec(text)!;
+		writeFileSync(join(folder, "rotate.conf"), settings.replace("/home/you", folder), { mode: 0o644 });
+		await run(`${find("logrotate")} -f`);
+		expect(existsSync(join(folder, "5001.log.1.gz"))).toBe(true);
+		await expect.poll(() => sendJunk().then(log), SLOWLY).toMatch(/^\{/);
+	});
+
+	test("networks.md connect two computers, and join a public and a private network", async () => {
+		const { find, start, run } = await openGuide("networks");
+		await start(find("--advertise lab1")).prints("listening");
+		await start(find("--advertise lab2"), "lab2").prints('"forwarder":1,');
+
+		await start("gimps-node dht").prints("49737");
+		await run(find("gimps-node key"));
+		// The lab's DHT stands in for the public one, and the first node still has the default port.
+		const joiners = [find("gimps-node --join"), find("--join club")].map((command, index) =>
+			start(`GIMPS_NODE_DHT_BOOTSTRAP=lab1:49737 GIMPS_NODE_PORT=${6001 + index} ${command}`),
+		);
+		for (const node of joiners) await node.prints("table reached");
+	});
+
+	test("resources.md pause a node by day", async () => {
+		const { find, start } = await openGuide("resources");
+		const hoursAfterNoon = new Date().getUTCHours() - 12;
+		const zoneAtNoon = `Etc/GMT${hoursAfterNoon < 0 ? "" : "+"}${hoursAfterNoon}`;
+		const node = start(`TZ=${zoneAtNoon} ${find("gimps-node --cores")}`);
+		await expect.poll(node.output).toContain("until 22:00");
+	});
+});
+
+/** The test fails unless it uses every command in the guide's code blocks. */
+async function openGuide(name: string) {
+	const text = readFileSync(`${ROOT}docs/running/${name}.md`, "utf8");
+	const inBlocks = [...text.matchAll(/^```sh\n([^`]*)\n```/gm)].flatMap(([, code]) => code!.split("\n"));
+	const inSentences = [...text.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!);
+	const unused = new Set(inBlocks);
+
+	const home = bed.folder();
+	for (const host of HOSTS) mkdirSync(join(home, host), 0o755);
+	symlinkSync(`${ROOT}node_modules`, join(home, "node_modules"));
+	writeFileSync(join(home, "gimps-node"), `#!/bin/sh\nexec node "${CLI}" "$@"\n`, { mode: 0o755 });
+	const PATH = [home, dirname(process.execPath), process.env["PATH"]].join(":");
+	const env = {
+		PATH,
+		HOME: home,
+		GIMPS_NODE_NICE: "0",
+		npm_config_offline: "true",
+		npm_config_update_notifier: "false",
+	};
+	const lab = await NetworkLab.open(HOSTS, join(home, "hosts"));
+	onTestFinished(async () => {
+		await lab.close();
+		expect([...unused], "commands that were not run").toEqual([]);
+	});
+
+	/** Returns the guide's first command that contains this text. */
+	function find(part: string): string {
+		const command = [...inBlocks, ...inSentences].find((each) => each.includes(part));
+		if (command === undefined) throw new Error(`${name}.md has no command with ${part}`);
+		unused.delete(command);
+		return command;
+	}
+
+	function start(command: string, host = "lab1") {
+		const [file, ...args] = [...lab.on(host), "bash", "-c", `cd ~/${host} && ${command}`];
+		const shell = spawn(file, args, { env, stdio: ["ignore", "pipe", "pipe"] });
+		let output = "";
+		for (const stream of [shell.stdout, shell.stderr]) stream.on("data", (data) => (output += data));
+		const lastWords = () => (shell.exitCode === null ? undefined : output);
+		return {
+			output: () => output,
+			exitCode: new Promise((resolve) => shell.on("close", resolve)),
+			prints: (part: string) => until(`${command} prints ${part}`, () => output.includes(part), undefined, lastWords),
+		};
+	}
+
+	async function run(command: string): Promise<string> {
+		const { exitCode, output } = start(command);
+		expect(await exitCode, `${command}: ${output()}`).toBe(0);
+		return output();
+	}
+
+	return { text, folder: join(home, "lab1"), find, start, run };
+}
