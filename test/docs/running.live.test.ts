@@ -1,11 +1,12 @@
-// Runs the commands of the guides in docs/running as they are written. Each guide gets a virtual
-// network with the hosts lab1 and lab2, in which its ports are free and there is no internet.
+// Runs the commands of the guides in docs/running as they are written, in virtual networks, where
+// their ports are free and there is no internet.
 import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { CLI, ROOT } from "../helpers/daemon-process.ts";
 import { labSkipReason, NetworkLab } from "../helpers/network-lab.ts";
+import { SystemdMachine, systemdSkipReason } from "../helpers/systemd-machine.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
 
@@ -14,12 +15,11 @@ afterAll(() => bed.close());
 
 const HOSTS = ["lab1", "lab2"];
 const SLOWLY = { interval: 1_000 };
-const FOLLOWED = ["cluster", "control", "lab", "monitoring", "networks", "resources"];
+const FOLLOWED = ["cluster", "control", "lab", "monitoring", "networks", "resources", "services"];
 const NOT_FOLLOWED = {
 	backups: "test/helpers/backup-guide.ts runs its commands",
 	docker: "needs a Docker engine: npm run verify:compose",
 	install: "needs a registry; test/end-to-end/install installs from npm's cache",
-	services: "needs systemd: test/cli/service/systemd.live.test.ts",
 	windows: "needs Wine: npm run verify:windows",
 };
 
@@ -111,13 +111,40 @@ describe.skipIf(skipReason !== undefined)("the commands of", () => {
 	});
 });
 
+test("the commands of services.md install and remove the service of an ordinary user", async ({ skip }) => {
+	const reason = systemdSkipReason();
+	if (reason !== undefined) skip(reason);
+	const { find } = readGuide("services");
+	const machine = new SystemdMachine();
+	onTestFinished(() => machine.close());
+	await machine.boot();
+	const run = async (part: string) => (await machine.run("member", `GIMPS_NODE_NICE=0 ${find(part)}`)).out;
+	expect(await run("--service")).toContain("The service is running");
+	expect(await run("gimps-node status")).toContain("5001 Cole");
+	await expect.poll(() => run("journalctl --user-unit"), SLOWLY).toContain("listening");
+	expect(await run("remove-service")).toContain("The data stays");
+});
+
 /** The test fails unless it uses every command in the guide's code blocks. */
-async function openGuide(name: string) {
+function readGuide(name: string) {
 	const text = readFileSync(`${ROOT}docs/running/${name}.md`, "utf8");
 	const inBlocks = [...text.matchAll(/^```sh\n([^`]*)\n```/gm)].flatMap(([, code]) => code!.split("\n"));
 	const inSentences = [...text.matchAll(/`([^`\n]+)`/g)].map(([, code]) => code!);
 	const unused = new Set(inBlocks);
+	onTestFinished(() => expect([...unused], "commands that were not run").toEqual([]));
 
+	/** Returns the guide's first command that contains this text. */
+	function find(part: string): string {
+		const command = [...inBlocks, ...inSentences].find((each) => each.includes(part));
+		if (command === undefined) throw new Error(`${name}.md has no command with ${part}`);
+		unused.delete(command);
+		return command;
+	}
+	return { text, find };
+}
+
+/** Reads the guide, and creates the hosts on which its commands run. */
+async function openGuide(name: string) {
 	const home = bed.folder();
 	for (const host of HOSTS) mkdirSync(join(home, host), 0o755);
 	symlinkSync(`${ROOT}node_modules`, join(home, "node_modules"));
@@ -131,18 +158,7 @@ async function openGuide(name: string) {
 		npm_config_update_notifier: "false",
 	};
 	const lab = await NetworkLab.open(HOSTS, join(home, "hosts"));
-	onTestFinished(async () => {
-		await lab.close();
-		expect([...unused], "commands that were not run").toEqual([]);
-	});
-
-	/** Returns the guide's first command that contains this text. */
-	function find(part: string): string {
-		const command = [...inBlocks, ...inSentences].find((each) => each.includes(part));
-		if (command === undefined) throw new Error(`${name}.md has no command with ${part}`);
-		unused.delete(command);
-		return command;
-	}
+	onTestFinished(() => lab.close());
 
 	function start(command: string, host = "lab1") {
 		const [file, ...args] = [...lab.on(host), "bash", "-c", `cd ~/${host} && ${command}`];
@@ -163,5 +179,5 @@ async function openGuide(name: string) {
 		return output();
 	}
 
-	return { text, folder: join(home, "lab1"), find, start, run };
+	return { ...readGuide(name), folder: join(home, "lab1"), start, run };
 }
