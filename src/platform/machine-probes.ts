@@ -84,7 +84,9 @@ function firstRunning(programs: readonly string[]): string | undefined {
 /** The names or paths of all programs that are running. */
 function runningPrograms(): string[] {
 	if (process.platform === "win32") {
-		return Array.from(outputOf("tasklist", "/fo", "csv", "/nh").matchAll(/^"([^"]*)"/gm), ([, name = ""]) => name);
+		// Wine writes this list in UTF-16.
+		const list = outputOf("tasklist", "/fo", "csv", "/nh").replaceAll("\0", "");
+		return Array.from(list.matchAll(/^"([^"]*)"/gm), ([, name = ""]) => name);
 	}
 	if (process.platform !== "linux") return outputOf("ps", "-A", "-o", "comm=").split("\n");
 	return readdirSync("/proc").flatMap((pid) => (/^\d+$/.test(pid) ? namesOfProcess(pid) : []));

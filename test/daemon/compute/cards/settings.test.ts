@@ -56,11 +56,13 @@ it.each([
 
 it("finds settings through links and in a pool, as an editor on Windows has saved them", () => {
 	for (const name of ["bin", "pool"]) mkdirSync(join(home, name));
-	symlinkSync("../prpll", join(home, "bin", "card"));
+	// On Windows only administrators may create links.
+	const program = join(home, process.platform === "win32" ? "prpll" : "bin/card");
+	if (process.platform !== "win32") symlinkSync("../prpll", program);
 	writeFileSync(join(home, "config.txt"), `\uFEFF-pool ${home}/pool\t-device 1 # mine\r\n! 1K:9:512 PAD=0\r\n`);
 	writeFileSync(join(home, "pool", "config.txt"), "-workers 2 -user ann");
 	writeFileSync(join(home, "pool", "tune.txt"), TUNED.transforms);
-	expect(prpllSettings(runOf(RECORD, "", join(home, "bin", "card"))).files).toEqual({
+	expect(prpllSettings(runOf(RECORD, "", program)).files).toEqual({
 		"config.txt": "-user ann\n-device 1\n! 1K:9:512 PAD=0\n",
 		"tune.txt": TUNED.transforms,
 	});
