@@ -92,6 +92,13 @@ test("a full node tells those that it evicts why", async () => {
 	expect(await first.logged("link closed", { reason: PEER_IS_FULL })).toMatchObject({ peer: seed.port });
 });
 
+test("a plain peer that is evicted receives nothing but JSON", async () => {
+	const seed = await bed.node(["--max-links", "2"]);
+	const plain = await bed.peer(seed, 70_001);
+	await peerOf(seed);
+	await expect.poll(() => plain.received.at(-1)).toMatchObject({ msg_type: "FULL", ttl: 0, data: null });
+});
+
 test("a peer stays while a line of it arrives for longer than it may be silent", async () => {
 	const peer = await bed.peer(await bed.node(["--stale-after", "4"]), 70_002);
 	peer.answers = false;
