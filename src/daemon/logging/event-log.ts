@@ -8,6 +8,11 @@ import { LogNames } from "./log-names.ts";
 
 /** For each kind of line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
+/** While a large network forms, a healthy node meets each of its peers a few times. */
+const MEETING_LINES = {
+	names: new Set<EventName>(["link-opened", "link-closed", "peer-joined", "peer-evicted"]),
+	perMinute: 400,
+};
 
 export type Logger = Pick<BaseLogger, "debug" | "info" | "warn" | "error">;
 
@@ -31,7 +36,7 @@ export function logEvents(
 		for (const [name, { startedAt, lines }] of windows) {
 			if (now() - startedAt < 60_000) continue;
 			windows.delete(name);
-			const excess = lines - MAX_LINES_PER_MINUTE;
+			const excess = lines - limitOf(name);
 			if (excess > 0) events.emit("log-withheld", { of: LOG_LINES[name].text, lines: excess });
 		}
 	};
@@ -46,9 +51,13 @@ export function logEvents(
 		const nameFields = names.fieldsFor(name, fields);
 		const lines = isRateLimited ? countLine(name) : 0;
 		// A quiet node may have no further event for minutes, at which it would report what it left out.
-		if (lines === MAX_LINES_PER_MINUTE + 1) setTimeout(closeExpiredWindows, 61_000).unref();
-		if (lines > MAX_LINES_PER_MINUTE) linesWithheld++;
+		if (lines === limitOf(name) + 1) setTimeout(closeExpiredWindows, 61_000).unref();
+		if (lines > limitOf(name)) linesWithheld++;
 		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields }, text);
 	});
 	return { linesWithheld: () => linesWithheld };
+}
+
+function limitOf(name: EventName): number {
+	return MEETING_LINES.names.has(name) ? MEETING_LINES.perMinute : MAX_LINES_PER_MINUTE;
 }

@@ -105,3 +105,9 @@ test("times follow the system clock, even if it is changed after the start", () 
 		vi.useRealTimers();
 	}
 });
+
+test("a node that meets a hundred peers twice in a minute leaves out no line", () => {
+	const { recorder, linesWithheld } = startRecorder(() => 0);
+	for (let line = 0; line < 200; line++) recorder.write("peer-joined", { peer: line % 100 });
+	expect(linesWithheld()).toBe(0);
+});

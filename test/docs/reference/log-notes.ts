@@ -70,7 +70,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"processor-behind": "factoring or the checks of proofs cannot keep up with a `program`; at most once a day",
 	"proof-failed": "a proof could not be stored or checked on this node; `reason` says why",
 	"log-withheld":
-		"peers caused more than 100 lines of one kind in a minute, or too many of [`gossip`](../running/monitoring.md#follow-a-prime); `lines` says how many were left out",
+		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many of [`gossip`](../running/monitoring.md#follow-a-prime); `lines` says how many were left out",
 	"log-lost":
 		"the disk was full, or nobody read the log and 8 MiB of it were waiting; the field `lines` says how many lines are missing before this one",
 	"routines-chosen":
