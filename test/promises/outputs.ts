@@ -1,6 +1,6 @@
 // Runs the released commands for real, and lists what a script can observe of each: its exit code,
-// and the fields of its output with their types. outputs.json has the list of the releases. This
-// prints it for the present version, or for another built clone:
+// and the fields of its output with their types, formats and fixed values. outputs.json has the list
+// of the releases. This prints it for the present version, or for another built clone:
 //   node test/promises/outputs.ts [CLONE]
 import { readFileSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
@@ -67,6 +67,9 @@ const BESIDE_A_NODE = [
 ];
 const REQUESTS = [
 	"GET /state",
+	"GET /message_log",
+	"GET /finds",
+	"GET /nodes",
 	"GET /healthz",
 	"GET /metrics",
 	"GET /",
@@ -77,7 +80,12 @@ const REQUESTS = [
 ];
 /** What these lists and tables hold depends on the moment. declarations.json has their types. */
 const VARYING =
-	/\.(testing|leases|warnings|members|acquaintances|results|claims|strip|standing|gaps|flags)[[.]|\.(next_look|above) /;
+	/\.(testing|leases|warnings|members|acquaintances|results|claims|strip|standing|gaps|flags)[[.]|\.(next_look|above)\b|\.rumours\[/;
+/** These fields have the same values in every run. */
+const FIXED =
+	/^(\[\])?\.(status|exponent|worktype|res64|residue-type|factors\[\]|bit(lo|hi)|b[12]|iterations|error-code|proof\.\w+|program\.name|level|biggest_prime(_digits)?|stale_after|awake|search\.(mode|from|to|workers))$/;
+/** Far from UTC, so that a local time shows. */
+const TIME_ZONE = "Asia/Tokyo";
 const LOG_LINES = ["gossip", "link opened", "peer joined", "largest prime"];
 
 export async function outputs(clone = ROOT): Promise<Outputs> {
@@ -90,7 +98,11 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 			.replace("PORT", `${port}`)
 			.replace("HTTP", `${port + 1}`)
 			.split(" ");
-		return bed.run(words, { cwd, program: [process.execPath, join(clone, "bin/gimps-node.js")] });
+		return bed.run(words, {
+			cwd,
+			env: { TZ: TIME_ZONE },
+			program: [process.execPath, join(clone, "bin/gimps-node.js")],
+		});
 	};
 	const runAll = async (lines: readonly string[]): Promise<void> => {
 		for (const line of lines) {
@@ -117,10 +129,16 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 		for (const request of REQUESTS) {
 			const [method, path] = request.split(" ");
 			const answer = await fetch(node.url + path, { method });
-			table[request] = [`status ${answer.status}`, ...shapeOf(await answer.text())];
+			table[request] = [
+				`status ${answer.status}`,
+				`type ${answer.headers.get("content-type")}`,
+				...shapeOf(await answer.text()),
+			];
 		}
 		for (const text of LOG_LINES) {
-			table[`log: ${text}`] = Object.keys(await (text === "peer joined" ? node : peer).logged(text)).toSorted();
+			const line = await (text === "peer joined" ? node : peer).logged(text);
+			const { time, level } = line;
+			table[`log: ${text}`] = [...Object.keys(line).toSorted(), ...fieldsOf({ time, level }, "")];
 		}
 		table["SIGTERM"] = [`exit code ${(await node.end("SIGTERM")).code}`];
 		return table;
@@ -153,13 +171,25 @@ function shapeOf(output: string): string[] {
 	];
 }
 
-function fieldsOf(value: unknown, path: string): string[] {
+export function fieldsOf(value: unknown, path: string): string[] {
 	if (value === null) return [path];
 	if (Array.isArray(value)) return [`${path} array`, ...value.flatMap((item) => fieldsOf(item, `${path}[]`))];
-	if (typeof value !== "object") return [`${path} ${typeof value}`];
+	if (typeof value !== "object")
+		return [`${path} ${typeof value}${FIXED.test(path) ? ` ${JSON.stringify(value)}` : formatOf(value)}`];
 	// Some objects are tables by node or by key.
 	const fields = Object.entries(value).filter(([name]) => !/^(\d+|[\w-]{43})$/.test(name));
 	return [`${path} object`, ...fields.flatMap(([name, field]) => fieldsOf(field, `${path}.${name}`))];
+}
+
+/** Describes a recent time, a key or a residue. Any other value has no format. */
+function formatOf(value: unknown): string {
+	const isRecent = (ms: number): boolean => Math.abs(ms - Date.now()) < 3_600_000;
+	if (typeof value === "number" && isRecent(1_000 * value)) return " in Unix seconds";
+	if (typeof value === "number" && isRecent(value)) return " in Unix milliseconds";
+	if (typeof value !== "string") return "";
+	if (isRecent(Date.parse(value.replace(/Z?$/, "Z")))) return ` in UTC, as ${value.replaceAll(/\d/g, "0")}`;
+	if (/^[\dA-F]{32,}$/.test(value)) return ` of ${value.length} capital hexadecimal digits`;
+	return /^[\w-]{43}$/.test(value) ? " of 32 bytes in base64url" : "";
 }
 
 function columnsOf(csv: string): string[] {

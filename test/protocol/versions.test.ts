@@ -11,7 +11,7 @@ import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { SharedPayload, SignedLease } from "../../src/search/payloads.ts";
 import type { Batch } from "../../src/search/batch.ts";
 
-/** The recorded lines that a node of each release sent to a peer. */
+/** The recorded lines that nodes of each release sent (test/promises/wire.ts). */
 const RELEASES = new URL("releases/", import.meta.url);
 
 type Line = Readonly<Record<string, unknown>>;
@@ -70,14 +70,24 @@ function penaltiesIn(outputs: readonly NodeOutput[]): NodeOutput[] {
 }
 
 describe.each(globSync("*", { cwd: RELEASES }))("a node of %s", (release) => {
-	const lines = linesOf(release);
+	const all = linesOf(release);
+	const senders = [...Map.groupBy(all, (line) => line["msg_forwarder"]).values()];
 
-	it("is understood and not penalized", () => {
+	it("is read without losing a field", () => {
+		// Lines of version 1 are converted.
+		for (const line of all.filter(
+			({ msg_type, data }) => Array.isArray(data) || !/LEASE|WANT/.test(String(msg_type)),
+		)) {
+			expect(parseMessage(JSON.stringify(line))).toMatchObject({ message: line });
+		}
+	});
+
+	it.for(senders.map((lines) => ({ lines })))("is understood and not penalized (%#)", ({ lines }) => {
 		const node = new CurrentNode();
 		for (const line of lines) {
 			const outputs = node.receive(line);
 			expect(penaltiesIn(outputs)).toEqual([]);
-			const isSearchMessage = !["KEY", "PRIME", "PING", "PONG"].includes(String(line["msg_type"]));
+			const isSearchMessage = !["KEY", "PROOF", "PRIME", "PING", "PONG"].includes(String(line["msg_type"]));
 			expect(outputs.filter(({ type }) => type === "shared-message")).toHaveLength(isSearchMessage ? 1 : 0);
 		}
 	});
@@ -99,7 +109,7 @@ describe.each(globSync("*", { cwd: RELEASES }))("a node of %s", (release) => {
 			records: [[3, "F", "7"]],
 			sig: lease.sig,
 		} satisfies Batch;
-		for (const line of lines) node.receive(line);
+		for (const line of senders[0]!) node.receive(line);
 		const sent = {
 			LEASE: node.send({ msg_type: "LEASE", data: [lease, { ...lease, number: 2 }] }),
 			WANT: node.send({
@@ -112,7 +122,7 @@ describe.each(globSync("*", { cwd: RELEASES }))("a node of %s", (release) => {
 			RESULT: node.send({ msg_type: "RESULT", data: [batch, { ...batch, seq: 2 }] }),
 		};
 		for (const [type, ours] of Object.entries(sent)) {
-			const [theirs] = lines.filter(({ msg_type }) => msg_type === type);
+			const [theirs] = all.filter(({ msg_type }) => msg_type === type);
 			for (const { data } of ours) expect(shapeOf(data)).toEqual(shapeOf(theirs!["data"]));
 			expect(new Set(ours.map(({ msg_id }) => msg_id)).size).toBe(ours.length);
 		}

@@ -1,0 +1,21 @@
+// test/protocol/versions.test.ts checks that the lines of each release are understood. This checks
+// that their fields are still sent.
+import { readFileSync } from "node:fs";
+import { expect, it } from "vitest";
+import { KINDS } from "../../src/protocol/messages/kinds.ts";
+import { ROOT } from "../helpers/daemon-process.ts";
+import { recordWire, wireFieldsOf } from "./wire.ts";
+
+/** Whether a lease has blocks when it is sent depends on the moment. */
+const VARYING = /\.cells\[\]/;
+
+it("two nodes exchange every kind of message, with the fields of 1.3.0", async () => {
+	const recording = readFileSync(`${ROOT}test/protocol/releases/8450dea0.jsonl`, "utf8");
+	const released = wireFieldsOf(recording.trim().split("\n")).filter((field) => !VARYING.test(field));
+	for (const kind of Object.keys(KINDS)) expect(released).toContain(`${kind} object`);
+	await recordWire(ROOT, (lines) => {
+		const sent = wireFieldsOf(lines);
+		expect(released.filter((field) => !sent.includes(field))).toEqual([]);
+		return true;
+	});
+});
