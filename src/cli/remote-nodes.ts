@@ -2,7 +2,7 @@
 // address, so answers are bounded, and count only if they are the state of a node.
 import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
-import { fieldsOf, textOf } from "../common/schema.ts";
+import { fieldsOf, textOf } from "../common/loose-json.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import type { Password } from "../common/password.ts";
 

@@ -10,7 +10,7 @@ import { type Config, optionGroup, UsageError } from "../daemon/config/reading.t
 import { PASSWORD_OPTION } from "../daemon/config/password.ts";
 import { httpRoot, integer } from "../daemon/config/values.ts";
 import { hasChannel } from "../daemon/control/channel.ts";
-import { fieldsOf } from "../common/schema.ts";
+import { fieldsOf } from "../common/loose-json.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { readPublicKey } from "../storage/identity.ts";

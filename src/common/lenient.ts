@@ -2,7 +2,7 @@
 // fails: a field that is missing or has the wrong type gets its default, unknown fields are
 // dropped, and very long lists and texts are cut.
 import * as v from "valibot";
-import { listOf } from "./schema.ts";
+import { listOf } from "./loose-json.ts";
 
 /** Far more than the links of a node, or the tests that it can run. */
 const MAX_LIST_LENGTH = 1_024;

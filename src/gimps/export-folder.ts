@@ -5,7 +5,7 @@ import { createHash } from "node:crypto";
 import { createReadStream, existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
-import { fieldsOf } from "../common/schema.ts";
+import { fieldsOf } from "../common/loose-json.ts";
 import { writeAtomically, writerPidOf } from "../platform/atomic-file.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { ensureFolder, rmSync } from "../platform/retrying-files.ts";

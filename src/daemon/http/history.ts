@@ -11,7 +11,7 @@ import type { NodeState } from "../state/node-state.ts";
 import { Finds, readFind, readSeenFind, TEST_BROADCAST_EXPONENT } from "../logging/finds.ts";
 import type { Find } from "../logging/merge-finds.ts";
 import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from "./nodes.ts";
-import { fieldsOf, listOf } from "../../common/schema.ts";
+import { fieldsOf, listOf } from "../../common/loose-json.ts";
 
 /**
  * Polling is needed because a node sends no message when it confirms a prime. It is faster while

@@ -7,7 +7,7 @@ import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
-import { type Fields, fieldsOf, listOf } from "../../common/schema.ts";
+import { type Fields, fieldsOf, listOf } from "../../common/loose-json.ts";
 import type { Password } from "../../common/password.ts";
 
 export interface NodeAddress {

@@ -6,7 +6,7 @@
 // recorded in the same way.
 import type { MessageEntry, SeenFind } from "./observations.ts";
 import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour } from "./merge-finds.ts";
-import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../../common/schema.ts";
+import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../../common/loose-json.ts";
 
 /**
  * A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since

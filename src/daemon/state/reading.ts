@@ -4,7 +4,7 @@
 import { NODE_FIELDS, NODE_STATE } from "./node-state.ts";
 import { MAX_READABLE_ID, memberNames, nodeLabel } from "../../common/member-names.ts";
 import * as s from "../../common/lenient.ts";
-import { fieldsOf, numberOf, textOf } from "../../common/schema.ts";
+import { fieldsOf, numberOf, textOf } from "../../common/loose-json.ts";
 
 /**
  * The page has no view for these fields. It lists them as raw values, together with fields that it

@@ -2,7 +2,7 @@
 // and the teacher's table of results (results-table.ts).
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
-import { fieldsOf, listOf } from "../../common/schema.ts";
+import { fieldsOf, listOf } from "../../common/loose-json.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { CommandError } from "../../platform/shutdown.ts";
 import { formatResults } from "./results-table.ts";

@@ -9,7 +9,7 @@ import type { Duplex } from "node:stream";
 import { printableName } from "../../common/printable-name.ts";
 import type { Lesson, Student as ShownStudent } from "../../daemon/http/contract.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { listOf, numberOf, textOf } from "../../common/schema.ts";
+import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
 import { abilitiesOf } from "./abilities.ts";

@@ -1,7 +1,7 @@
 // The report on one file: which rules hold, and the advice that the page would give. It is plain
 // data, from which the terminal, the dashboard, the page's table and the CSV are all made.
 import * as s from "../../common/lenient.ts";
-import { fieldsOf } from "../../common/schema.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { formatCsv } from "../classroom/csv.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";

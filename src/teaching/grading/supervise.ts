@@ -1,7 +1,7 @@
 // Waits for the report of the worker that grades one submission (grade-submission.ts). Whatever the
 // student's code does, there is a report within a bounded time: the worker may loop, crash, or send
 // anything at all.
-import { fieldsOf, textOf } from "../../common/schema.ts";
+import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, type Routine } from "../exercise/rules.ts";
 import type { Language } from "../exercise/languages.ts";
 import { LOAD_TIMEOUT_MS } from "../../daemon/respond/python/python-respond.ts";

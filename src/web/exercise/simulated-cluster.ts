@@ -2,7 +2,7 @@
 // events like those of a real cluster's server, and accepts the commands to start a rumour (a test
 // broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker
 // (rumour-network.ts).
-import { fieldsOf } from "../../common/schema.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import { linkKey, network } from "../model/network.ts";
 import { drafts } from "./drafts.ts";
 import { FunctionWorker } from "./function-worker.ts";

@@ -9,7 +9,7 @@ import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { hasNumbers } from "../../common/schema.ts";
+import { hasNumbers } from "../../common/loose-json.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network, NEWEST_PRIME, type ShownLink } from "../model/network.ts";

@@ -1,7 +1,7 @@
 // Lets a component send commands to a node or to its cluster, such as 5001/sleep or
 // cluster/kill/5001, and show why a command failed.
 import { useState } from "preact/hooks";
-import { type Fields, fieldsOf, textOf } from "../../common/schema.ts";
+import { type Fields, fieldsOf, textOf } from "../../common/loose-json.ts";
 import { network } from "./network.ts";
 
 /** Resolves with the server's response, or with null if the command failed. */

@@ -11,7 +11,7 @@ import type { PaceSample } from "../../daemon/http/history.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { type LogLine, nameOfPeer, type ShownState } from "../../daemon/state/reading.ts";
 import * as s from "../../common/lenient.ts";
-import { fieldsOf, listOf, numberOf, textOf } from "../../common/schema.ts";
+import { fieldsOf, listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { joinNames, sum } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 import { serverUrl } from "../common/server-url.ts";
