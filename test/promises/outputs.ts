@@ -80,7 +80,7 @@ const REQUESTS = [
 ];
 /** What these lists and tables hold depends on the moment. declarations.json has their types. */
 const VARYING =
-	/\.(testing|leases|warnings|members|acquaintances|results|claims|strip|standing|gaps|flags)[[.]|\.(next_look|above)\b|\.rumours\[/;
+	/\.(testing|leases|warnings|members|acquaintances|results|claims|strip|standing|gaps|flags)[[.]|\.(next_look|above|duplicate)\b|\.rumours\[/;
 /** These fields have the same values in every run. */
 const FIXED =
 	/^(\[\])?\.(status|exponent|worktype|res64|residue-type|factors\[\]|bit(lo|hi)|b[12]|iterations|error-code|proof\.\w+|program\.name|level|biggest_prime(_digits)?|stale_after|awake|search\.(mode|from|to|workers))$/;

@@ -12,13 +12,14 @@ import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
 const folder = bed.folder();
+writeFileSync(join(folder, "password.txt"), "open sesame\n");
 const released = globSync(`${ROOT}test/promises/releases/*/commands.txt`)
 	.flatMap((file) => readFileSync(file, "utf8").trimEnd().split(/\r?\n/))
 	.map((line) => line.replace("gimps-node ", ""));
 
 function wordsOf(line: string): string[] {
 	const words = line.match(/"[^"]*"|\S+/g)!.map((word) => word.replaceAll('"', ""));
-	return words.map((word) => (/^club\.(key|txt)$/.test(word) ? join(folder, word) : word));
+	return words.map((word) => (/^(club|password)\.(key|txt)$/.test(word) ? join(folder, word) : word));
 }
 
 /** Starts a released command line in the test's folder, on the given ports in place of 5001 to 5003. */
