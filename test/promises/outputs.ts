@@ -174,8 +174,9 @@ function shapeOf(output: string): string[] {
 export function fieldsOf(value: unknown, path: string): string[] {
 	if (value === null) return [path];
 	if (Array.isArray(value)) return [`${path} array`, ...value.flatMap((item) => fieldsOf(item, `${path}[]`))];
-	if (typeof value !== "object")
+	if (typeof value !== "object") {
 		return [`${path} ${typeof value}${FIXED.test(path) ? ` ${JSON.stringify(value)}` : formatOf(value)}`];
+	}
 	// Some objects are tables by node or by key.
 	const fields = Object.entries(value).filter(([name]) => !/^(\d+|[\w-]{43})$/.test(name));
 	return [`${path} object`, ...fields.flatMap(([name, field]) => fieldsOf(field, `${path}.${name}`))];
