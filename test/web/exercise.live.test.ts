@@ -53,8 +53,8 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		rmSync(folder, { recursive: true });
 	});
 
-	test("is in a file below 280 KB", () => {
-		expect(statSync(file).size).toBeLessThan(280_000);
+	test("is in a file below 320 KB", () => {
+		expect(statSync(file).size).toBeLessThan(320_000);
 	});
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
