@@ -1,6 +1,6 @@
 // The entry point `gimps-node`: options, events and addresses of nodes in this process.
 import { readdirSync, writeFileSync } from "node:fs";
-import { connect } from "node:net";
+import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import * as fc from "fast-check";
@@ -20,11 +20,12 @@ function start(options: NodeOptions = {}): Promise<StartedNode> {
 	return startNode({ port: 0, workers: 0, throttle: 50, staleAfter: 600, dataDir: bed.folder(), ...options });
 }
 
-function ping({ addresses }: StartedNode, id: number): void {
+function ping({ addresses }: StartedNode, id: number): Socket {
 	const message = { msg_type: "PING", msg_id: 1, msg_forwarder: id, msg_originator: id, ttl: 0, data: null };
 	const socket = connect(addresses.port, addresses.host).on("error", () => {});
 	socket.resume().write(`${JSON.stringify(message)}\n`);
 	onTestFinished(() => void socket.destroy());
+	return socket;
 }
 
 it("any value of any option is refused by name, or is a text, a number or of the option's own type", async () => {
@@ -90,12 +91,14 @@ it("a node on any free port is reached at its addresses, and the events of its s
 it("listeners get the events that the log withholds", async () => {
 	const lines: string[] = [];
 	await using node = await start({ logger: pino({}, { write: (line) => void lines.push(line) }) });
-	for (let peer = 1; peer <= 120; peer++) {
-		ping(node, peer);
+	for (let peer = 1; peer <= 420; peer++) {
+		const socket = ping(node, peer);
 		expect(await node.once("peer-joined")).toEqual({ peer, peers: peer });
+		// A node has room for fewer links than peers.
+		socket.end();
 	}
 	const logged = lines.map((line) => JSON.parse(line)).filter(({ msg }) => msg === "peer joined");
-	expect(logged).toHaveLength(100);
+	expect(logged).toHaveLength(400);
 	expect(logged[0]).toMatchObject({ node: node.addresses.port, peer: 1 });
 });
 
