@@ -87,7 +87,9 @@ export async function run(config: NodeConfig, onState: OnState, defaultId?: (key
 }
 
 function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
-	if (process.connected) process.send?.(message);
+	// The parent may have just closed the channel. Without a callback, that error would end the
+	// process before "disconnect" can stop it cleanly.
+	if (process.connected) process.send?.(message, () => {});
 }
 
 /**
