@@ -78,7 +78,9 @@ export async function disagreements(site: Site): Promise<string[]> {
 function findersOf(site: Site, exponent: unknown): number[] {
 	return site.nodes.flatMap(({ history, log }) => {
 		const hasFound = log.some((line) => line.msg === "prime found" && line["exponent"] === exponent);
-		return hasFound || LOST_OUTPUT.some((name) => history.has(name)) ? log.at(-1).node : [];
+		// A member's id changes with its address, and a find keeps the earlier id.
+		const ids = [...new Set(log.map(({ node }) => node))];
+		return hasFound || LOST_OUTPUT.some((name) => history.has(name)) ? ids : [];
 	});
 }
 
