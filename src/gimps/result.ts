@@ -18,7 +18,7 @@ import { numberName } from "../engine/limits.ts";
 import { VERSION } from "../platform/version.ts";
 import { type ResultRecord, claimsPrime } from "../search/record.ts";
 import type { Assignment } from "./assignment.ts";
-import { type ByteString, fromByteString } from "./byte-string.ts";
+import { type ByteString, fromByteString, withoutBom } from "./byte-string.ts";
 import type { RunDetails } from "./run-details.ts";
 
 export interface GimpsResultOptions {
@@ -250,7 +250,7 @@ export function numberOf(result: GimpsResult): string {
 
 /** Returns an object without fields if the line is not JSON. */
 export function parseResult(line: ByteString): GimpsResult {
-	return attempt(() => Object(JSON.parse(fromByteString(line))), {});
+	return attempt(() => Object(JSON.parse(fromByteString(withoutBom(line)))), {});
 }
 
 /** Describes a result for users, with the values that they may want to compare. */

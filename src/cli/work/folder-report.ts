@@ -69,7 +69,9 @@ export async function workReport(
 	const status = live ?? currentStatus(folder);
 	const running = status !== undefined;
 	const results = read(RESULTS_FILE).split("\n").filter(Boolean).map(parseResult);
-	const primeCofactors = results.filter((result) => result["status"] === "P" && !reportsMersennePrime(result));
+	// Prime95 also tests numbers of other forms, whose lines have no exponent.
+	const primeResults = results.filter((result) => result["status"] === "P" && "exponent" in result);
+	const primeCofactors = primeResults.filter((result) => !reportsMersennePrime(result));
 	const saves = await savedRuns(join(folder, DATA_DIR));
 	const upload = uploadState(folder);
 	const unsentSince = waitingSince(folder, upload);
@@ -80,7 +82,7 @@ export async function workReport(
 		lines: new Worktodo(read("worktodo.txt")).size,
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
-		primes: [...new Set(results.filter(reportsMersennePrime).map(({ exponent }) => String(exponent)))],
+		primes: [...new Set(primeResults.filter(reportsMersennePrime).map(({ exponent }) => String(exponent)))],
 		primeCofactors: [...new Set(primeCofactors.map(numberOf))],
 		factored: results.filter((result) => result["status"] === "F").length,
 		saved: saves.map(({ exponent, kind, done }) => ({ exponent, kind, percent: 100 * done })),

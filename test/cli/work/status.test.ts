@@ -70,6 +70,16 @@ describe("the status of a work folder", async () => {
 		});
 	});
 
+	it("finds a prime after a byte order mark, and lists no numbers of other forms", async () => {
+		const results = [
+			'{"status":"P","exponent":127}',
+			'{"status":"P","k":3,"b":2,"n":189,"c":1}',
+			'{"status":"P","k":1,"b":2,"n":127,"c":1,"known-factors":["3"]}',
+		];
+		put("results.json.txt", `\uFEFF${results.join("\r\n")}\r\n`);
+		expect(JSON.parse(await workReport(folder, true))).toMatchObject({ primes: ["127"], primeCofactors: [] });
+	});
+
 	it("is written with the progress of each worker, and once more at the end", () => {
 		const progress = workProgress({ workers: 2, stream: { write: () => true } });
 		const running = new Map([[1, { assignment: parseLine("PRP=1,2,89,-1") as Assignment, number: 1 }]]);
