@@ -70,7 +70,8 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 	const isClear = sources.some((file) => isLikely(file) && file.respond !== "starter");
 	const candidates = bestOf(sources, [(file) => (isClear ? isLikely(file) : file.respond !== undefined)]);
 	const parts = new Set(candidates.flatMap((main) => importsOf(main, files).filter((each) => isHelperOf(main, each))));
-	const preferred = bestOf(candidates, [(file) => !parts.has(file), ...PREFERENCES]);
+	const equals = bestOf(candidates, [(file) => !parts.has(file), ...PREFERENCES]);
+	const preferred = areRenamings(equals) ? bestOf(equals, [({ upload }) => upload]) : equals;
 	const best = candidates.filter((file) =>
 		preferred.some((each) => each.name === file.name && each.attempt === file.attempt),
 	);
@@ -99,6 +100,12 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 	const submissions: (Submission | Unreadable)[] = [];
 	for (const main of chosen) submissions.push({ ...(await readMain(main, student, read)), notice: remarks.join(" ") });
 	return { submissions, notes };
+}
+
+/** Whether the names differ, but none can be a person's, as with solution.py and solution_final.py. */
+export function areRenamings(files: readonly OwnFile[]): boolean {
+	const names = new Set(files.map(({ name }) => name));
+	return names.size === files.length && files.every(({ name }) => ownerIn(name.split("/")[0]!) === "");
 }
 
 function readMain(main: OwnFile, { entries, files, helpers }: Student, read: ReadFile) {

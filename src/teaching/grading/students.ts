@@ -12,7 +12,7 @@ import {
 } from "./file-names.ts";
 import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
-import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
+import { areRenamings, filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
 
 /** Rosters, grades and the metadata of platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
@@ -84,10 +84,13 @@ function fitsCanvas(groups: readonly Entry[][]): boolean {
 	const originals = uploads.flatMap((files) => [...new Set(files.map(({ plain }) => plain))]);
 	const isTypical = names.size > 2 || originals.some(hasStandardName) || new Set(originals).size < originals.length;
 	const areDistinct = users.size === groups.length && names.size > Math.max(1, 0.75 * groups.length);
+	// Logs and photos have such names too: node_5001_1_out.log, IMG_2026_01_15.png.
+	if (!areDistinct && !groups.flat().some(hasWork)) return false;
 	const ambiguous = uploads.filter((files) => {
 		const solutions = files.filter((file) => isSolution(file) && !file.isSuperseded && !isBackup(file.name));
 		const tops = new Set(solutions.map(({ upload, name }) => `${upload}/${name.split("/")[0]}`));
-		return tops.size > 1 && !(areDistinct && [...tops].filter(hasStandardName).length === 1);
+		const isOneWork = [...tops].filter(hasStandardName).length === 1 || (names.size > 2 && areRenamings(solutions));
+		return tops.size > 1 && !(areDistinct && isOneWork);
 	});
 	return isTypical && ambiguous.length < (areDistinct ? groups.length / 2 : 1);
 }

@@ -42,6 +42,9 @@ test.each([
 	["*ann/respond.py ann/respond_2026_01_15.py ann/thoughts.pdf *bob.py *cy.py", 3, "and not"],
 	["*ann/mine.py ann/shot_2026_01_15.png *bob/mine.py bob/shot_2026_01_15.png", 2, ""],
 	["*ann_1_70_respond.py ann_1_71_flood.py *bob_2_72_respond.py bob_2_73_respond_v2.py", 2, "from Canvas"],
+	["ann_1_70_solution.py *ann_1_71_solution_final.py *bob_2_72_hw.py *cy_3_73_hw.py", 3, "and not"],
+	["al_1_70_node.py *al_1_71_respond.py bo_2_72_node.py *bo_2_73_respond.py *cy_3_74_node.py", 3, "and not"],
+	["*cs_1_70_solution.py *cs_1_71_hw.py *math_2_72_hw.py", 3, "may not be Canvas"],
 	["*monday/ann.py *monday/bob.pdf *friday/cy.py *friday/di.py", 4, "c/monday/ is not a student"],
 	["*ann/respond.py ann.zip *bob.zip", 2, "c/bob.zip was not read"],
 	["*ann.py ann_findings.pdf *anna.pdf", 2, "not submissions: c/ann_findings.pdf"],
@@ -125,6 +128,11 @@ test("with dates, course numbers and student numbers in the names, each student 
 		const table = submissions.map(({ file, notice }) => (mayBeVersions ? `${file} ${notice}` : file)).join("\n");
 		for (const path of paths) expect(table, `seed ${seed}`).toContain(path);
 	}
+});
+
+test("a student who hands in only numbered logs has one row", async () => {
+	const { submissions } = await read(solutionsAt(["ann/node_5001_1_a.log", "ann/node_5002_1_a.log", "bob/respond.py"]));
+	expect(submissions.map(({ file }) => file)).toEqual(["c/ann/", "c/bob/respond.py"]);
 });
 
 test("a solution that was passed over is named in its student's row", async () => {
