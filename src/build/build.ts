@@ -34,7 +34,7 @@ await runSteps(
 );
 if (deferred.length > 0) {
 	report("building the rest in the background; the search begins when its kernels are ready");
-	process.send?.("a cluster can start");
+	process.send?.("a cluster can start", () => {});
 	setPriority(Math.max(getPriority(), constants.priority.PRIORITY_BELOW_NORMAL));
 	await runSteps(deferred);
 }

@@ -20,5 +20,6 @@ export function isAssignmentNode(): boolean {
 }
 
 export function reportToCluster(report: RespondReport): void {
-	if (isAssignmentNode() && process.connected) process.send?.(report);
+	// Without a callback, a channel that has just closed would end the process with EPIPE.
+	if (isAssignmentNode() && process.connected) process.send?.(report, () => {});
 }
