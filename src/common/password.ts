@@ -8,12 +8,12 @@ const MAX_CHARACTERS = 1_000;
 export class Password {
 	readonly #text: string;
 
-	/** Surrounding white space does not count. The error for a bad text does not quote it. */
+	/** Surrounding white space does not count. An error, such as "is empty", does not quote the text. */
 	constructor(text: string) {
 		this.#text = text.trim().normalize();
-		if (this.#text === "") throw new Error("must hold a password (it is empty)");
+		if (this.#text === "") throw new Error("is empty");
 		if (/\p{Cc}/u.test(this.#text) || this.#text.length > MAX_CHARACTERS) {
-			throw new Error(`must hold a password of one line, with at most ${MAX_CHARACTERS} characters`);
+			throw new Error(`is not one line of at most ${MAX_CHARACTERS} characters`);
 		}
 	}
 

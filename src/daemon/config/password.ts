@@ -2,15 +2,24 @@
 // variable, and never from the command line, which all users of a machine can see.
 import { Password } from "../../common/password.ts";
 import { explainFileError } from "../../platform/file-error.ts";
-import { parser, path, readTextFile } from "./values.ts";
+import { ContentError, parser, path, readTextFile } from "./values.ts";
 
 export const PASSWORD_VARIABLE = "GIMPS_NODE_HTTP_PASSWORD";
 
 export const PASSWORD_OPTION = {
 	help: `file with the password that the page and the HTTP API require; or set ${PASSWORD_VARIABLE} to the password`,
-	read: parser("string | URL", (given) => new Password(readPasswordFile(path(given)))),
+	read: parser("string | URL", (given) => passwordIn(path(given))),
 	secret: { variable: PASSWORD_VARIABLE, read: (text: string) => new Password(text) },
 };
+
+function passwordIn(file: string): Password {
+	const text = readPasswordFile(file);
+	try {
+		return new Password(text);
+	} catch (error) {
+		throw new ContentError(`${file} ${(error as Error).message}: write a password into it`, { cause: error });
+	}
+}
 
 function readPasswordFile(file: string): string {
 	try {

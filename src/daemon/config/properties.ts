@@ -4,7 +4,7 @@ import { didYouMean } from "../../common/closest-match.ts";
 import { describeValue } from "../../common/describe-value.ts";
 import { excerpt } from "../../common/printable-name.ts";
 import { type Config, type Options, readConfig, toKebabCase, UsageError } from "./reading.ts";
-import type { Parser } from "./values.ts";
+import { ContentError, type Parser } from "./values.ts";
 
 /** A table whose parsers take any JavaScript value. */
 export type TypedOptions = Readonly<Record<string, Options[string] & { readonly read: Parser<unknown> }>>;
@@ -26,6 +26,7 @@ export function readProperties<Table extends TypedOptions>(table: Table, propert
 		try {
 			values[name] = value === null && option.fallback === undefined ? null : option.read(value);
 		} catch (error) {
+			if (error instanceof ContentError) throw new UsageError(`${property}: ${error.message}`);
 			throw new UsageError(`${property}: ${(error as Error).message}, not ${describeValue(value)}`);
 		}
 	}

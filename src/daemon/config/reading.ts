@@ -103,7 +103,7 @@ export function readSecrets(
 		try {
 			secrets[name] = secret.read(parse.withoutQuotes(text));
 		} catch (error) {
-			throw new UsageError(`${secret.variable}: ${(error as Error).message}; set it to one, or unset it`);
+			throw new UsageError(`${secret.variable} ${(error as Error).message}: correct it, or unset it`);
 		}
 	}
 	return secrets;
@@ -137,6 +137,7 @@ export function parseOption<T>(read: (text: string) => T, { source, text }: Opti
 	try {
 		return read(text);
 	} catch (error) {
+		if (error instanceof parse.ContentError) throw new UsageError(`${source}: ${error.message}`);
 		throw new UsageError(
 			`${source}: ${error instanceof Error ? error.message : String(error)}, not "${excerpt(text)}"`,
 		);

@@ -13,6 +13,9 @@ import { explainFileError } from "../../platform/file-error.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";
 import { logicalCores } from "../../platform/resources.ts";
 
+/** The value names a file whose content is wrong. The message is complete, with that name. */
+export class ContentError extends Error {}
+
 /** The limit for config and key files, which have a few hundred bytes. */
 const MAX_FILE_MIB = 1;
 

@@ -143,7 +143,7 @@ test.each(["", " \r\n", "sesame\nsesame"])(
 			await run([...args, ...fileOption(text)]),
 			await run(args, { GIMPS_NODE_HTTP_PASSWORD: text }),
 		]) {
-			expect(result).toEqual({ code: 2, output: expect.stringMatching(/^.*must hold a password.*\n$/) });
+			expect(result).toEqual({ code: 2, output: expect.stringMatching(/^.* is (empty|not one line)[^"\n]*\n$/) });
 			expect(result.output).not.toContain("sesame");
 		}
 	},
