@@ -63,6 +63,14 @@ test("a probably prime cofactor is not taken for a Mersenne prime", async () => 
 	}
 });
 
+test("a line with a false factor stays, and fails the run once the other lines are done", async () => {
+	const line = 'PRP=1,2,1277,-1,"5"';
+	const folder = folderWith(line, "Test=61");
+	expect((await bed.run(WORK, { cwd: folder }).ended).code).toBe(1);
+	expect(resultsIn(folder)).toMatchObject([{ exponent: 61 }]);
+	expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe(`${line}\n`);
+});
+
 function folderWith(...lines: readonly string[]): string {
 	const folder = bed.folder();
 	writeFileSync(join(folder, "worktodo.txt"), `${lines.join("\n")}\n`);
