@@ -22,6 +22,11 @@ export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict
  */
 export const STEADY_SEARCH = ["--nice", "0", "--throttle", "25"] as const;
 
+/** The arguments for a cluster of two nodes that do not search. */
+export function idleClusterArgs(basePort: number, folder: string): string[] {
+	return [...`cluster --nodes 2 --base-port ${basePort} --http 0 --workers 0`.split(" "), "--data-dir", folder];
+}
+
 export interface LogLine {
 	readonly level: string;
 	readonly time: string;

@@ -5,7 +5,7 @@ import { afterAll, beforeAll, expect, test } from "vitest";
 import { COMMAND_NAMES } from "../../../src/cli/commands.ts";
 import { NODE_OPTIONS } from "../../../src/daemon/config/options.ts";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
-import { CLI, ROOT } from "../../helpers/daemon-process.ts";
+import { CLI, idleClusterArgs, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 
@@ -89,19 +89,7 @@ const ON_SLOW_DISK = `data:text/javascript,${encodeURIComponent(`
 
 test("a cluster passes shared options to its nodes, and writes a log file for each", async () => {
 	const port = await freePorts(2);
-	const args = [
-		"cluster",
-		"--nodes",
-		"2",
-		"--base-port",
-		String(port),
-		"--http",
-		"0",
-		"--data-dir",
-		folder,
-		"--workers",
-		"0",
-	];
+	const args = idleClusterArgs(port, folder);
 	const cluster = bed.run([...args, "--stale-after", "3"], {
 		env: { GIMPS_NODE_LOG_LEVEL: "debug", GIMPS_NODE_PING_EVERY: "0.2" },
 		program: [process.execPath, "--import", ON_SLOW_DISK, CLI],

@@ -8,7 +8,7 @@ import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import type { ClusterState } from "../../../src/daemon/http/contract.ts";
-import { QUICK, type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
+import { QUICK, type DaemonProcess, CLI, idleClusterArgs } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
@@ -46,20 +46,7 @@ async function cluster(
 	env: Readonly<Record<string, string>> = {},
 ): Promise<{ started: DaemonProcess; port: number; folder: string }> {
 	const [port, folder] = [await freePorts(2), bed.folder()];
-	const args = [
-		"cluster",
-		"--nodes",
-		"2",
-		"--base-port",
-		String(port),
-		"--http",
-		"0",
-		"--data-dir",
-		folder,
-		"--workers",
-		"0",
-		...QUICK,
-	];
+	const args = [...idleClusterArgs(port, folder), ...QUICK];
 	return { started: onTerminal(args, env), port, folder };
 }
 
