@@ -126,6 +126,10 @@ export async function outputs(clone = ROOT): Promise<Outputs> {
 			(await node.state()).links.some(({ key, round_trip }) => key !== null && round_trip !== null),
 		);
 		await runAll(BESIDE_A_NODE);
+		// The other node has no reason to repeat the prime, so this adds a received message to /finds.
+		const plainPeer = await bed.peer({ port }, 70_000);
+		plainPeer.send("PRIME", { data: 9689 });
+		await plainPeer.ping();
 		for (const request of REQUESTS) {
 			const [method, path] = request.split(" ");
 			const answer = await fetch(node.url + path, { method });
