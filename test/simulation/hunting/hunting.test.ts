@@ -47,7 +47,10 @@ function reserveFalsely(world: Volunteers, liar: Machine, exponents: readonly nu
 }
 
 describe("volunteers", () => {
-	const size = { seed: 1, days: 28, nodes: 5, workers: 3, testDays: 2, from: FROM };
+	const size = { days: 28, nodes: 5, workers: 3, testDays: 2, from: FROM };
+	// So short a run has few results, and one repeated test costs several per cent. Any change of the
+	// traffic decides anew which seeds have one, so the median counts.
+	const seeds = isLong ? [1, 2, 3] : [1];
 	// In the narrow range there are only two or three times as many exponents as workers. Homes that
 	// never meet would collide there.
 	const [narrow, wide] = [FROM + 700, 6_000_000];
@@ -58,10 +61,13 @@ describe("volunteers", () => {
 	it.each([{ name: "mixed", to: narrow }, ...(isLong ? more : [])])(
 		"waste no work: $name, up to $to",
 		({ name, to }) => {
-			const { useful, quit, results, proofsChecked } = runScenario(SCENARIOS[name]!, { ...size, to });
-			expect(results).toBeGreaterThan(20);
-			expect(useful + quit).toBeGreaterThan(0.97);
-			expect(proofsChecked).toBeGreaterThan(0.95);
+			const runs = seeds.map((seed) => runScenario(SCENARIOS[name]!, { ...size, seed, to }));
+			const shares = runs.map(({ useful, quit }) => useful + quit).toSorted((a, b) => a - b);
+			expect(shares[Math.floor(shares.length / 2)]).toBeGreaterThan(0.97);
+			for (const { results, proofsChecked } of runs) {
+				expect(results).toBeGreaterThan(20);
+				expect(proofsChecked).toBeGreaterThan(0.95);
+			}
 		},
 	);
 });
