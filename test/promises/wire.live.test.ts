@@ -1,5 +1,6 @@
 // test/protocol/versions.test.ts checks that the lines of each release are understood. This checks
 // that their fields are still sent.
+import { hash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { expect, it } from "vitest";
 import { KINDS } from "../../src/protocol/messages/kinds.ts";
@@ -13,9 +14,14 @@ it("two nodes exchange every kind of message, with the fields of 1.3.0", async (
 	const recording = readFileSync(`${ROOT}test/protocol/releases/8450dea0.jsonl`, "utf8");
 	const released = wireFieldsOf(recording.trim().split("\n")).filter((field) => !VARYING.test(field));
 	for (const kind of Object.keys(KINDS)) expect(released).toContain(`${kind} object`);
-	await recordWire(ROOT, (lines) => {
+	const recorded = await recordWire(ROOT, (lines) => {
 		const sent = wireFieldsOf(lines);
 		expect(released.filter((field) => !sent.includes(field))).toEqual([]);
 		return true;
 	});
+	// These proofs fit into one piece, so its bytes have the hash of the whole file.
+	const messages = recorded.map((line) => JSON.parse(line));
+	const { data: piece } = messages.find(({ msg_type, data }) => msg_type === "PIECE" && data.bytes);
+	expect(piece.bytes).toMatch(/^[\w-]+$/);
+	expect(hash("sha256", Buffer.from(piece.bytes, "base64url"), "base64url")).toBe(piece.hash);
 });
