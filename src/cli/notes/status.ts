@@ -24,11 +24,14 @@ export const STATUS_NOTES = {
 				"The folders of jobs, of other hosts, and of stopped nodes with half-done tests, and how to resume these.",
 		},
 		"The overview": {
-			"Who has one": "A node with a network key, a range or long tests. Its page shows the same overview.",
+			"Who has one":
+				"A node with a network key, a range, long tests, or news of a record-sized prime. Its page shows the same overview.",
 			"Primes, Done, Left, Disputed":
 				"The club's primes, and the exponents of the range with a result, without one, and with two that differ.",
 			"Expected end":
 				'It follows from the pace of the latest results; "a first guess" has only the running tests to go by.',
+			"Not yet reported":
+				"The members' results that `results --export` has not written on this node. Others may have reported theirs already.",
 			Members:
 				'Each is called by its name, or else by the start of its key, and machines of one name share a row. "Tests" are first tests, and "Checks" are repeated tests and verified proofs. A last contact with "or later" is from before this node\'s start.',
 			"Reserved by others": "The long tests of other members, and when their reservations expire.",
