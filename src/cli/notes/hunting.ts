@@ -71,7 +71,7 @@ export const HUNTING_NOTES = {
 				"Its log is `autoprimenet.log`, and its settings are in `prime.ini`. In a folder of Prime95 they are in `autoprimenet.ini`, so run it there with `--config-file autoprimenet.ini`.",
 			Failures: "It is restarted after pauses that grow to 50 minutes, while the work continues.",
 			"Kinds of work":
-				"`--workpref` is 150 by default. 152 fetches candidates for a record, 154 exponents that need P-1 first, and 100 to 102 Lucas-Lehmer tests.",
+				"Without `--workpref`, AutoPrimeNet's own setting applies, which is 150 at first. 152 fetches candidates for a record, 154 exponents that need P-1 first, and 100 to 102 Lucas-Lehmer tests.",
 		},
 		Assignments: {
 			Order:
