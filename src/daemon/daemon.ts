@@ -361,7 +361,7 @@ function maintain(
 			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
 	}
 	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
-		void proofs.removeNew((exponent) => core.isSuperseded(exponent));
+		void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
 	}
 	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
 	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };

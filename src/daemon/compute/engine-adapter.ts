@@ -90,6 +90,8 @@ export class EngineAdapter {
 	 */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
+	/** Unlike #searchTests, this keeps a cancelled test until it has stopped using its files. */
+	readonly #runs = new Set<SearchTest>();
 	readonly #failurePause = new FailurePause();
 	/**
 	 * The exponents of answered tests that have left their last save or their proof behind, so that a
@@ -108,7 +110,8 @@ export class EngineAdapter {
 	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
 		const test = { exponent, abort: new AbortController() };
 		this.#searchTests.set(exponent, test);
-		void this.#runSearchTest(test, kind, isConfirmation);
+		this.#runs.add(test);
+		void this.#runSearchTest(test, kind, isConfirmation).finally(() => this.#runs.delete(test));
 	}
 
 	cancel(exponent: number): void {
@@ -134,6 +137,12 @@ export class EngineAdapter {
 			await proofs.removeNew((other) => other === exponent);
 			this.#answered.delete(exponent);
 		}
+	}
+
+	/** Deletes the proofs that tests of such exponents have left behind, but none that a test is still storing. */
+	removeSupersededProofs(isSuperseded: (exponent: number) => boolean): Promise<void> {
+		const isInUse = (exponent: number): boolean => this.#runs.values().some((test) => test.exponent === exponent);
+		return this.#dependencies.proofs.removeNew((exponent) => isSuperseded(exponent) && !isInUse(exponent));
 	}
 
 	/** Answers with the input "verdict". */

@@ -82,6 +82,19 @@ test("a cancelled test leaves its finished proof behind only if it can continue 
 	expect([...newProofs]).toEqual([607]);
 });
 
+test("the clean-up of superseded proofs waits until their tests have ended", async () => {
+	const { adapter, newProofs } = start(Object.assign(new FakeEngine(), { resumableKinds: () => ["PRP"] }));
+	adapter.test(607);
+	await nextTurn();
+	newProofs.add(521).add(607);
+	adapter.cancel(607);
+	await adapter.removeSupersededProofs(() => true);
+	expect([...newProofs]).toEqual([607]);
+	await nextTurn();
+	await adapter.removeSupersededProofs(() => true);
+	expect([...newProofs]).toEqual([]);
+});
+
 test("the proof of a test is deleted if the test is cancelled while the file is copied", async () => {
 	const engine = new FakeEngine();
 	const { adapter, inputs } = start(engine);
