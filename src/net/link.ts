@@ -33,9 +33,10 @@ interface LinkEvents extends LineSplitterSink {
 /**
  * The last bytes on a connection for which a node has no room. They have no newline, so a peer that
  * does not know them ignores them as a line that was cut off, or else as a message of unknown type.
+ * The five spaces keep earlier releases from warning of a forgotten newline (see mistakeInRest()).
  */
 const FULL_BYTES = Buffer.from(
-	'{"msg_type":"FULL","msg_id":0,"msg_forwarder":0,"msg_originator":0,"ttl":0,"data":null}',
+	'     {"msg_type":"FULL","msg_id":0,"msg_forwarder":0,"msg_originator":0,"ttl":0,"data":null}',
 );
 /** A long line counts as arriving each time this much more of it is there. A mere trickle does not. */
 const PROGRESS_BYTES = 512;

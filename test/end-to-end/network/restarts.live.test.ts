@@ -5,6 +5,7 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test } from "vitest";
 import { PEER_IS_FULL } from "../../../src/common/connection.ts";
+import { mistakeInRest } from "../../../src/protocol/messages/parse.ts";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
 import { type RunningNode, TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -95,8 +96,11 @@ test("a full node tells those that it evicts why", async () => {
 test("a plain peer that is evicted receives nothing but JSON", async () => {
 	const seed = await bed.node(["--max-links", "2"]);
 	const plain = await bed.peer(seed, 70_001);
+	let text = "";
+	plain.socket.on("data", (bytes) => (text += String(bytes)));
 	await peerOf(seed);
 	await expect.poll(() => plain.received.at(-1)).toMatchObject({ msg_type: "FULL", ttl: 0, data: null });
+	expect(mistakeInRest(text.split("\n").at(-1)!), "the warning of earlier releases").toBeUndefined();
 });
 
 test("a peer stays while a line of it arrives for longer than it may be silent", async () => {
