@@ -100,7 +100,7 @@ test("a plain peer that is evicted receives nothing but JSON", async () => {
 	plain.socket.on("data", (bytes) => (text += String(bytes)));
 	await peerOf(seed);
 	await expect.poll(() => plain.received.at(-1)).toMatchObject({ msg_type: "FULL", ttl: 0, data: null });
-	expect(mistakeInRest(text.split("\n").at(-1)!), "the warning of earlier releases").toBeUndefined();
+	expect(mistakeInRest(text.split("\n").at(-1)), "the warning of earlier releases").toBeUndefined();
 });
 
 test("a peer stays while a line of it arrives for longer than it may be silent", async () => {
