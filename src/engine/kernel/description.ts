@@ -91,6 +91,9 @@ interface Address {
  */
 export type Broadcast = boolean | "half";
 
+/** When a prefetched line is needed: "soon", or so much "later" that the L1 cache could not keep it. */
+export type PrefetchUse = "soon" | "later";
+
 /**
  * `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and
  * "where" exist only in machine code.
@@ -105,7 +108,7 @@ export type VectorStatement =
 			readonly operands: readonly Vector[];
 	  }
 	/** Prefetches a cache line. The address may be invalid. */
-	| (Address & { readonly kind: "prefetch" })
+	| (Address & { readonly kind: "prefetch"; readonly use: PrefetchUse })
 	/** Loads one byte as a mask. */
 	| (Address & { readonly kind: "mask"; readonly target: Mask })
 	/**

@@ -27,7 +27,7 @@ export function nextGroupPrefetcher(e: Emitter, radix: number, shares = 1): Pref
 			e.advance({ prefetchedRows: `${shares * radix} * prefetchPace` });
 		},
 		inButterfly() {
-			for (const address of addresses) e.prefetch(address, 0, e.complexBytes);
+			for (const address of addresses) e.prefetch(address, 0, e.complexBytes, "later");
 			e.advance({ far: e.complexBytes });
 		},
 	};

@@ -10,6 +10,7 @@
 //   });                                      }
 import { CONSTANTS_NAME } from "../description.ts";
 import type { Broadcast, Description, Item, Mask, MaskedOperation, Operation, Vector } from "../description.ts";
+import type { PrefetchUse } from "../description.ts";
 import type { Variant } from "../variants.ts";
 import { type Processor, processorOf } from "./processors.ts";
 import { interleaved, longestChainsFirst, spreadEvenly, storesMovedUp } from "./scheduling.ts";
@@ -262,10 +263,10 @@ export class Emitter {
 	 * Prefetches `bytes` bytes at pointer + offset bytes. For WebAssembly this emits nothing, because
 	 * it has no such instruction.
 	 */
-	prefetch(pointer: string, offset: number, bytes = CACHE_LINE_BYTES): void {
+	prefetch(pointer: string, offset: number, bytes = CACHE_LINE_BYTES, use: PrefetchUse = "soon"): void {
 		if (!this.processor.hasPrefetch) return;
 		for (let line = 0; line < bytes; line += CACHE_LINE_BYTES) {
-			this.#items.push({ kind: "prefetch", pointer, offset: offset + line });
+			this.#items.push({ kind: "prefetch", pointer, offset: offset + line, use });
 		}
 	}
 

@@ -72,7 +72,7 @@ function emitFirstStageLoop(e: Emitter, name: string, direction: Direction, isMi
 		const addresses = e.stridedAddresses("quarter", 4)("data");
 		const transform = (): void => stage[direction](addresses).forEach((z, k) => e.storeComplex(at(addresses, k), z));
 		const prefetch = (): void => {
-			e.prefetch("nextRow", 0, e.complexBytes);
+			e.prefetch("nextRow", 0, e.complexBytes, "later");
 			e.prefetchAhead(addresses);
 		};
 		e.pointers({ end: "data + quarter" });

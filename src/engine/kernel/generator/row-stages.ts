@@ -92,7 +92,7 @@ function emitLastStage(e: Emitter, name: string, { multiplyBy, isWithinRow = fal
 	const loadFactor = (pointer: string): Complex[] =>
 		multiplyBy === "difference" ? loadDifference(e, pointer) : loadNode(e, pointer);
 	const prefetches = e.processor.hasTunedRows && !isWithinRow;
-	const prefetch = prefetches ? () => e.prefetch("data + prefetchOffset", 0, e.nodeBytes) : undefined;
+	const prefetch = prefetches ? () => e.prefetch("data + prefetchOffset", 0, e.nodeBytes, "later") : undefined;
 	const rows = "data: usize, mirror: usize, factor: usize, factorMirror: usize";
 	e.function(`${name}(${rows}, nodes: i32, nodeRoots: usize, rowTwiddles: usize, prefetchOffset: usize)`, () => {
 		const rowTwiddles = rowTwiddlesLoader(e);

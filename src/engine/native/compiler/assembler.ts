@@ -4,6 +4,7 @@
 // instruction with the kinds of its operands. This module adds labels, and one interface for both
 // vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
+import type { PrefetchUse } from "../../kernel/description.ts";
 import { instructionFor, type VectorSet } from "./vector-sets.ts";
 
 export const { RAX: rax, RCX: rcx, RDX: rdx, RBX: rbx, RSP: rsp, RBP: rbp, RSI: rsi, RDI: rdi } = Register;
@@ -245,8 +246,8 @@ export class Assembler {
 	}
 
 	/** Loads the cache line into this core's caches. */
-	prefetch(memory: Memory): void {
-		this.emit(this.vectors.prefetch, [memory]);
+	prefetch(memory: Memory, use: PrefetchUse): void {
+		this.emit(this.vectors.prefetch[use], [memory]);
 	}
 
 	#register(vector: number): number {

@@ -56,7 +56,7 @@ class VectorCode {
 			case "set":
 				return this.#scalars.set(step);
 			case "prefetch":
-				return this.#asm.prefetch(this.#scalars.memory(locationOf(step)));
+				return this.#asm.prefetch(this.#scalars.memory(locationOf(step)), step.use);
 			case "load":
 				return this.#allocator.loadLazily(step);
 			case "mask":

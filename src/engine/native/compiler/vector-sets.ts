@@ -2,6 +2,7 @@
 // code, AVX2 and AVX-512, and which instruction implements each operation on vectors. `Code` is the
 // name that the encoder, iced-x86, gives an instruction together with the kinds of its operands.
 import { Code, Register } from "iced-x86";
+import type { PrefetchUse } from "../../kernel/description.ts";
 
 /** The processor reports these features by the instruction CPUID, leaf 7, in the register EBX. */
 export const CPUID_FEATURE = {
@@ -41,7 +42,7 @@ export interface VectorSet {
 	readonly store: Code;
 	readonly broadcast: Code;
 	readonly broadcastHalf: Code;
-	readonly prefetch: Code;
+	readonly prefetch: Readonly<Record<PrefetchUse, Code>>;
 	/** The feature bits that the processor must report in CPUID leaf 7, EBX. */
 	readonly cpuidBits: number;
 	/** The bits of the register state that the operating system must save, in XCR0. */
@@ -65,7 +66,7 @@ export const AVX2: VectorSet = {
 	store: Code.VEX_Vmovupd_ymmm256_ymm,
 	broadcast: Code.VEX_Vbroadcastsd_ymm_m64,
 	broadcastHalf: Code.VEX_Vbroadcastf128_ymm_m128,
-	prefetch: Code.Prefetcht0_m8,
+	prefetch: { soon: Code.Prefetcht0_m8, later: Code.Prefetcht0_m8 },
 	cpuidBits: CPUID_FEATURE.avx2,
 	xcr0Bits: XCR0.xmm | XCR0.ymm,
 };
@@ -85,7 +86,8 @@ export const AVX512: VectorSet = {
 	store: Code.EVEX_Vmovupd_zmmm512_k1z_zmm,
 	broadcast: Code.EVEX_Vbroadcastsd_zmm_k1z_xmmm64,
 	broadcastHalf: Code.EVEX_Vbroadcastf64x4_zmm_k1z_m256,
-	prefetch: Code.Prefetchw_m8,
+	// prefetcht1 fills only the L2 cache.
+	prefetch: { soon: Code.Prefetchw_m8, later: Code.Prefetcht1_m8 },
 	cpuidBits: CPUID_FEATURE.avx512F | CPUID_FEATURE.avx512Dq | CPUID_FEATURE.avx512Vl,
 	xcr0Bits: XCR0.xmm | XCR0.ymm | XCR0.masks | XCR0.zmm0To15 | XCR0.zmm16To31,
 };
