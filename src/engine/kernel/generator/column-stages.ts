@@ -125,12 +125,21 @@ function emitRadix16Stage(e: Emitter, direction: Direction): void {
 	e.function(`${stageName(direction, 16)}(${parameters})`, () => {
 		const fourRowsAt = e.stridedAddresses("pitch", 4);
 		const prefetcher = e.processor.prefetchesColumns ? nextGroupPrefetcher(e, 16) : undefined;
+		const emitButterfly = (): void => {
+			e.pointers({ row4: "data + 4 * pitch", row8: "data + 8 * pitch", row12: "row4 + 8 * pitch" });
+			const inputs = ["data", "row4", "row8", "row12"].flatMap(fourRowsAt);
+			transformSixteen(e, direction, inputs, broadcastTwiddles(e, "outer", 0, 3), innerTwiddlesOf);
+		};
+		// A butterfly takes so long that it is enough to prefetch the inputs of the next one.
+		const prefetchNext = (): void => {
+			e.pointers({ next: `data + ${e.complexBytes} < end ? data + ${e.complexBytes} : node + 16 * pitch` });
+			for (const quarter of range(4)) {
+				if (quarter > 0) e.advance({ next: "4 * pitch" });
+				for (const address of fourRowsAt("next")) e.prefetch(address, 0, e.complexBytes);
+			}
+		};
 		e.repeat("n", "nodes", () => {
-			forEachColumn(e, "node", prefetcher, () => {
-				e.pointers({ row4: "data + 4 * pitch", row8: "data + 8 * pitch", row12: "row4 + 8 * pitch" });
-				const inputs = ["data", "row4", "row8", "row12"].flatMap(fourRowsAt);
-				transformSixteen(e, direction, inputs, broadcastTwiddles(e, "outer", 0, 3), innerTwiddlesOf);
-			});
+			forEachColumn(e, "node", prefetcher, () => e.withPrefetches(prefetcher && prefetchNext, emitButterfly));
 			e.advance({ node: "16 * pitch", outer: TWIDDLES_BYTES, inner: 4 * TWIDDLES_BYTES });
 		});
 	});
