@@ -110,8 +110,8 @@ function emitBlockStages(e: Emitter, direction: Direction): void {
 		const nextRowTwiddles = loadTwiddles(e, e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`));
 		const ofChildren = range(4).map((child) => nodeTwiddles(e, rootsOf(`4 * node + ${child}`), nextRowTwiddles));
 		const addresses = range(16).map((i) => `data + ${i * distance * e.complexBytes}`);
-		// The inverse stages find the node in the cache.
-		const prefetch = direction === "forward" ? () => e.prefetchAhead(addresses, 1) : undefined;
+		// A node and its mirror node exceed the L1 cache, so even the inverse stages must prefetch.
+		const prefetch = (): void => e.prefetchAhead(addresses, 1);
 		e.repeat("column", distance, () => {
 			e.withPrefetches(prefetch, () =>
 				transformSixteen(e, direction, addresses, ofNode, (child) => at(ofChildren, child)),
