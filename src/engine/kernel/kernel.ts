@@ -64,7 +64,7 @@ export const FIELDS = {
 	specialWeights: "address of (1 + zeta) / 4 for each point of the special rows",
 	specialMirrors:
 		"address of an i32 for each point of the special rows: the offset of its mirror point in the row, in bytes",
-	scratch: "address of this thread's three spare rows, for copies of mirror points and for multiplier - subtrahend",
+	scratch: "address of this thread's three spare rows, for mirror points, multiplier - subtrahend, or weights",
 
 	// The carry
 	carries: "address of the carries: a vector for each segment and row, and a spare segment",

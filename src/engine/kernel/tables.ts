@@ -51,6 +51,22 @@ export const CONSTANTS = {
 export const WEIGHT_PAIR = { weight: 0, inverse: 1, length: 2 } as const;
 
 /**
+ * Whether longer transforms leave a third factor of the weights, one for each lane, to the row pass
+ * (../transform/lane-weights.ts). A row's weight is then the same in all lanes.
+ */
+export function hasLaneWeights({ lanes, independentLanes }: Lanes): boolean {
+	return isWide(lanes) && !independentLanes;
+}
+
+/**
+ * With lane weights, `rowWeights` is followed by a packed copy, [row in the band][WEIGHT_PAIR][band],
+ * with a single double for each. This is the length of its last dimension, in whole vectors.
+ */
+export function packedBands(bands: number, lanes: number): number {
+	return lanes * Math.ceil(bands / lanes);
+}
+
+/**
  * The numbers in an entry of columnWeights[column][even or odd]: 2^b weight, 1 / weight and 2^-b.
  * The inverse weight also divides by the length of the FFT.
  */
@@ -119,15 +135,15 @@ export function flagBits(lanes: number): string {
 
 /**
  * Whether `flagTable` ends with the splitters, which save the carry an operation (generator/carry.ts).
- * With 8 lanes, or with several exponents, there would be more of them than a byte can select.
+ * With several exponents, there would be more of them than a byte can select.
  */
 export function hasSplitters({ lanes, independentLanes }: Lanes): boolean {
-	return lanes === 4 && !independentLanes;
+	return lanes >= 4 && !independentLanes;
 }
 
-/** The index in `flagTable`, in doubles. */
+/** The index in `flagTable`, in doubles. It is that of a whole vector. */
 export function firstSplitter(lanes: number): number {
-	return FLAGGED_VALUES.length * flagBits(lanes).length;
+	return lanes * Math.ceil((FLAGGED_VALUES.length * flagBits(lanes).length) / lanes);
 }
 
 /**

@@ -7,13 +7,16 @@ import {
 	CONSTANTS,
 	firstSplitter,
 	FLAG_BYTES,
+	hasLaneWeights,
 	hasSplitters,
 	laneRootVectors,
 	LONG_ROW_STAGES,
 	maxLengthWithWeightTable,
+	packedBands,
 	QUARTER_ROOTS,
 	WEIGHT_PAIR,
 } from "../kernel/tables.ts";
+import { LANE_SPLITTERS } from "./lane-weights.ts";
 import type { Shape } from "./shape.ts";
 import { splitterCount } from "./splitters.ts";
 
@@ -29,6 +32,9 @@ function tableSizes(shape: Shape) {
 	const nodesPerChunk = (4 ** columnStages - 1) / 3;
 	const hasWordWeights = length <= maxLengthWithWeightTable(shape);
 	const hasQuarterRoots = shape.lanesPerResidue === 4 && rowStages >= LONG_ROW_STAGES;
+	const usesLaneWeights = hasLaneWeights(shape) && !hasWordWeights;
+	const packedWeights = usesLaneWeights ? (rows / firstRadix) * packedBands(firstRadix, lanes) : 0;
+	const splitters = usesLaneWeights ? LANE_SPLITTERS : splitterCount(lanes);
 	return {
 		columnRoots: chunks * nodesPerChunk * TWIDDLES,
 		oddRoots: hasOddTwiddles(firstRadix, oddRadix) ? firstRadix * (oddRadix - 1) * COMPLEX : 0,
@@ -40,12 +46,12 @@ function tableSizes(shape: Shape) {
 		specialMirrors: MAX_SPECIAL_ROWS * columns * lanes,
 		pairs: rows,
 		carryOrder: rows,
-		rowWeights: rows * WEIGHT_PAIR.length * lanes,
+		rowWeights: (rows * lanes + packedWeights) * WEIGHT_PAIR.length,
 		columnWeights: columns * columnWeightDoubles(shape),
 		wordWeights: hasWordWeights ? length * WEIGHT_PAIR.length : 0,
 		constants: CONSTANTS.length,
 		flags: rows * columns * FLAG_BYTES,
-		flagTable: firstSplitter(lanes) + (hasSplitters(shape) && !hasWordWeights ? splitterCount(lanes) * lanes : 0),
+		flagTable: firstSplitter(lanes) + (hasSplitters(shape) && !hasWordWeights ? splitters * lanes : 0),
 		pointRoots: firstRadix * firstRadix * COMPLEX,
 	};
 }

@@ -19,6 +19,7 @@
 //   flagTable       vectors of constants for the carry, of which a flag selects one
 //
 // A flag first has one bit for each lane. At the end, encodeFlags() makes it an index into flagTable.
+// With AVX-512, lane-weights.ts fills the rows' weights and the flags of all but short transforms.
 import { isWide } from "../kernel/kernel.ts";
 import {
 	COLUMN_WEIGHTS,
@@ -26,11 +27,13 @@ import {
 	flagBits,
 	FLAGGED_VALUES,
 	FLAGS,
+	hasLaneWeights,
 	hasSplitters,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../kernel/tables.ts";
 import { MAGIC } from "./constants.ts";
+import { fillForLaneWeights } from "./lane-weights.ts";
 import { firstWordOf, rowIndex, rowPositions, vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
 import { fillSplitters, flagSplitters } from "./splitters.ts";
@@ -55,6 +58,10 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 	const positions = rowPositions(shape);
 	// The rows are permuted: `position` is a row's place in the number, and so in the chain of carries.
 	for (const [row, position] of positions.entries()) views.carryOrder[position] = rowIndex(shape, row);
+	if (hasLaneWeights(shape) && !hasWordWeights) {
+		setOffsetWeights(views, shape, sizesOf(0), 0);
+		return fillForLaneWeights(views, shape, sizesOf(0));
+	}
 	for (let lane = 0; lane < shape.lanes; lane++) {
 		const sizes = sizesOf(lane);
 		// The lanes of a single residue share the columns' weights.

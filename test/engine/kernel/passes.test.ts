@@ -5,9 +5,17 @@ import { beforeAll, describe, expect, test } from "vitest";
 import { compileKernel, REVECTORIZE_FLAG } from "../../../src/engine/host/flags.ts";
 import { describeKernel } from "../../../src/engine/kernel/generator/kernel-source.ts";
 import { PASS } from "../../../src/engine/kernel/kernel.ts";
-import { carry, columnPass, firstBitOf, toMatrix, toWords } from "../../../src/engine/kernel/reference/column-pass.ts";
+import {
+	carry,
+	columnPass,
+	firstBitOf,
+	toMatrix,
+	toWords,
+	weightOf,
+} from "../../../src/engine/kernel/reference/column-pass.ts";
 import type { Complex } from "../../../src/engine/kernel/reference/complex.ts";
 import { rowPass } from "../../../src/engine/kernel/reference/row-pass.ts";
+import { hasLaneWeights, maxLengthWithWeightTable } from "../../../src/engine/kernel/tables.ts";
 import { isNative, LANE_VARIANTS, VARIANTS } from "../../../src/engine/kernel/variants.ts";
 import { parse } from "../../../src/engine/native/compiler/parser.ts";
 import type { Module } from "../../../src/engine/native/compiler/syntax-tree.ts";
@@ -122,21 +130,26 @@ function testKernel({ name }: Variant, shape: Shape, module: Module | undefined)
 	const angles = rowAngles(shape);
 	const rows = angles.map((_, r) => new Float64Array(memory.buffer, layout.main + angles.indexOf(r) * layout.pitch));
 	const indexOf = (point: number): number => (point % columns) * 2 * lanes + firstLane + Math.floor(point / columns);
+	// With AVX-512, the matrix lacks the lanes' factors of the weights.
+	const laneWeightOf = (point: number): number =>
+		hasLaneWeights(shape) && shape.length > maxLengthWithWeightTable(shape)
+			? weightOf(2 * (point - (point % columns)), exponents[0]!, shape.length)
+			: 1;
 	const run = (pass: number, input: Matrix): Matrix => {
 		// The kernel's row pass does not divide by the length of a row. Its column pass does.
 		const [inputScale, outputScale] = pass === PASS.rows ? [1, input[0]!.length] : [input[0]!.length, 1];
 		for (const [r, row] of rows.entries()) {
 			for (const [point, { re, im }] of input[r]!.entries()) {
-				row[indexOf(point)] = re * inputScale;
-				row[indexOf(point) + lanes] = im * inputScale;
+				row[indexOf(point)] = (re * inputScale) / laneWeightOf(point);
+				row[indexOf(point) + lanes] = (im * inputScale) / laneWeightOf(point);
 			}
 		}
 		if (kernel instanceof Interpreter) kernel.call("runPass", pass);
 		else kernel.functions.runPass(pass);
 		return rows.map((row, r) =>
 			input[r]!.map((_, point) => ({
-				re: row[indexOf(point)]! / outputScale,
-				im: row[indexOf(point) + lanes]! / outputScale,
+				re: (row[indexOf(point)]! * laneWeightOf(point)) / outputScale,
+				im: (row[indexOf(point) + lanes]! * laneWeightOf(point)) / outputScale,
 			})),
 		);
 	};

@@ -164,9 +164,18 @@ export function trueWeight(
 const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
 
 /**
- * The weights in the first column of the matrix never overflow. This turns a carry that may be
- * (M - c) / 2 into M - c for them: it keeps the mantissa, and sets the exponent to that of M.
+ * A product of two weights never overflows in the first column. This turns a carry that may be
+ * (M - c) / 2 into M - c for it: it keeps the mantissa, and sets the exponent to that of M.
  */
 export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
 	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), e.constant(2 ** 52));
+}
+
+/**
+ * With lane weights (../tables.ts), even the first column can overflow. This gives a carry the exponent
+ * of its word's magic number.
+ */
+export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
+	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));
+	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), exponent);
 }

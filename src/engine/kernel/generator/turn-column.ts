@@ -10,12 +10,13 @@
 //
 // A word is rounded by adding a large number, its `magic`, and the carry c into it is stored as
 // magic - c (carry.ts). The emitter `e` appends operations to the code; nothing is computed here.
-import { type CarryConstants, trueWeight, WordCarry, type Words } from "./carry.ts";
+import { hasLaneWeights } from "../tables.ts";
+import { type CarryConstants, carryForMagic, trueWeight, WordCarry, type Words } from "./carry.ts";
 import { mulParts } from "./complex.ts";
 import { forward, inverse } from "./dft.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 import { inverseAndForward } from "./fused-dft.ts";
-import { EVEN, factoredWeights, ODD, tabledWeights, type WordsLoader } from "./word-weights.ts";
+import { EVEN, factoredWeights, ODD, packedWeights, tabledWeights, type WordsLoader } from "./word-weights.ts";
 
 /**
  * Which steps a function does. The carries into the first of a range of columns are known only at the
@@ -64,7 +65,7 @@ interface Context extends Turn, TurnVectors {
 
 /** `addresses` has the address of each band's vector. */
 export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, addresses: readonly string[]): void {
-	const propertiesOf = turn.hasWeightTable ? tabledWeights(e, vectors.constants) : factoredWeights(e);
+	const propertiesOf = wordsLoader(e, turn, vectors.constants);
 	const context = { e, propertiesOf, ...turn, ...vectors };
 	const convert = (z: Complex, band: number): Complex => CONVERSIONS[turn.mode](context, z, band);
 	const store = (z: Complex, band: number): void => e.storeComplex(at(addresses, band), z);
@@ -80,6 +81,16 @@ export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, address
 		case "load":
 			return forward(e, inputs.map(convert)).forEach(store);
 	}
+}
+
+/** Whether the function reads the packed copy of the rows' weights (../tables.ts). */
+export function hasPackedWeights(e: Emitter, { mode, hasWeightTable }: Turn): boolean {
+	return hasLaneWeights(e) && mode === "turn" && !hasWeightTable;
+}
+
+function wordsLoader(e: Emitter, turn: Turn, constants: CarryConstants): WordsLoader {
+	if (turn.hasWeightTable) return tabledWeights(e, constants);
+	return hasPackedWeights(e, turn) ? packedWeights(e, turn.bands) : factoredWeights(e);
 }
 
 /** What each mode does to the vector of one band, apart from the DFTs. */
@@ -110,10 +121,13 @@ function carryWords(context: Context, z: Complex, band: number): Complex {
 }
 
 /** The carry goes no further than the odd word, which may become a little too large by it. */
-function addLateCarry({ e, propertiesOf, constants, carries }: Context, fractions: Complex, band: number): Complex {
+function addLateCarry(context: Context, fractions: Complex, band: number): Complex {
+	const { e, propertiesOf, constants, carries, hasWeightTable } = context;
 	const evenProperties = propertiesOf(band, EVEN);
 	const evenCarry = new WordCarry(e, constants, evenProperties);
-	const fractionPlusCarry = evenCarry.absorb(fractions.re, at(carries, band));
+	const mayBeUnscaled = hasLaneWeights(e) && !hasWeightTable;
+	const carry = mayBeUnscaled ? carryForMagic(e, at(carries, band), evenProperties.magic) : at(carries, band);
+	const fractionPlusCarry = evenCarry.absorb(fractions.re, carry);
 	const even = evenCarry.normalize(fractionPlusCarry);
 	const oddProperties = propertiesOf(band, ODD, even.nextMagic);
 	const oddFraction = new WordCarry(e, constants, oddProperties).absorb(fractions.im, even.carry);

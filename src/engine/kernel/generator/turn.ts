@@ -21,6 +21,7 @@ import {
 	CONSTANTS,
 	FLAG_BYTES,
 	maxLengthWithWeightTable,
+	packedBands,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../tables.ts";
@@ -28,7 +29,7 @@ import { loadCarryConstants } from "./carry.ts";
 import { nextGroupPrefetcher, type Prefetcher, withLaterInputs } from "./column-prefetch.ts";
 import { BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
 import { emitShortTurn } from "./short-turn.ts";
-import { emitColumn, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
+import { emitColumn, hasPackedWeights, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
 
 export function emitTurns(e: Emitter): void {
 	for (const mode of Object.keys(MODES) as Mode[]) {
@@ -99,6 +100,12 @@ function emitTurn(e: Emitter, turn: Turn): void {
 		const inEachBand = e.stridedAddresses("bandBytes", bands);
 		const prefetcher = prefetches ? turnPrefetcher(e, bands, inEachBand) : undefined;
 		e.pointers({ flagTable: "g_flagTable", rowCarries: "carries", rowWeights: "g_rowWeights" });
+		const isPacked = hasPackedWeights(e, turn);
+		const weightsPerRow = isPacked ? packedBands(bands, e.lanes) : bands * e.lanes;
+		if (isPacked) {
+			e.advance({ rowWeights: `g_rows * ${WEIGHT_PAIR.length * e.vectorBytes}` });
+			e.pointers({ products: "g_scratch" });
+		}
 		const emitRow = (): void => {
 			// The mode "suspend" begins without carries. `magic` stands for a carry of 0 (carry.ts).
 			const loadCarry = (band: number): Vector =>
@@ -110,7 +117,7 @@ function emitTurn(e: Emitter, turn: Turn): void {
 				start: "pitch",
 				rowFlags: "flagPitch",
 				rowCarries: bands * e.vectorBytes,
-				rowWeights: bands * WEIGHT_PAIR.length * e.vectorBytes,
+				rowWeights: weightsPerRow * WEIGHT_PAIR.length * BYTES_PER_DOUBLE,
 			});
 		};
 		e.withHoistedConstants(() => e.repeat("row", "rows", emitRow));

@@ -25,6 +25,7 @@ import {
 	type FlaggedValue,
 	FLAGS,
 	hasSplitters,
+	packedBands,
 	WEIGHT_PAIR,
 	WORD_WEIGHT_VECTORS,
 } from "../tables.ts";
@@ -77,6 +78,30 @@ export function factoredWeights(e: Emitter): WordsLoader {
 			splitter: hasSplitters(e) ? () => loadSplitter(e, band * FLAG_BYTES + FLAGS.splitter + parity) : undefined,
 		};
 	};
+}
+
+/**
+ * The same with lane weights, if `rowWeights` points into its packed copy. The products for all bands
+ * are computed together, and wait at the pointer `products`.
+ */
+export function packedWeights(e: Emitter, bands: number): WordsLoader {
+	const doubles = packedBands(bands, e.lanes);
+	const productsOf = (parity: number, ofRow: number, ofColumn: number): ((band: number) => Vector) => {
+		const start = (parity * WEIGHT_PAIR.length + ofRow) * doubles;
+		const columnWeight = loadColumnWeight(e, parity * COLUMN_WEIGHTS.length + ofColumn);
+		for (let band = 0; band < bands; band += e.lanes) {
+			e.store("products", e.mul(e.load("rowWeights", ofRow * doubles + band), columnWeight), start + band);
+		}
+		return (band) => e.broadcast("products", start + band);
+	};
+	const inverses = [EVEN, ODD].map((parity) => productsOf(parity, WEIGHT_PAIR.inverse, COLUMN_WEIGHTS.inverseWeight));
+	const weights = [EVEN, ODD].map((parity) => productsOf(parity, WEIGHT_PAIR.weight, COLUMN_WEIGHTS.weight));
+	const factored = factoredWeights(e);
+	return (band, parity, magic) => ({
+		...factored(band, parity, magic),
+		weight: () => at(weights, parity)(band),
+		inverseWeight: () => at(inverses, parity)(band),
+	});
 }
 
 /** The lanes share an entry of `columnWeights`, unless each holds a separate number. */
