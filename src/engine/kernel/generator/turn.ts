@@ -15,11 +15,12 @@
 // also "modes" that do only a part of the turn, "checked" functions that measure every word's
 // round-off error, and "tabled" ones for short transforms, whose words have their weights in a table.
 // For example, turnColumnsChecked() calls turn8CheckedTabled() for a short transform with 8 bands.
-import { TURN_PREFETCH_SHARES } from "../kernel.ts";
+import { NARROW_GROUP_BYTES, TURN_PREFETCH_SHARES } from "../kernel.ts";
 import {
 	columnWeightDoubles,
 	CONSTANTS,
 	FLAG_BYTES,
+	hasLaneWeights,
 	maxLengthWithWeightTable,
 	packedBands,
 	WEIGHT_PAIR,
@@ -30,6 +31,9 @@ import { nextGroupPrefetcher, type Prefetcher, withLaterInputs } from "./column-
 import { BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
 import { emitShortTurn } from "./short-turn.ts";
 import { emitColumn, hasPackedWeights, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
+
+/** The turn of this many rows takes longer than a load from the memory. */
+const FLAG_PREFETCH_ROWS = 8;
 
 export function emitTurns(e: Emitter): void {
 	for (const mode of Object.keys(MODES) as Mode[]) {
@@ -157,5 +161,26 @@ function emitColumnLoop(
 
 function turnPrefetcher(e: Emitter, bands: number, inEachBand: InEachBand): Prefetcher {
 	const inputs = { inputsAt: inEachBand, width: `g_groupColumns * ${e.complexBytes}`, toNextRow: "pitch" };
-	return withLaterInputs(e, nextGroupPrefetcher(e, bands, TURN_PREFETCH_SHARES), inputs);
+	const forData = withLaterInputs(e, nextGroupPrefetcher(e, bands, TURN_PREFETCH_SHARES), inputs);
+	if (!hasLaneWeights(e)) return forData;
+	return {
+		beforeRow(row) {
+			forData.beforeRow(row);
+			prefetchTables(e, bands);
+		},
+		inButterfly: forData.inButterfly,
+	};
+}
+
+/**
+ * In a narrow group, each row has only a few columns, and so would wait for its entries in the tables.
+ * Its flags come from the memory, and its carries and packed weights from the L2 cache.
+ */
+function prefetchTables(e: Emitter, bands: number): void {
+	const flagBytes = (NARROW_GROUP_BYTES / e.complexBytes) * bands * FLAG_BYTES;
+	const carryBytes = bands * e.vectorBytes;
+	const weightBytes = packedBands(bands, e.lanes) * WEIGHT_PAIR.length * BYTES_PER_DOUBLE;
+	e.prefetch("rowFlags", FLAG_PREFETCH_ROWS * flagBytes, flagBytes, "later");
+	e.prefetch("rowCarries", carryBytes, carryBytes);
+	e.prefetch("rowWeights", weightBytes, weightBytes);
 }
