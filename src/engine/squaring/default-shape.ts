@@ -38,7 +38,8 @@ const PREFERENCES: Readonly<Record<"avx512" | "avx2" | "webAssembly", Preference
 		maxUncachedRowStages: 5,
 		columnStages: 1,
 		minRowStages: { withOddStage: 4, without: 4 },
-		separatesOddStages: (length, fitsCache) => length > 2 ** 17 && fitsCache,
+		// In a long transform, the factors 21 and 35 would take two stages instead of one.
+		separatesOddStages: (length, fitsCache) => (fitsCache ? length > 2 ** 17 : length % 21 !== 0 && length % 35 !== 0),
 	},
 	avx2: {
 		maxCachedLength: 2 ** 20,

@@ -96,7 +96,7 @@ function withEntry(plan: Plan, entry: PlanEntry): Plan {
  * Increased when a change to the kernels makes other shapes the fastest. Older measurements stay in
  * the file, unused.
  */
-const KERNELS_VERSION = "kernels 7";
+const KERNELS_VERSION = "kernels 8";
 
 /**
  * The file has a separate plan for each combination of things that affect the speed, because a data
