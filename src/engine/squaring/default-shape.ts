@@ -19,6 +19,8 @@ interface Preferences {
 	/** Those are fastest with narrow groups of this many columns, and at most this many row stages. */
 	readonly uncachedGroupColumns: number;
 	readonly maxUncachedRowStages: number;
+	/** From this length on, such a shape is also timed, because a Xeon's third-level cache is slow. */
+	readonly minLengthToTryUncached?: number;
 	/** Overrides the other rules for long transforms, so that a group of columns stays small. */
 	readonly longRows?: readonly { readonly fromLength: number; readonly stages: number }[];
 	/** This many stages are left for the columns, provided that the rows get their minimum. */
@@ -36,6 +38,7 @@ const PREFERENCES: Readonly<Record<"avx512" | "avx2" | "webAssembly", Preference
 		maxCachedLength: 1.5 * 2 ** 20,
 		uncachedGroupColumns: NARROW_GROUP_BYTES / COLUMN_BYTES.avx512,
 		maxUncachedRowStages: 5,
+		minLengthToTryUncached: 2 ** 19,
 		columnStages: 1,
 		minRowStages: { withOddStage: 4, without: 4 },
 		// In a long transform, the factors 21 and 35 would take two stages instead of one.
@@ -83,9 +86,9 @@ export function defaultShape(
 	kernel: KernelName | LaneKernelName,
 	threads = 1,
 	isForPolynomials = false,
+	fitsCache = length <= preferencesOf(kernel).maxCachedLength,
 ): Shape {
 	const preferences = preferencesOf(kernel);
-	const fitsCache = length <= preferences.maxCachedLength;
 	// A product of polynomials needs memory for whole rows, so those stay short.
 	const longRows = isForPolynomials
 		? undefined
@@ -132,16 +135,19 @@ function hasSeparateOddStages({ points: firstRadix, oddRadix }: Shape): boolean 
 
 /**
  * The default shape, then those close to it: at most one column stage more or less, and at most
- * four times as many or as few groups.
+ * four times as many or as few groups. The one for a transform that fits no cache may follow.
  */
 export function candidateShapes(length: number, kernel: KernelName, threads: number): Shape[] {
 	const standard = defaultShape(length, kernel, threads);
 	const isSimilar = (shape: Shape) =>
 		Math.abs(shape.columnStages - standard.columnStages) <= 1 &&
 		Math.abs(Math.log2(shape.groups / standard.groups)) <= 2;
+	const uncached = defaultShape(length, kernel, threads, false, false);
+	const triesUncached = length >= (preferencesOf(kernel).minLengthToTryUncached ?? Infinity) && !isSimilar(uncached);
 	return [
 		standard,
 		...shapesFor(length, lanesOf(kernel)).filter((shape) => isSimilar(shape) && !isSameShape(shape, standard)),
+		...(triesUncached ? [uncached] : []),
 	];
 }
 
