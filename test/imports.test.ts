@@ -117,7 +117,21 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"node:",
 		"package",
 	],
+	cluster: [
+		"common",
+		"platform",
+		"daemon/compute",
+		"daemon/config",
+		"daemon/http",
+		"daemon/logging",
+		"daemon/respond",
+		"engine",
+		"peer",
+		"storage",
+		"node:",
+	],
 	teaching: [
+		"cluster",
 		"peer",
 		"common",
 		"platform",
@@ -137,6 +151,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 	web: [
+		"cluster",
 		"daemon/logging",
 		"peer",
 		"common",
@@ -153,6 +168,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 		"package",
 	],
 	cli: [
+		"cluster",
 		"peer",
 		"common",
 		"platform",

@@ -6,7 +6,7 @@ import { attempt } from "../common/attempt.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
 import { type Config, environmentName, optionGroup, readConfig } from "../daemon/config/reading.ts";
 import * as parse from "../daemon/config/values.ts";
-import type { Cluster } from "../teaching/cluster/cluster.ts";
+import type { Cluster } from "../cluster/cluster.ts";
 import { Classroom } from "../teaching/classroom/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../teaching/classroom/programs.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";

@@ -6,8 +6,8 @@ import { join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
 import { atExit } from "../platform/at-exit.ts";
-import { type Assignment, writeStarter } from "../teaching/cluster/assignment.ts";
-import type { ClusterOutput } from "../teaching/cluster/cluster.ts";
+import { type Assignment, writeStarter } from "../teaching/assignment.ts";
+import type { ClusterOutput } from "../cluster/cluster.ts";
 import { adviceLines, ruleLines, ruleSummary } from "./terminal/report-lines.ts";
 import { createPaint, type Paint } from "./terminal/style.ts";
 

@@ -1,6 +1,6 @@
 // The command cluster: runs several nodes as child processes, with a dashboard in the browser and a
 // live view on the terminal. The nodes run either gimps-node itself or a program of the user's.
-// This file only connects the parts; teaching/cluster/cluster.ts starts and supervises the processes.
+// This file only connects the parts; cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
 import {
 	checkCluster,
@@ -15,9 +15,9 @@ import type { WatchedNodes } from "../daemon/http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../daemon/http/serve.ts";
 import { withLocalhost } from "../daemon/http/server-url.ts";
 import type { Host, VisitorsOptions } from "../daemon/http/visitors.ts";
-import { Assignment } from "../teaching/cluster/assignment.ts";
-import { Cluster, type ClusterOutput, type Slot } from "../teaching/cluster/cluster.ts";
-import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../teaching/cluster/node-process.ts";
+import { Assignment } from "../teaching/assignment.ts";
+import { Cluster, type ClusterOutput, type Slot } from "../cluster/cluster.ts";
+import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../cluster/node-process.ts";
 import type { Classroom } from "../teaching/classroom/classroom.ts";
 import { MAX_CLASS_LINE_BYTES } from "../teaching/classroom/messages.ts";
 import { asNodeProcess, PORT_OFFSET, Programs } from "../teaching/classroom/programs.ts";

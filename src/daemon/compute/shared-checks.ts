@@ -1,6 +1,6 @@
 // When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a
 // compute process of 20 MB for that at the same moment. So they send short tests to the cluster's
-// main process instead, which runs them in one shared process (teaching/cluster/shared-checks.ts). This
+// main process instead, which runs them in one shared process (cluster/shared-checks.ts). This
 // is the node's side. Outside a cluster it just passes each test to the node's own engine.
 import { once } from "node:events";
 import type { Engine, TestOptions, TestResult } from "../../engine/engine.ts";

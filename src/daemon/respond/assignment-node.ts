@@ -1,4 +1,4 @@
-// A node's side of `gimps-node cluster --respond` (../cluster/assignment.ts). There the student's
+// A node's side of `gimps-node cluster --respond` (teaching/assignment.ts). There the student's
 // function is in charge of the peers, a file that does not load is no reason to exit, and the
 // cluster is told of each load and each error.
 

@@ -11,7 +11,7 @@ import type { Lesson, Student as ShownStudent } from "../../daemon/http/contract
 import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { PendingConnections } from "../../net/admission.ts";
-import type { ExitStatus, NodeEvents } from "../cluster/node-process.ts";
+import type { ExitStatus, NodeEvents } from "../../cluster/node-process.ts";
 import { abilitiesOf } from "./abilities.ts";
 import { ClassFiles } from "./class-files.ts";
 import { planLinks } from "./class-links.ts";

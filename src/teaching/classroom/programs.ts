@@ -6,7 +6,7 @@ import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { startNodeHttp } from "../../daemon/http/serve.ts";
 import { readOutputLines } from "../../platform/output-lines.ts";
-import { type Member, type NodeEvents, type NodeProcess, waitForExit } from "../cluster/node-process.ts";
+import { type Member, type NodeEvents, type NodeProcess, waitForExit } from "../../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import type { LinkEvent } from "./messages.ts";
 import { explainUnreachable, startProgram, waitUntilListening } from "./program-process.ts";

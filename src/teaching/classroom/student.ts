@@ -15,7 +15,7 @@ import type { Address } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { CommandError, onStopSignal } from "../../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../../platform/output.ts";
-import { waitForExit } from "../cluster/node-process.ts";
+import { waitForExit } from "../../cluster/node-process.ts";
 import { AddressTranslator } from "./address-translator.ts";
 import { readLines, sendMessage } from "./lines.ts";
 import {

@@ -10,9 +10,9 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { LogEntry, MessageEntry } from "../../daemon/logging/observations.ts";
 import { createPortAllocator } from "../../platform/free-ports.ts";
 import { CommandError } from "../../platform/shutdown.ts";
-import { nodesCutOffFrom } from "../cluster/conditions.ts";
+import { nodesCutOffFrom } from "../../cluster/conditions.ts";
 import { type Program, Programs } from "../classroom/programs.ts";
-import { initialPeers } from "../classroom/topology.ts";
+import { initialPeers } from "../../cluster/topology.ts";
 import { JITTER_MS, PORT_RANGE, PORTS_PER_TRIAL } from "./trial.ts";
 
 const NODE_COUNT = 25;

@@ -4,7 +4,7 @@ import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";
 import { setTimeout as sleep } from "node:timers/promises";
-import { describeExit, OUTPUT_TAIL_CHARACTERS } from "../cluster/node-process.ts";
+import { describeExit, OUTPUT_TAIL_CHARACTERS } from "../../cluster/node-process.ts";
 import { canConnect, explainUnreachable, type ProgramSettings, startProgram } from "../classroom/program-process.ts";
 import type { Connection, NodeUnderTest, TrialDependencies } from "./dependencies.ts";
 

@@ -5,7 +5,7 @@
 // off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
-import { initialPeers } from "../../teaching/classroom/topology.ts";
+import { initialPeers } from "../../cluster/topology.ts";
 import type { Respond } from "../../protocol/respond.ts";
 import { Simulation } from "../../simulation/network.ts";
 import { SeededRandom } from "../../simulation/random.ts";

@@ -1,7 +1,7 @@
 // A network of fake nodes for tests of the page. Primes spread in it as in the protocol, but all
 // times are calculated, so that no test has to wait.
 import { type Dashboard, startClusterHttp, startNodeHttp } from "../../../src/daemon/http/serve.ts";
-import { initialPeers } from "../../../src/teaching/classroom/topology.ts";
+import { initialPeers } from "../../../src/cluster/topology.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { IDLE, linkTo, FakeNode } from "./fake-node.ts";
 

@@ -1,7 +1,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, it } from "vitest";
-import { waitForExit } from "../../../src/teaching/cluster/node-process.ts";
+import { waitForExit } from "../../../src/cluster/node-process.ts";
 import { startProgram } from "../../../src/teaching/classroom/program-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 

@@ -4,20 +4,20 @@
 // dials a peer that it has evicted, so nothing else would let them meet again.
 import { writeFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import type { AssignmentState } from "../../daemon/http/contract.ts";
-import { explainFileError } from "../../platform/file-error.ts";
-import { CommandError } from "../../platform/shutdown.ts";
-import { starterOf } from "../exercise/functions.ts";
-import { ALL_RULES, isFinished, REQUIRED_RULES } from "../exercise/rules.ts";
-import { readSubmissionFile } from "../grading/disk-submissions.ts";
-import { failureReport, headingOf, type Report, verdictOf } from "../grading/report.ts";
-import type { Submission, Unreadable } from "../grading/submissions.ts";
-import { GradingError } from "../grading/supervise.ts";
-import { Grader } from "../grading/grader.ts";
-import type { RespondReport } from "../../daemon/respond/assignment-node.ts";
-import type { Cluster } from "./cluster.ts";
-import { addressOf } from "./conditions.ts";
-import type { Password } from "../../common/password.ts";
+import type { AssignmentState } from "../daemon/http/contract.ts";
+import { explainFileError } from "../platform/file-error.ts";
+import { CommandError } from "../platform/shutdown.ts";
+import { starterOf } from "./exercise/functions.ts";
+import { ALL_RULES, isFinished, REQUIRED_RULES } from "./exercise/rules.ts";
+import { readSubmissionFile } from "./grading/disk-submissions.ts";
+import { failureReport, headingOf, type Report, verdictOf } from "./grading/report.ts";
+import type { Submission, Unreadable } from "./grading/submissions.ts";
+import { GradingError } from "./grading/supervise.ts";
+import { Grader } from "./grading/grader.ts";
+import type { RespondReport } from "../daemon/respond/assignment-node.ts";
+import type { Cluster } from "../cluster/cluster.ts";
+import { addressOf } from "../cluster/conditions.ts";
+import type { Password } from "../common/password.ts";
 
 const WATCH_INTERVAL_MS = 500;
 const MAX_ERRORS = 5;

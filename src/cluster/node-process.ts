@@ -1,14 +1,14 @@
 // NodeProcess is the handle through which a cluster supervises one node. This file implements it
-// for our own daemon, which runs as a child process. ../programs/programs.ts implements it for
+// for our own daemon, which runs as a child process. teaching/classroom/programs.ts does so for
 // users' programs, on this machine or on a student's.
 import { type ChildProcess, fork } from "node:child_process";
 import { createInterface } from "node:readline";
-import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../../daemon/config/options.ts";
-import { environmentName } from "../../daemon/config/reading.ts";
-import type { CheckAnswer, CheckRequest } from "../../daemon/compute/shared-checks.ts";
-import type { ConditionerMessage, HeldReport, StartReport } from "../../peer/link-conditioner.ts";
-import { ASSIGNMENT_VARIABLE, type RespondReport } from "../../daemon/respond/assignment-node.ts";
-import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
+import { type ClusterConfig, IN_CLUSTER_VARIABLE } from "../daemon/config/options.ts";
+import { environmentName } from "../daemon/config/reading.ts";
+import type { CheckAnswer, CheckRequest } from "../daemon/compute/shared-checks.ts";
+import type { ConditionerMessage, HeldReport, StartReport } from "../peer/link-conditioner.ts";
+import { ASSIGNMENT_VARIABLE, type RespondReport } from "../daemon/respond/assignment-node.ts";
+import { PASSWORD_VARIABLE } from "../daemon/config/password.ts";
 
 /** A node of the cluster, whether it is running or not. */
 export interface Member {

@@ -1,7 +1,7 @@
 // Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run
 // the same tests on the same machine. Instead they send short tests to the cluster (see
 // daemon/compute/shared-checks.ts), which runs them here and caches the results.
-import type { Engine, TestResult } from "../../engine/engine.ts";
+import type { Engine, TestResult } from "../engine/engine.ts";
 
 const MAX_CACHED_RESULTS = 1_000;
 
@@ -13,7 +13,7 @@ export function createSharedChecks(nice: number) {
 	const results = new Map<number, Promise<TestResult | null>>();
 	let engine: Promise<Engine> | undefined;
 	const test = async (exponent: number): Promise<TestResult | null> => {
-		const { createEngine } = await import("../../engine/create-engine.ts");
+		const { createEngine } = await import("../engine/create-engine.ts");
 		engine ??= createEngine({ workers: 1, threads: 1, nice, idleSeconds: 2 });
 		return (await engine).test(exponent).catch(() => null);
 	};

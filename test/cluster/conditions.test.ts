@@ -1,8 +1,8 @@
 // Cutting and reconnecting the links of a cluster, without any processes.
 import { expect, test } from "vitest";
-import { Cluster } from "../../../src/teaching/cluster/cluster.ts";
-import { CLUSTER_OPTIONS } from "../../../src/daemon/config/options.ts";
-import { readConfig } from "../../../src/daemon/config/reading.ts";
+import { Cluster } from "../../src/cluster/cluster.ts";
+import { CLUSTER_OPTIONS } from "../../src/daemon/config/options.ts";
+import { readConfig } from "../../src/daemon/config/reading.ts";
 
 test("reconnecting a node with itself leaves its cut links alone", () => {
 	const cluster = new Cluster(readConfig(CLUSTER_OPTIONS, { nodes: 3, "base-port": 5001 }, {}), {
