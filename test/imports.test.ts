@@ -40,6 +40,7 @@ const ALLOWED_IMPORTS: Readonly<Record<string, readonly string[]>> = {
 	common: ["valibot"],
 	platform: ["common", "node:"],
 	build: ["common", "platform", "engine", "node:"],
+	kernels: ["platform", "engine", "node:", "package"],
 	protocol: ["common"],
 	search: ["common", "protocol"],
 	peer: ["common", "protocol", "net", "node:"],
@@ -335,22 +336,11 @@ describe("the base protocol", () => {
 describe("the engine", () => {
 	it("is used only through the files at its top", () => {
 		const entered = imports.filter(
-			({ file, target }) => !["engine", "build"].includes(folderOf(file)) && folderOf(target) === "engine",
+			({ file, target }) => !["engine", "kernels", "build"].includes(folderOf(file)) && folderOf(target) === "engine",
 		);
 		expect(entered.map(({ target }) => target)).toContain("engine/engine.ts");
 		expect(entered.filter(({ target }) => dirname(target) !== "engine")).toEqual([]);
 	});
-
-	it.each(["compute-main", "measure-main"])(
-		"%s does not load the code generator, which would delay each start",
-		(main) => {
-			const loaded = reachedFrom(`engine/process/${main}.ts`);
-			expect(loaded).toEqual(
-				expect.arrayContaining(["engine/transform/transform.ts", "engine/transform/team-thread.ts"]),
-			);
-			expect(loaded.filter((file) => /^engine\/(kernel\/generator|native\/compiler)\//.test(file))).toEqual([]);
-		},
-	);
 });
 
 describe("the build", () => {

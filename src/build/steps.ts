@@ -21,6 +21,15 @@ export interface Step {
 
 const VITE = ["node_modules/vite/bin/vite.js", "build", "src/web", "--logLevel", "warn"];
 
+/** What every kernel is generated from. src/engine/kernel is its contract with the engine. */
+const KERNEL_SOURCES = [
+	"src/engine/kernel",
+	"src/kernels/assembly",
+	"src/kernels/build.ts",
+	"src/kernels/description.ts",
+	"src/kernels/generator",
+];
+
 const hasFfi = isBuiltin("node:ffi") || process.allowedNodeEnvironmentFlags.has("--experimental-ffi");
 const runsMachineCode = hasFfi && process.arch === "x64" && ["linux", "win32"].includes(process.platform);
 
@@ -81,14 +90,14 @@ function kernels(id: string, purpose: string, pattern: RegExp): Step {
 	const names = allNames.filter((name) => pattern.test(name));
 	const isMachineCode = names.every(isNative);
 	const compiler = isMachineCode
-		? ["src/engine/native", "node_modules/iced-x86/package.json"]
+		? ["src/kernels/compiler", "src/engine/native", "node_modules/iced-x86/package.json"]
 		: ["node_modules/assemblyscript/package.json"];
 	const extensions = isMachineCode ? ["so", "dll"] : ["wasm"];
 	return {
 		id,
 		title: `the kernels for ${purpose}`,
-		command: ["src/engine/kernel/generator/build.ts", ...names],
-		inputs: ["src/engine/kernel", ...compiler],
+		command: ["src/kernels/build.ts", ...names],
+		inputs: [...KERNEL_SOURCES, ...compiler],
 		outputs: names.flatMap((name) => extensions.map((extension) => `dist/kernels/${name}.${extension}`)),
 	};
 }

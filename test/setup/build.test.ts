@@ -6,7 +6,7 @@ const root = fileURLToPath(new URL("../../", import.meta.url));
 
 test.each([
 	["test/protocol/rates.test.ts", []],
-	["test/engine/kernel/passes.test.ts", ["kernels"]],
+	["test/kernels/passes.test.ts", ["kernels"]],
 ])("%s waits only for the build of %j", (file, folders) => {
 	expect(builtFoldersUsedBy(root, [file])).toEqual(folders);
 });

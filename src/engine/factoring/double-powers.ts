@@ -1,5 +1,5 @@
 // Calls the SIMD code that does trial factoring with floating-point numbers. A candidate q divides
-// 2^p - 1 if 2^p = 1 modulo q, and that code (../kernel/generator/double-powers.ts) computes this
+// 2^p - 1 if 2^p = 1 modulo q, and that code (kernels/generator/double-powers.ts) computes this
 // power for many q at once. This file writes its parameters and reads its result.
 //
 // The leading bits of p give a start value, and each other bit takes a squaring, followed by a

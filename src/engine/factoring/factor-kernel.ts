@@ -30,7 +30,7 @@ export interface FactorTest extends TestProperties {
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;
 
-/** The tests, and the exports of the sieve (../kernel/assembly/factor-sieve.ts). */
+/** The tests, and the exports of the sieve (kernels/assembly/factor-sieve.ts). */
 interface KernelExports extends Record<FactorTest["name"], TestFunction> {
 	readonly memory: WebAssembly.Memory & { grow(pages: number): number };
 	readonly LIST: WebAssembly.Global;

@@ -6,7 +6,7 @@
 //   mixing     (a, b) -> (a + b w, a - b w)     each lane needs its r: w and -w
 //   unmixing   (x, y) -> (x + y, (x - y) / w)   lane j needs 1 / w^j
 //
-// ../kernel/generator/lane-mixing*.ts generate the code that uses the factors.
+// kernels/generator/lane-mixing*.ts generate the code that uses the factors.
 import { type Root, root } from "./roots.ts";
 
 export interface RowLanes {

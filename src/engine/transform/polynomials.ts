@@ -1,5 +1,5 @@
 // Computes the tables for the FFT with which a kernel, the SIMD code of the engine, multiplies
-// polynomials in stage 2 of P-1 factoring (../kernel/assembly/polynomial-fft.ts).
+// polynomials in stage 2 of P-1 factoring (kernels/assembly/polynomial-fft.ts).
 //
 // An FFT of length n evaluates a polynomial at the roots of X^n - 1. It does so in stages. Each
 // replaces every "node", a remainder modulo X^m - z, by its remainders modulo the factors of X^m - z.

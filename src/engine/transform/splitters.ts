@@ -1,5 +1,5 @@
 // Fills the table of "splitters", with which the carry separates a word from its outgoing carry
-// (../kernel/generator/carry.ts), and the flags that select them.
+// (kernels/generator/carry.ts), and the flags that select them.
 //
 // A splitter depends on the size of its column's words, and in each lane on whether the weights of the
 // word and of the next one overflow (weights.ts). A column's weight rises after a big word, and falls

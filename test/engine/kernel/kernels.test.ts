@@ -12,7 +12,7 @@ import {
 	lanesOf,
 	VARIANTS,
 } from "../../../src/engine/kernel/variants.ts";
-import { Emitter } from "../../../src/engine/kernel/generator/emitter.ts";
+import { Emitter } from "../../../src/kernels/generator/emitter.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { BigIntSquarer } from "../../../src/engine/squaring/bigint-squarer.ts";
 import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";

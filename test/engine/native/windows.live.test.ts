@@ -6,23 +6,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Code } from "iced-x86";
 import { afterAll, describe, expect, it } from "vitest";
-import {
-	Assembler,
-	Label,
-	r8,
-	rax,
-	rbx,
-	rcx,
-	rdi,
-	rdx,
-	rsi,
-	rsp,
-} from "../../../src/engine/native/compiler/assembler.ts";
-import { AVX2, AVX512 } from "../../../src/engine/native/compiler/vector-sets.ts";
-import { parse } from "../../../src/engine/native/compiler/parser.ts";
-import { dynamicLinkLibrary } from "../../../src/engine/native/compiler/pe-file.ts";
-import { sharedObject } from "../../../src/engine/native/compiler/elf-file.ts";
-import { compileModule } from "../../../src/engine/native/compiler/module.ts";
+import { Assembler, Label, r8, rax, rbx, rcx, rdi, rdx, rsi, rsp } from "../../../src/kernels/compiler/assembler.ts";
+import { AVX2, AVX512 } from "../../../src/kernels/compiler/vector-sets.ts";
+import { parse } from "../../../src/kernels/compiler/parser.ts";
+import { dynamicLinkLibrary } from "../../../src/kernels/compiler/pe-file.ts";
+import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
+import { compileModule } from "../../../src/kernels/compiler/module.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 
 const SETS = [

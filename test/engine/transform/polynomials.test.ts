@@ -7,7 +7,7 @@ import { polynomialLength } from "../../../src/engine/kernel/points.ts";
 import { polynomialTables } from "../../../src/engine/transform/polynomials.ts";
 import { shapesFor } from "../../../src/engine/transform/shape.ts";
 import { TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
-import { multiplyPolynomials } from "../../../src/engine/kernel/reference/polynomials.ts";
+import { multiplyPolynomials } from "../../../src/kernels/reference/polynomials.ts";
 import { isLong } from "../../helpers/long.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { seeded } from "../reference.ts";

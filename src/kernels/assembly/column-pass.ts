@@ -1,0 +1,151 @@
+// The column pass, the second half of a squaring, in AssemblyScript. The number is a matrix, whose
+// rows the row pass has just squared. In place, this pass completes the inverse FFT, carries from
+// word to word, and begins the FFT of the next squaring. ../reference/column-pass.ts does the same
+// in plain TypeScript. The host sets the g_ variables (engine/kernel/kernel.ts).
+//
+// To stay in the cache, the pass takes one group of neighbouring columns at a time:
+//
+//   columnInverse()   the inverse FFT of each column, except for its last stage
+//   turnColumns()     the "turn": that last stage, the carry, and the first forward stage
+//   columnForward()   the rest of the forward FFT
+//
+// Carries run from left to right. Threads divide the groups into ranges, called segments, and the
+// carries into a segment are unknown until the one before it is done. So the turn of a segment's
+// first column is suspended halfway, and resumed in a second phase.
+//
+// The turn's butterflies take one row from each "band", a range of rows; rows are `pitch` bytes apart.
+// The carry gets the size and the FFT weight of each word from two tables, `weights` and `flags`.
+import { OPERATION } from "../../engine/kernel/kernel.ts";
+import { columnForward, columnInverse } from "./column-fft.ts";
+import {
+	bytesPerBand,
+	columnWeightsOf,
+	firstGroupOf,
+	flagBytesPerColumn,
+	flagBytesPerRow,
+	flagsOf,
+	groupAddress,
+} from "./groups.ts";
+import { subtractTwo } from "./minus-two.ts";
+import { prefetchGroupAfter, stopPrefetching } from "./next-group.ts";
+import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES, I32_BYTES, PROCESSOR, VECTOR_BYTES } from "./target.ts";
+import {
+	loadColumns,
+	readColumns,
+	resumeColumns,
+	suspendColumns,
+	suspendColumnsChecked,
+	turnColumns,
+	turnColumnsChecked,
+	turnShort,
+	wrapCarries,
+} from "./turn.ts";
+
+/** The longest transform that turnShort() can handle. */
+declare const MAX_SHORT_WORDS: i32;
+
+/** The usual carry measures the round-off error of only some of the words. */
+const FAST_CARRY = 0;
+/** This one measures all words. */
+const CHECKED_CARRY = 1;
+/** This one also multiplies the number by 3. */
+const TRIPLING_CARRY = 2;
+
+const ITERATIONS_PER_CHECK = 256;
+let iterationsUntilCheck: i32 = 0;
+
+/** Counts an iteration of an OPERATION, and returns the kind of carry that it needs. */
+export function prepareCarry(operation: i32, iteration: i32): i32 {
+	let carryKind: i32 = FAST_CARRY;
+	if (iterationsUntilCheck == 0) {
+		carryKind = CHECKED_CARRY;
+		iterationsUntilCheck = ITERATIONS_PER_CHECK;
+	}
+	iterationsUntilCheck--;
+	if (operation != OPERATION.raise) return carryKind;
+	return load<i32>(g_raiseBits + iteration * I32_BYTES) == 0 ? carryKind : TRIPLING_CARRY;
+}
+
+/** The whole pass, in one thread. */
+export function columnPass(carryKind: i32): void {
+	if (PROCESSOR.hasShortColumnPass) {
+		// If the FFT of a column has only one stage, the turn is all there is to do.
+		if (carryKind == FAST_CARRY && g_rows == g_bands && g_groups == 1 && g_words <= MAX_SHORT_WORDS) {
+			subtractTwo(0, g_main, g_pitch, g_pitch);
+			turnShort();
+			return;
+		}
+	}
+	for (let segment: i32 = 0; segment < g_segments; segment++) turnSegment(segment, carryKind);
+	for (let segment: i32 = 0; segment < g_segments; segment++) finishSegment(segment);
+}
+
+/** Phase 1: does all that is possible without the carries into the segment. */
+export function turnSegment(segment: i32, carryKind: i32): void {
+	const carries = g_carries + segment * g_rows * VECTOR_BYTES;
+	const firstGroup = firstGroupOf(segment);
+	const endGroup = firstGroupOf(segment + 1);
+	for (let group: i32 = firstGroup; group < endGroup; group++) {
+		const start = groupAddress(group);
+		const pitch = g_pitch;
+		const bandBytes = bytesPerBand();
+		const flagPitch = flagBytesPerRow();
+		columnInverse(start);
+		if (PROCESSOR.prefetchesColumns) {
+			if (group + 1 < endGroup) prefetchGroupAfter(start);
+			else stopPrefetching();
+		}
+		// The "- 2" of a Lucas-Lehmer step, if it falls into this group.
+		subtractTwo(group, start, pitch, bandBytes);
+
+		let data = start;
+		let columns = g_groupColumns;
+		let weights = columnWeightsOf(group);
+		let flags = flagsOf(group);
+		const triples: i32 = carryKind == TRIPLING_CARRY ? 1 : 0;
+		if (group == firstGroup) {
+			if (carryKind == FAST_CARRY) suspendColumns(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch);
+			else suspendColumnsChecked(data, 1, pitch, bandBytes, carries, weights, flags, flagPitch, triples);
+			// Continue with the second column.
+			columns--;
+			data += COMPLEX_BYTES;
+			weights += COLUMN_WEIGHTS_BYTES;
+			flags += flagBytesPerColumn();
+		}
+		if (carryKind == FAST_CARRY) turnColumns(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch);
+		else turnColumnsChecked(data, columns, pitch, bandBytes, carries, weights, flags, flagPitch, triples);
+
+		if (group != firstGroup) columnForward(start);
+	}
+}
+
+/** Phase 2: adds the carries out of the previous segment, and completes the first group. */
+export function finishSegment(segment: i32): void {
+	const bytesPerSegment: usize = g_rows * VECTOR_BYTES;
+	let carries: usize = g_carries + (segment - 1) * bytesPerSegment;
+	if (segment == 0) {
+		// The first segment follows the last. A spare array receives the rearranged carries.
+		carries = g_carries + g_segments * bytesPerSegment;
+		wrapCarries(g_carries + (g_segments - 1) * bytesPerSegment, carries);
+	}
+	const group = firstGroupOf(segment);
+	const start = groupAddress(group);
+	resumeColumns(start, 1, g_pitch, bytesPerBand(), carries, columnWeightsOf(group), flagsOf(group), flagBytesPerRow());
+	columnForward(start);
+}
+
+/** Weights and transforms the columns of a group, into which the host has written plain words. */
+export function loadGroup(group: i32): void {
+	const start = groupAddress(group);
+	const weights = columnWeightsOf(group);
+	loadColumns(start, g_groupColumns, g_pitch, bytesPerBand(), 0, weights, flagsOf(group), flagBytesPerRow());
+	columnForward(start);
+}
+
+/** The inverse of loadGroup(). */
+export function readGroup(group: i32): void {
+	const start = groupAddress(group);
+	const weights = columnWeightsOf(group);
+	columnInverse(start);
+	readColumns(start, g_groupColumns, g_pitch, bytesPerBand(), 0, weights, flagsOf(group), flagBytesPerRow());
+}

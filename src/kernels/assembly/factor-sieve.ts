@@ -1,0 +1,286 @@
+// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form
+// q = 2kp + 1. The caller (engine/factoring/factor-kernel.ts) takes one class of k at a time,
+// k = residue + modulus * j. For a range of j, this removes the q that have a small prime factor r,
+// and lists the remaining j for the slower full test.
+//
+// It is a sieve of Eratosthenes with one flag bit for each j. If r divides the q of some j, it also
+// divides that of j + r. So sieve() does the following, only faster:
+//
+//     set all flags
+//     for each prime r:  find the first j whose q it divides, and from there clear every r-th flag
+//     list the j whose flag is still set
+//
+// There is no heap. The constants of the type usize are the addresses of the arrays.
+
+/**
+ * The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1
+ * cache.
+ */
+const MAX_SEGMENT_LENGTH: i32 = 262144;
+const MAX_PRIMES: i32 = 16384;
+/**
+ * This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits.
+ */
+const PATTERN_COUNT: i32 = 25;
+/**
+ * Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a
+ * chunk that starts anywhere in its period.
+ */
+const CHUNK_BYTES: u32 = 1024;
+const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
+/** The other primes below this limit have many multiples, which are removed eight at a time. */
+const MAX_PRIME_BY_EIGHTS: u32 = 4096;
+
+/** The full test is compiled into the same module, and has its constants at address 1024. */
+const FIRST_FREE_ADDRESS: usize = 2048;
+/** The odd primes, as u32. */
+const PRIMES: usize = FIRST_FREE_ADDRESS;
+/**
+ * Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. Solving q = 0 for j gives
+ * j = root - slope * residue, with root = -1 / (2 p modulus) and slope = 1 / modulus, all modulo r.
+ */
+const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
+const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
+const ROOTS: usize = RECIPROCALS + 8 * MAX_PRIMES;
+const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
+/** For each prime r in use: two u32, which primeAt() and startAt() read. */
+const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
+const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
+/**
+ * The loops also clear some bits before and after the flags, so there are unused bytes on both
+ * sides.
+ */
+const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
+const BYTES_AFTER_FLAGS: i32 = 32768;
+/**
+ * The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding,
+ * because the test takes up to 64 at a time.
+ */
+export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + BYTES_AFTER_FLAGS;
+const PADDING_COUNT: i32 = 64;
+/** Adding an integer j to these bits gives those of the double 2^52 + j. */
+const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
+
+const ALL_FLAGS_SET: u8 = 255;
+const ALL_BUT_LOWEST_BIT: u32 = 0xfffffffe;
+
+let primeCount: i32 = 0;
+/** The number of primes that are in use for the current exponent. */
+let usedCount: i32 = 0;
+
+/** Finds the first MAX_PRIMES odd primes. Must be called once before anything else. */
+export function makePrimes(): void {
+	// The area of the list serves as a byte for each number, which is 1 if the number is composite.
+	// The primes are below 2^18, whose root is 2^9.
+	const end: u32 = 1 << 18;
+	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
+		if (load<u8>(LIST + n) != 0) continue;
+		store<u32>(PRIMES + 4 * primeCount, n);
+		primeCount++;
+		if (n >= 1 << 9) continue;
+		for (let multiple = n * n; multiple < end; multiple += 2 * n) store<u8>(LIST + multiple, 1);
+	}
+}
+
+/**
+ * Prepares the first `count` primes for p, except p itself, those that could be a q, and divisors
+ * of the modulus, for which the caller skips classes.
+ */
+export function setExponent(p: u32, modulus: u32, count: i32): void {
+	usedCount = 0;
+	memory.fill(PATTERN_TABLES, ALL_FLAGS_SET, PATTERN_COUNT * PATTERN_BYTES);
+	for (let i = 0; i < count; i++) {
+		const r = load<u32>(PRIMES + 4 * i);
+		if (<u64>r >= 2 * <u64>p + 1) break;
+		if (modulus % r == 0 || p % r == 0) continue;
+		const twoP = (2 * <u64>p) % r;
+		const inverse = inverseMod((twoP * modulus) % r, r);
+		const offset = 8 * usedCount;
+		store<f64>(DIVISORS + offset, r);
+		store<f64>(RECIPROCALS + offset, 1.0 / <f64>r);
+		store<f64>(ROOTS + offset, <f64>(r - inverse));
+		store<f64>(SLOPES + offset, <f64>((twoP * inverse) % r));
+		store<u32>(STARTS + offset, r);
+		if (usedCount < PATTERN_COUNT) {
+			const pattern = PATTERN_TABLES + usedCount * PATTERN_BYTES;
+			for (let j: u32 = 0; j < 8 * PATTERN_BYTES; j += r) clearBit(pattern + (j >> 3), j);
+		}
+		usedCount++;
+	}
+}
+
+/**
+ * Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH. Returns the number of
+ * remaining candidates.
+ */
+export function sieve(residue: u32, first: u64, length: i32): i32 {
+	findStarts(residue, <f64>first);
+	// Small, medium and large primes each have their own way to clear their flags.
+	applyPatterns(length);
+	let i = min(PATTERN_COUNT, usedCount);
+	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
+	// Large primes clear floor(length / r) + 1 bits each. The last may be past the end, but a loop of
+	// predictable length is faster than an exact one.
+	let multiples: u32 = i < usedCount ? length / primeAt(i) : 0;
+	for (; i < usedCount; i++) {
+		const r = primeAt(i);
+		while (multiples * r > <u32>length) multiples--;
+		let j = startAt(i);
+		for (let n: u32 = 0; n <= multiples; n++) {
+			// Clears flag j, which is bit j mod 32 of word j / 32.
+			const word = FLAGS + ((j >> 5) << 2);
+			store<u32>(word, load<u32>(word) & rotl<u32>(ALL_BUT_LOWEST_BIT, j));
+			j += r;
+		}
+	}
+	return listCandidates(length);
+}
+
+function primeAt(i: i32): u32 {
+	return load<u32>(STARTS + 8 * i);
+}
+
+/** The first flag that prime i clears in this call. */
+function startAt(i: i32): u32 {
+	return load<u32>(STARTS + 8 * i, 4);
+}
+
+/**
+ * Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. A
+ * rounding error can only leave an extra candidate.
+ */
+function findStarts(residue: u32, first: f64): void {
+	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
+		const r = v128.load(DIVISORS + at);
+		const root = f64x2.sub(v128.load(ROOTS + at), f64x2.mul(f64x2.splat(residue), v128.load(SLOPES + at)));
+		const j = f64x2.sub(root, f64x2.splat(first));
+		// j mod r is j - floor(j / r) r, plus r if that is negative.
+		const rest = f64x2.sub(j, f64x2.mul(f64x2.floor(f64x2.mul(j, v128.load(RECIPROCALS + at))), r));
+		const start = i32x4.relaxed_trunc_f64x2_s_zero(f64x2.add(rest, v128.and(f64x2.lt(rest, f64x2.splat(0.0)), r)));
+		// The last two arguments are the lane, and the offset of its prime's second u32.
+		v128.store32_lane(STARTS + at, start, 0, 4);
+		v128.store32_lane(STARTS + at, start, 1, 12);
+	}
+}
+
+/** Sets the flags to 1 where no prime with a pattern divides the candidate. */
+function applyPatterns(length: i32): void {
+	const bytes: usize = (length + 7) >> 3;
+	memory.fill(FLAGS, ALL_FLAGS_SET, bytes);
+	for (let i = 0; i < min(PATTERN_COUNT, usedCount); i++) {
+		for (let done: usize = 0; done < bytes; done += CHUNK_BYTES) {
+			const pattern = patternAt(i, done);
+			const flags = FLAGS + done;
+			for (let at: usize = 0; at < CHUNK_BYTES; at += 16) {
+				v128.store(flags + at, v128.and(v128.load(flags + at), v128.load(pattern + at)));
+			}
+		}
+	}
+}
+
+/**
+ * The address in prime i's pattern for the flags from byte `done` on. The pattern has zeros at the
+ * multiples of r, and repeats after r bytes.
+ */
+function patternAt(i: i32, done: usize): usize {
+	const r = primeAt(i);
+	// Finds a shift by whole bytes that puts a zero at the prime's start.
+	let bits = r - (startAt(i) % r);
+	while ((bits & 7) != 0) bits += r;
+	return PATTERN_TABLES + i * PATTERN_BYTES + (((bits >> 3) + done) % r);
+}
+
+/**
+ * Clears every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit
+ * positions, which depend only on r modulo 8. For r = 11, the flags 0, 11, 22 ... are the bits 0, 3,
+ * 6 ... of the bytes 0, 1, 2 ..., and the flags 88, 99, 110 ... the same bits 11 bytes later.
+ */
+function clearByEights(r: u32, start: u32, length: i32): void {
+	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8
+	// steps, because r * r = 1 modulo 8.
+	const from = FLAGS + ((<i32>start - <i32>(r * ((start * r) & 7))) >> 3);
+	const end = FLAGS + (length >> 3) + 1;
+	switch (r & 7) {
+		case 1:
+			return clearEights(1, r, from, end);
+		case 3:
+			return clearEights(3, r, from, end);
+		case 5:
+			return clearEights(5, r, from, end);
+		default:
+			return clearEights(7, r, from, end);
+	}
+}
+
+/**
+ * With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit k m modulo 8. After
+ * inlining, m is a constant, and so are these bit positions.
+ */
+/* @inline */
+function clearEights(m: i32, r: usize, from: usize, end: usize): void {
+	const s = r >> 3;
+	for (let first = from; first < end; first += r) {
+		let at = first;
+		clearBit(at, 0);
+		at += s;
+		clearBit(at + (m >> 3), m);
+		at += s;
+		clearBit(at + ((2 * m) >> 3), 2 * m);
+		at += s;
+		clearBit(at + ((3 * m) >> 3), 3 * m);
+		at += s;
+		clearBit(at + ((4 * m) >> 3), 4 * m);
+		at += s;
+		clearBit(at + ((5 * m) >> 3), 5 * m);
+		at += s;
+		clearBit(at + ((6 * m) >> 3), 6 * m);
+		at += s;
+		clearBit(at + ((7 * m) >> 3), 7 * m);
+	}
+}
+
+/* @inline */
+function clearBit(byte: usize, bit: i32): void {
+	store<u8>(byte, load<u8>(byte) & ~((<u8>1) << (<u8>(bit & 7))));
+}
+
+/**
+ * Lists the remaining candidates. It writes four entries at a time, which is faster; surplus ones
+ * are overwritten.
+ */
+function listCandidates(length: i32): i32 {
+	// The flags are read in words of 64 bits. Those past the end are cleared first.
+	const last = FLAGS + ((length >> 6) << 3);
+	store<u64>(last, load<u64>(last) & (((<u64>1) << (length & 63)) - 1));
+	let at = LIST;
+	for (let j: i32 = 0; j < length; j += 64) {
+		const value = BITS_OF_2_TO_52 + j;
+		let bits = load<u64>(FLAGS + (j >> 3));
+		const end = at + 8 * <usize>popcnt(bits);
+		// ctz() is the position of the lowest 1, and `bits &= bits - 1` clears it.
+		for (; at < end; at += 32) {
+			store<u64>(at, value + ctz(bits));
+			bits &= bits - 1;
+			store<u64>(at, value + ctz(bits), 8);
+			bits &= bits - 1;
+			store<u64>(at, value + ctz(bits), 16);
+			bits &= bits - 1;
+			store<u64>(at, value + ctz(bits), 24);
+			bits &= bits - 1;
+		}
+		at = end;
+	}
+	const count = <i32>((at - LIST) >> 3);
+	if (count > 0) for (let i = 0; i < PADDING_COUNT; i++) store<u64>(at + 8 * i, load<u64>(at - 8));
+	return count;
+}
+
+/** Returns 1 / a mod r for a prime r, which is a^(r - 2) by Fermat's little theorem. */
+function inverseMod(a: u64, r: u64): u64 {
+	let inverse: u64 = 1;
+	for (let exponent = r - 2; exponent > 0; exponent >>= 1) {
+		if ((exponent & 1) != 0) inverse = (inverse * a) % r;
+		a = (a * a) % r;
+	}
+	return inverse;
+}

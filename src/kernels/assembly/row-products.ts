@@ -1,0 +1,67 @@
+// Chooses the code for the middle of the row pass (AssemblyScript), according to the OPERATION: the
+// points of the FFT are squared, multiplied by those of the matrix g_multiplier, or multiplied by
+// the difference of the matrices g_multiplier and g_subtrahend (engine/kernel/kernel.ts).
+import { OPERATION } from "../../engine/kernel/kernel.ts";
+
+/** OPERATION lists all kinds of squaring before the multiplications. */
+export function isSquaring(operation: i32): bool {
+	return operation < OPERATION.multiply;
+}
+
+/** Calls rowSquare(), or the function with the same parameters that multiplies. */
+export function rowProduct(
+	operation: i32,
+	data: usize,
+	mirrorEnd: usize,
+	factor: usize,
+	factorEnd: usize,
+	nodes: i32,
+	nodeRoots: usize,
+	twiddles: usize,
+	prefetchOffset: usize,
+): void {
+	if (isSquaring(operation)) {
+		rowSquare(data, mirrorEnd, 0, 0, nodes, nodeRoots, twiddles, prefetchOffset);
+	} else if (operation == OPERATION.multiplyDifference) {
+		rowMultiplyDifference(data, mirrorEnd, factor, factorEnd, nodes, nodeRoots, twiddles, prefetchOffset);
+	} else {
+		rowMultiply(data, mirrorEnd, factor, factorEnd, nodes, nodeRoots, twiddles, prefetchOffset);
+	}
+}
+
+/** Returns the address of a row of the second factor. A difference is first computed in `spareRow`. */
+export function multiplierRow(row: i32, operation: i32, spareRow: usize): usize {
+	// g_pitch is the number of bytes from one row to the next.
+	const multiplier: usize = g_multiplier + row * g_pitch;
+	if (operation != OPERATION.multiplyDifference) return multiplier;
+	subtractRow(multiplier, g_subtrahend + row * g_pitch, spareRow);
+	return spareRow;
+}
+
+// The vector code, from ../generator/row-stages.ts.
+
+/**
+ * Does the last stage of the FFT, the squares, and the first inverse stage, in place. Each point is
+ * processed together with its mirror point, which has the complex conjugate root of unity.
+ */
+export declare function rowSquare(
+	data: usize,
+	/** The mirror points are in reverse order, and end here. */
+	mirrorEnd: usize,
+	/** The same two addresses in the multiplier. Squarings ignore them. */
+	factor: usize,
+	factorEnd: usize,
+	/** The length, in nodes of four vectors. */
+	nodes: i32,
+	/** The two parts of the twiddle factors (rows.ts). */
+	nodeRoots: usize,
+	twiddles: usize,
+	/** Machine code prefetches this many bytes after the data that it is working on. */
+	prefetchOffset: usize,
+): void;
+declare const rowMultiply: typeof rowSquare;
+declare const rowMultiplyDifference: typeof rowSquare;
+/** For a row whose second half has the mirror points of its first half. */
+export declare const rowSquareWithin: typeof rowSquare;
+
+declare function subtractRow(minuend: usize, subtrahend: usize, difference: usize): void;

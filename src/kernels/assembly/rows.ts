@@ -1,0 +1,52 @@
+// Finds the rows of the FFT's matrix and their entries in the tables, for the other files of the
+// kernel (AssemblyScript). The host has filled the tables, and set the g_ variables (engine/kernel/kernel.ts).
+//
+// A row can be squared only together with its mirror row, which has the complex conjugate roots of
+// unity. So the rows come in pairs, except for one or two special rows, which are their own mirrors.
+import { I32_BYTES, ROW_TWIDDLES_BYTES, TWIDDLES_BYTES } from "./target.ts";
+
+/** The size of a row's entry in g_laneRoots. */
+declare const LANE_ROOTS_BYTES: i32;
+/** An entry of g_pairs has the indices of a row and of its mirror row. */
+const PAIR_BYTES = 2 * I32_BYTES;
+
+export function rowOfPair(pair: i32): i32 {
+	return load<i32>(g_pairs + pair * PAIR_BYTES);
+}
+
+export function mirrorOfPair(pair: i32): i32 {
+	return load<i32>(g_pairs + pair * PAIR_BYTES, I32_BYTES);
+}
+
+/** The pair to prefetch: the next one, if there is one. */
+export function pairAfter(pair: i32): i32 {
+	return min(pair + 1, g_pairCount - 1);
+}
+
+/** The row index of the first (0) or the second (1) special row. */
+export function specialRow(special: i32): i32 {
+	return special == 0 ? 0 : g_secondSpecialRow;
+}
+
+/** The address of a row of the number that is being squared. */
+export function rowAddress(row: i32): usize {
+	return g_main + row * g_pitch;
+}
+
+/** The address of the row's twiddle factors for the stage that works across the lanes of a vector. */
+export function laneRootsOf(row: i32): usize {
+	return g_laneRoots + row * LANE_ROOTS_BYTES;
+}
+
+/**
+ * To keep the tables small, a twiddle factor of a radix-4 stage is the product of two parts. This is
+ * the address of the part that depends on the row, for its first stage. The other stages follow.
+ */
+export function rowTwiddlesOf(row: i32): usize {
+	return g_rowTwiddles + row * g_rowStages * ROW_TWIDDLES_BYTES;
+}
+
+/** The address of the other part, which depends on the index of the node (sub-FFT) in its row. */
+export function nodeRootsOf(node: i32): usize {
+	return g_rowRoots + node * TWIDDLES_BYTES;
+}

@@ -1,0 +1,64 @@
+// Takes the place of special-rows.ts in the kernels that square a separate number in each lane
+// (AssemblyScript). It transforms the special rows of the FFT's matrix, squares or multiplies their
+// points, and transforms them back, in place. The host sets the g_ variables (engine/kernel/kernel.ts).
+//
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is
+// usually in another row, but one or two "special" rows contain their own mirror points:
+//
+//   point                         0   1   2 3   4 5 6 7   8 ... 15
+//   its mirror in special row 0   0   1   3 2   7 6 5 4   15 ... 8     each "octave" is reversed
+//   its mirror in special row 1   15  14  13 ...               1 0     the whole row is reversed
+//
+// Here a point is a whole vector, and a "node" is four points. The work is done by
+//
+//   rowProduct(operation, start, end, factorStart, factorEnd, nodePairs, nodeRoots, twiddles, prefetchOffset)
+//
+// It takes one node from each end of a reversed range, and moves towards the middle. For each such pair
+// it does the last stage of the FFT, the squares or the products with the same range of the factor, and
+// the inverse stage. The stage's twiddle factors are products of `nodeRoots` and the row's `twiddles`.
+import { forwardRow, inverseRow } from "./row-fft.ts";
+import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
+import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
+import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
+
+/** `operation` says what to multiply by: the number itself, a stored one, or the difference of two. */
+export function processSpecialRows(operation: i32): void {
+	const end: usize = g_columns * COMPLEX_BYTES;
+	const earlierStages = g_rowStages - 1;
+	for (let special: i32 = 0; special < g_specialRows; special++) {
+		const row = specialRow(special);
+		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
+		const data = rowAddress(row);
+		const factor = g_multiplier + row * g_pitch;
+		// PLAIN_ROW: it is not the mirror of another row. The last argument is an address to prefetch,
+		// and `data` means none. g_rowRoots are the roots from node 0 on.
+		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
+		if (special == 0) processOctaves(operation, data, factor, twiddles);
+		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
+		inverseRow(data, row, earlierStages, PLAIN_ROW, data);
+	}
+}
+
+/** After node 0, the octaves of row 0 are node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
+function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
+	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation,
+	// multiplierRow() computes the difference in g_scratch. Otherwise it returns `factor`.
+	const firstFactor = multiplierRow(0, operation, g_scratch);
+	if (isSquaring(operation)) squareFirstNode(data, 0);
+	else multiplyFirstNode(data, firstFactor);
+	for (let node: i32 = 1; node < g_columns / 4; node *= 2) {
+		const start: usize = node * NODE_BYTES;
+		const end: usize = 2 * start;
+		// The octave has `node` nodes. A single one is paired with itself.
+		const half = max(1, node / 2);
+		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, nodeRootsOf(node), twiddles, 0);
+	}
+}
+
+function nodesInHalfRow(): i32 {
+	return max(1, g_columns / 8);
+}
+
+// From ../generator/special-rows.ts. The squaring ignores the factor.
+declare function multiplyFirstNode(data: usize, factor: usize): void;
+declare const squareFirstNode: typeof multiplyFirstNode;

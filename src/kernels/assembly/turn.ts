@@ -1,0 +1,50 @@
+// Declares the vector code in the middle of the column pass (column-pass.ts), which
+// ../generator/turn.ts generates. The "turn" is where one squaring ends and the next begins. It has
+// three steps: the last stage of the inverse FFT, the carry, and the first stage of the forward FFT.
+//
+// The number's digits, or "words", run along the rows of a matrix of SIMD vectors. So carries pass from
+// column to column, while the two stages combine different rows. The first column of a thread's range
+// gets its carries last, so its turn is "suspended" halfway and "resumed" when they are known.
+
+/** A function that works in place on some neighbouring columns of the matrix, in all rows. */
+declare type ColumnsFunction = (
+	/** The address of the first column in row 0. */
+	start: usize,
+	columns: i32,
+	/** The bytes from one row to the next. */
+	pitch: usize,
+	/** The rows form equal ranges, "bands", of this size. A butterfly takes one input from each. */
+	bandBytes: usize,
+	/** A vector for each row: the carries into the first column, replaced by those out of the last. */
+	carries: usize,
+	/** The address of the first column's weights, by which words are multiplied for the FFT. */
+	columnWeights: usize,
+	/** The address of its flags: bits that give each word's exact weight and size (engine/kernel/tables.ts). */
+	flags: usize,
+	/** The bytes from the flags of one row to those of the next. */
+	flagPitch: usize,
+	/** Only for the two ...Checked functions: 1 to multiply the number by 3, otherwise 0. */
+	triples?: i32,
+) => void;
+
+/** The whole turn. */
+export declare const turnColumns: ColumnsFunction;
+/** The inverse stage and the carry, for a column whose incoming carries are not known yet. */
+export declare const suspendColumns: ColumnsFunction;
+/** Adds those carries, and does the forward stage. */
+export declare const resumeColumns: ColumnsFunction;
+
+/** These also measure the round-off error of every word. */
+export declare const turnColumnsChecked: ColumnsFunction;
+export declare const suspendColumnsChecked: ColumnsFunction;
+
+/** Before the first squaring: weights the words, and does the forward stage. It ignores `carries`. */
+export declare const loadColumns: ColumnsFunction;
+/** The inverse of loadColumns(). */
+export declare const readColumns: ColumnsFunction;
+
+/** The turn of the whole matrix, for the shortest transforms. */
+export declare function turnShort(): void;
+
+/** Turns the `carries` out of the last column into those into the first, and stores them at `wrapped`. */
+export declare function wrapCarries(carries: usize, wrapped: usize): void;

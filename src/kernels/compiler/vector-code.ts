@@ -1,0 +1,181 @@
+// Instruction selection for vectors, in the compiler for machine code (module.ts). It translates a
+// basic block, a list of steps such as "t3 = t1 + t2", into AVX2 or AVX-512 instructions.
+//
+// Each instruction has the form `operation target, first, last`. The first two are registers, and the
+// last may also be in memory. The allocator (allocator.ts) knows where each value is, and provides
+// registers. A value that other blocks use may have a fixed one, its "home register".
+import type { Operation } from "../description.ts";
+import { Allocator } from "./allocator.ts";
+import { ALL_LANES, type Assembler, isRegister } from "./assembler.ts";
+import { locationOf, type Step } from "./block.ts";
+import { simplify } from "./simplify.ts";
+import type { Place, ScalarCode, Storage } from "./storage.ts";
+
+/** The names of two vectors. */
+type Pair = readonly [a: string, b: string];
+
+const COMMUTATIVE: readonly Operation[] = ["add", "mul", "max", "and", "addIntegers", "minIntegers"];
+
+/**
+ * A fused multiply-add overwrites one of its three inputs. The suffix of its name tells which:
+ * the digits are the positions of the two factors and of the addend among its operands.
+ */
+const FMA_FORM = {
+	/** target := target * last + first */
+	targetTimesLast: "132pd",
+	/** target := first * target + last */
+	firstTimesTarget: "213pd",
+	/** target := first * last + target */
+	firstTimesLast: "231pd",
+} as const;
+
+/** Appends the instructions for the steps of a block. */
+export function compileBlock(original: readonly Step[], storage: Storage, asm: Assembler, scalars: ScalarCode): void {
+	const steps = simplify(original, new Set(storage.homes.keys()));
+	const allocator = new Allocator(steps, storage, asm, scalars);
+	const code = new VectorCode(allocator, asm, scalars);
+	for (const step of steps) {
+		code.translate(step);
+		allocator.finishStep(step);
+	}
+}
+
+class VectorCode {
+	readonly #allocator: Allocator;
+	readonly #asm: Assembler;
+	readonly #scalars: ScalarCode;
+
+	constructor(allocator: Allocator, asm: Assembler, scalars: ScalarCode) {
+		this.#allocator = allocator;
+		this.#asm = asm;
+		this.#scalars = scalars;
+	}
+
+	translate(step: Step): void {
+		switch (step.kind) {
+			case "set":
+				return this.#scalars.set(step);
+			case "prefetch":
+				return this.#asm.prefetch(this.#scalars.memory(locationOf(step)), step.use);
+			case "load":
+				return this.#allocator.loadLazily(step);
+			case "mask":
+				return this.#allocator.loadMaskLazily(step);
+			case "store": {
+				const register = this.#allocator.toRegister(step.operands[0]);
+				return this.#asm.storeVector(this.#scalars.memory(locationOf(step)), register);
+			}
+			case "operation":
+				return this.#operation(step.target, step.operation, step.operands);
+			case "where": {
+				// target := operation(a, b) in the lanes of the mask, and `otherwise` in the others.
+				const [mask, otherwise = "", a = "", b = ""] = step.operands;
+				const maskRegister = this.#allocator.toMaskRegister(mask);
+				if (step.operation === "copy") return this.#binary(step.target, "blend", [otherwise, a], maskRegister);
+				return this.#binaryOnto(otherwise, step.target, step.operation, [a, b], maskRegister);
+			}
+		}
+	}
+
+	/** An operation with a single operand gets it as both a and b. */
+	#operation(target: string, operation: Operation, [a = "", b = a, c = ""]: readonly string[]): void {
+		const allocator = this.#allocator;
+		switch (operation) {
+			case "copy":
+				return allocator.define(target, allocator.copyOf(a, allocator.homeRegister(target)));
+			case "multiplyAdd":
+				return this.#multiplyAdd(target, "vfmadd", [a, b], c);
+			case "negativeMultiplyAdd":
+				return this.#multiplyAdd(target, "vfnmadd", [a, b], c);
+			case "multiplySubtract":
+				return this.#multiplyAdd(target, "vfmsub", [a, b], c);
+			case "multiplyAddSub":
+				return this.#multiplyAdd(target, "vfmsubadd", [a, b], c);
+			case "addLowProduct":
+			case "addHighProduct":
+				return this.#binaryOnto(c, target, operation, allocator.isInRegister(a) ? [a, b] : [b, a]);
+			default: {
+				const swapSavesLoad =
+					COMMUTATIVE.includes(operation) && !allocator.isInRegister(a) && allocator.isInRegister(b);
+				return this.#binary(target, operation, swapSavesLoad ? [b, a] : [a, b]);
+			}
+		}
+	}
+
+	/** target := instruction(a, b). The target may get the register of an operand that is not read again. */
+	#binary(target: string, instruction: string, [a, b]: Pair, mask = ALL_LANES): void {
+		const allocator = this.#allocator;
+		const first = allocator.toRegister(a);
+		const last = allocator.toRegisterOrMemory(b);
+		if (allocator.isLastUse(a)) allocator.free(a);
+		if (allocator.isLastUse(b)) allocator.free(b);
+		const register = allocator.homeRegister(target) ?? allocator.allocateRegister();
+		this.#append(instruction, register, first, last, mask);
+		allocator.define(target, register);
+	}
+
+	/**
+	 * The same for an instruction that adds to its target register, or writes only some of its lanes.
+	 * That register must hold the value `initial` before, which is copied if it is needed later.
+	 */
+	#binaryOnto(initial: string, target: string, instruction: string, [a, b]: Pair, mask = ALL_LANES): void {
+		const allocator = this.#allocator;
+		const first = allocator.toRegister(a);
+		const last = allocator.toRegisterOrMemory(b);
+		allocator.toRegister(initial);
+		const mayOverwrite = allocator.homeRegister(target) === undefined && allocator.isLastUse(initial);
+		const register = mayOverwrite ? allocator.takeRegisterOf(initial) : allocator.copyOf(initial);
+		this.#append(instruction, register, first, last, mask);
+		allocator.define(target, register);
+	}
+
+	/** target := a * b + c, with the signs that the mnemonic stands for. */
+	#multiplyAdd(target: string, mnemonic: string, [a, b]: Pair, c: string): void {
+		const allocator = this.#allocator;
+		const inputs = [a, b, c];
+		const occursOnce = (input: string): boolean => inputs.indexOf(input) === inputs.lastIndexOf(input);
+
+		// 1. One input may stay in memory. The others are loaded.
+		const inMemory = inputs.filter(occursOnce).find((input) => allocator.mayStayInMemory(input));
+		for (const input of inputs) {
+			if (input !== inMemory) allocator.toRegister(input);
+		}
+		const places = new Map(inputs.map((input) => [input, allocator.placeOf(input)]));
+
+		// 2. The result overwrites an input that is in the target's home or is not needed any more, or
+		// else a copy of c. In x := x * x + c, that copy must not go into x's home.
+		const home = a === target && b === target ? undefined : allocator.homeRegister(target);
+		const isExpendable = (input: string) =>
+			home === undefined ? allocator.isLastUse(input) : places.get(input) === home;
+		const overwritten = [c, a, b].filter(occursOnce).find(isExpendable);
+		const register =
+			overwritten === undefined ? allocator.copyOf(c, home) : (home ?? allocator.takeRegisterOf(overwritten));
+
+		// 3. These two choices determine the form of the instruction.
+		const { form, first, last } = arrangeOperands([a, b], c, overwritten, inMemory);
+		this.#append(`${mnemonic}${form}`, register, places.get(first) as number, places.get(last)!);
+		allocator.define(target, register);
+	}
+
+	#append(instruction: string, target: number, first: number, last: Place, mask = ALL_LANES): void {
+		if (isRegister(last)) return this.#asm.vector(instruction, target, first, last, { mask });
+		const broadcast = last.broadcast === true;
+		this.#asm.vector(instruction, target, first, this.#scalars.memory(last), { mask, broadcast });
+	}
+}
+
+/** For a * b + c: the overwritten input must be the target, and one in memory must come last. */
+function arrangeOperands(
+	[a, b]: Pair,
+	c: string,
+	overwritten: string | undefined,
+	inMemory: string | undefined,
+): { form: string; first: string; last: string } {
+	if (overwritten === a || overwritten === b) {
+		const otherFactor = overwritten === a ? b : a;
+		if (inMemory === otherFactor) return { form: FMA_FORM.targetTimesLast, first: c, last: otherFactor };
+		return { form: FMA_FORM.firstTimesTarget, first: otherFactor, last: c };
+	}
+	if (inMemory === a) return { form: FMA_FORM.firstTimesLast, first: b, last: a };
+	return { form: FMA_FORM.firstTimesLast, first: a, last: b };
+}

@@ -1,0 +1,123 @@
+// The description of a kernel, an intermediate form of its SIMD code: a list of lines of scalar
+// code and of statements on vectors. generator/emitter.ts builds it. generator/assembly-script.ts
+// prints it as AssemblyScript, and compiler/ translates it into machine code.
+
+/** The name of a vector of L doubles, its lanes. */
+export type Vector = string;
+/** The name of a mask, which has one bit for each lane. */
+export type Mask = string;
+
+export interface Description {
+	readonly items: readonly Item[];
+	/** The doubles to which CONSTANTS_NAME points. */
+	readonly constants: readonly number[];
+}
+
+/** A string is a line of scalar code, or of the syntax around it. */
+export type Item = string | VectorStatement;
+
+/** The name of the pointer to the constants. */
+export const CONSTANTS_NAME = "CONSTANTS";
+
+/** Operations on the operands a, b and c. */
+export type Operation = PortableOperation | NativeOperation | NativeIntegerOperation | LaneMove;
+
+/** These exist in WebAssembly and in machine code, and apply to each lane separately. */
+type PortableOperation =
+	| ("add" | "sub" | "mul" | "div" | "and" | "addIntegers" | "subIntegers")
+	/** a * b + c */
+	| "multiplyAdd"
+	/** c - a * b */
+	| "negativeMultiplyAdd"
+	/** Undefined if an operand is NaN. */
+	| "max"
+	/** Defines a variable, or assigns to it. All other names are defined exactly once. */
+	| "copy";
+
+/** These exist only in machine code. */
+type NativeOperation =
+	/** a * b - c */
+	| "multiplySubtract"
+	/** a * b + c in the even lanes, and a * b - c in the odd ones. */
+	| "multiplyAddSub"
+	/** L = 4: a - b in the even lanes, and a + b in the odd ones. */
+	| "subAdd";
+
+/** These exist only in machine code for AVX-512, and apply to each lane separately. */
+type NativeIntegerOperation =
+	/** The minimum of unsigned integers. */
+	| "minIntegers"
+	/** Arithmetic shift of a by b bits. */
+	| "shiftRight"
+	/**
+	 * c + the lower or the upper 52 bits of a * b, where a and b are integers of 52 bits: AVX-512
+	 * IFMA.
+	 */
+	| ("addLowProduct" | "addHighProduct");
+
+/** These move lanes, and exist only in machine code. Each needs a certain L. b defaults to a. */
+type LaneMove =
+	/** L = 8: swap lane l with lane l ^ 4, l ^ 2 or l ^ 1, respectively. The last also for L = 4. */
+	| ("swapHalves" | "swapPairs" | "swapNeighbours")
+	/** L = 8: (b[7], a[0], ..., a[6]) */
+	| "shiftLanes"
+	/** L = 8: lane l of the result is b[a[l]]; a holds integers. */
+	| "permute"
+	/** L = 4: (a[2], a[3], b[0], b[1]) */
+	| "innerHalves"
+	/** L = 4: (a[1], b[0], a[3], b[2]) */
+	| "innerNeighbours"
+	/** L = 4: (a[0], a[0], a[2], a[2]) and (a[1], a[1], a[3], a[3]) */
+	| ("evenLanes" | "oddLanes")
+	/** L = 4: (a[0], a[1], a[3], a[2]) */
+	| "swapUpperPair"
+	/** L = 4: (b[0], a[1], a[2], a[3]) */
+	| "replaceFirstLane";
+
+export type MaskedOperation = "sub" | "addIntegers" | "copy";
+
+/**
+ * `pointer` is the name of a variable, or in machine code also the sum of a variable and an index,
+ * which may be scaled by 2, 4 or 8. `offset` is in bytes.
+ */
+interface Address {
+	readonly pointer: string;
+	readonly offset: number;
+}
+
+/**
+ * Whether a load copies one double into all lanes. "half" (only in machine code) copies L / 2
+ * doubles into both halves of the vector.
+ */
+export type Broadcast = boolean | "half";
+
+/** When a prefetched line is needed: "soon", or so much "later" that the L1 cache could not keep it. */
+export type PrefetchUse = "soon" | "later";
+
+/**
+ * `operands` are all vectors and masks that a statement reads. The kinds "prefetch", "mask" and
+ * "where" exist only in machine code.
+ */
+export type VectorStatement =
+	| (Address & { readonly kind: "load"; readonly target: Vector; readonly broadcast: Broadcast })
+	| (Address & { readonly kind: "store"; readonly operands: readonly [Vector] })
+	| {
+			readonly kind: "operation";
+			readonly target: Vector;
+			readonly operation: Operation;
+			readonly operands: readonly Vector[];
+	  }
+	/** Prefetches a cache line. The address may be invalid. */
+	| (Address & { readonly kind: "prefetch"; readonly use: PrefetchUse })
+	/** Loads one byte as a mask. */
+	| (Address & { readonly kind: "mask"; readonly target: Mask })
+	/**
+	 * The operands are a mask, a default vector, and those of the operation. Lanes in the mask get
+	 * the operation's result, the others the default.
+	 */
+	| {
+			readonly kind: "where";
+			readonly target: Vector;
+			readonly operation: MaskedOperation;
+			readonly operands: readonly [Mask, ...Vector[]];
+	  };

@@ -1,0 +1,181 @@
+// Generates the carry for one vector of words, the last step of a squaring by the weighted FFT of
+// Crandall and Fagin (1994). The inverse FFT yields x, which is the word's weight times nearly an
+// integer. For a word of b bits and an incoming carry c, the result is:
+//
+//   v        = round(x / weight) + c          for example 1234, with b = 8
+//   c'       = round(v / 2^b)                 5, the outgoing carry
+//   fraction = v / 2^b - c'                   -46 / 256, the new word divided by 2^b
+//
+// Rounding: adding M = 1.5 * 2^52 ("magic") rounds a double to an integer, because the sum has no
+// bits left for a fraction. A carry is stored as M - c, so one fused multiply-add both adds and
+// rounds: (M - c) - x / weight = M - v.
+//
+// Overflow: a true weight is between 1 and 2, but is usually computed as the product of two such
+// numbers. If that reaches 2, it is twice the true weight, and v comes out halved. This is not
+// corrected. Instead, the word is taken to begin one bit higher, with one bit after the binary point:
+// 1235 in 8 bits becomes 617.5 in 7 bits, with the same c' and fraction. Such a word has M / 2 as its
+// magic number, which rounds to multiples of 1/2.
+//
+// Splitter: if a table has S = M' - M / 2^b, where M' is the magic number of the next word, then
+// (M - v) / 2^b + S rounds to M' - c'. That saves the subtraction of M.
+//
+// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
+// e.subProduct(s, a, b) is s - a b.
+import { CONSTANTS } from "../../engine/kernel/tables.ts";
+import type { Emitter, Vector } from "./emitter.ts";
+
+/** M, a mask that clears the sign of a double, and a scale that only turn-column.ts uses. */
+export type CarryConstants = Readonly<Record<"magic" | "absoluteMask" | "readScale", Vector>>;
+
+export function loadCarryConstants(e: Emitter): CarryConstants {
+	return {
+		magic: e.broadcast("g_constants", CONSTANTS.magic),
+		absoluteMask: e.broadcast("g_constants", CONSTANTS.absoluteMask),
+		readScale: e.broadcast("g_constants", CONSTANTS.readScale),
+	};
+}
+
+/** What the carry must know about a vector of words. The functions emit a value where it is needed. */
+export interface Words {
+	/** The weight times 2^b, which turns a fraction into an input of the next FFT. */
+	readonly weight: () => Vector;
+	readonly inverseWeight: () => Vector;
+	/** 2^-b */
+	readonly inverseBase: () => Vector;
+	/** M or M / 2 in each lane, for these words and for the ones after them. */
+	readonly magic: Vector;
+	readonly nextMagic: () => Vector;
+	/** nextMagic - magic * 2^-b, if a table has it. Only even words can then load their nextMagic. */
+	readonly splitter?: (() => Vector) | undefined;
+}
+
+export interface Carried {
+	readonly fraction: Vector;
+	/** nextMagic - c' */
+	readonly carry: Vector;
+	/** The magic number of the next words if it has been loaded, so that they need not load it again. */
+	readonly nextMagic?: Vector;
+}
+
+/** Emits the steps of the carry for one vector of words. */
+export class WordCarry {
+	readonly #e: Emitter;
+	readonly #constants: CarryConstants;
+	readonly #words: Words;
+
+	constructor(e: Emitter, constants: CarryConstants, words: Words) {
+		this.#e = e;
+		this.#constants = constants;
+		this.#words = words;
+	}
+
+	/**
+	 * The three lines at the top of the file. The variable `roundOff`, if any, collects the largest
+	 * distance of x / weight from an integer. That integer is multiplied by `factor`, if any.
+	 */
+	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): Carried {
+		const e = this.#e;
+		const { magic } = this.#words;
+		const inverseWeight = this.#words.inverseWeight();
+		let magicMinusV: Vector;
+		if (factor === undefined) {
+			magicMinusV = e.subProduct(magicMinusC, x, inverseWeight);
+			if (roundOff !== undefined) {
+				const rounded = e.sub(magicMinusC, magicMinusV);
+				this.#recordError(roundOff, e.subProduct(rounded, x, inverseWeight));
+			}
+		} else {
+			// The number is rounded first, because the factor would also multiply its round-off error.
+			const minusRounded = e.sub(e.subProduct(magic, x, inverseWeight), magic);
+			if (roundOff !== undefined) this.#recordError(roundOff, e.addProduct(minusRounded, x, inverseWeight));
+			magicMinusV = e.addProduct(magicMinusC, minusRounded, factor);
+		}
+		return this.#split(magicMinusV);
+	}
+
+	/** Returns fraction + c / 2^b, for a carry that was not yet known when carry() ran. */
+	absorb(fraction: Vector, magicMinusC: Vector): Vector {
+		const minusC = this.#e.sub(magicMinusC, this.#words.magic);
+		return this.#e.subProduct(fraction, minusC, this.#words.inverseBase());
+	}
+
+	/** Carries again after absorb(): the fraction 2.75 becomes -0.25, with c' = 3. */
+	normalize(fraction: Vector): Carried {
+		const e = this.#e;
+		const nextMagic = this.#words.nextMagic();
+		const carry = e.sub(nextMagic, fraction);
+		const minusOutgoing = e.sub(carry, nextMagic);
+		return { fraction: e.add(fraction, minusOutgoing), carry, nextMagic };
+	}
+
+	/** Returns round(x / true weight). */
+	round(x: Vector): Vector {
+		const { magic } = this.#constants;
+		const trueInverse = this.#doubleOverflows(this.#words.inverseWeight());
+		return this.#e.sub(this.#e.addProduct(magic, x, trueInverse), magic);
+	}
+
+	/** Splits v / 2^b into c' and the fraction. */
+	#split(magicMinusV: Vector): Carried {
+		const e = this.#e;
+		const { magic, splitter, nextMagic } = this.#words;
+		const value = splitter === undefined ? e.sub(magicMinusV, magic) : magicMinusV;
+		const inverseBase = this.#words.inverseBase();
+		const addend = (splitter ?? nextMagic)();
+		const carry = e.addProduct(addend, value, inverseBase);
+		const fraction = e.subProduct(e.sub(carry, addend), value, inverseBase);
+		return splitter === undefined ? { fraction, carry, nextMagic: addend } : { fraction, carry };
+	}
+
+	#recordError(roundOff: Vector, distance: Vector): void {
+		const e = this.#e;
+		const error = this.#doubleOverflows(e.operation("and", distance, this.#constants.absoluteMask));
+		e.assign(roundOff, e.operation("max", roundOff, error));
+	}
+
+	/** Doubles the lanes whose weights overflow. */
+	#doubleOverflows(value: Vector): Vector {
+		const { magic } = this.#words;
+		const hasTrueWeights = magic === this.#constants.magic;
+		if (hasTrueWeights) return value;
+		return this.#e.operation("addIntegers", value, exponentSteps(this.#e, this.#constants, magic));
+	}
+}
+
+/**
+ * As bit patterns, M and M / 2 differ by 1 in the exponent. So adding this difference to a vector, as
+ * integers, doubles the lanes that overflow, and subtracting it halves them.
+ */
+function exponentSteps(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
+	return e.operation("subIntegers", constants.magic, magic);
+}
+
+/** The weight between 1 and 2, for words that are plain integers. */
+export function trueWeight(
+	e: Emitter,
+	constants: CarryConstants,
+	words: Pick<Words, "weight" | "inverseBase" | "magic">,
+): Vector {
+	const product = e.mul(words.weight(), words.inverseBase());
+	return e.operation("subIntegers", product, exponentSteps(e, constants, words.magic));
+}
+
+/** As a double, the 52 bits of the mantissa are the largest denormal number. */
+const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
+
+/**
+ * A product of two weights never overflows in the first column. This turns a carry that may be
+ * (M - c) / 2 into M - c for it: it keeps the mantissa, and sets the exponent to that of M.
+ */
+export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
+	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), e.constant(2 ** 52));
+}
+
+/**
+ * With lane weights (engine/kernel/tables.ts), even the first column can overflow. This gives a carry the exponent
+ * of its word's magic number.
+ */
+export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
+	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));
+	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), exponent);
+}

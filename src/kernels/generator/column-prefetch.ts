@@ -1,0 +1,57 @@
+// Generates the prefetches of the column pass, which affect only the speed. Each of its stages has a
+// loop over the rows, and within it one over the columns of a group. A butterfly prefetches:
+//
+//   from the L2 cache   the inputs of a later butterfly
+//   from the memory     its column in a few rows of the next group (../assembly/next-group.ts)
+import { NARROW_GROUP_BYTES, PREFETCH_FRACTION_BITS, TURN_PREFETCH_SHARES } from "../../engine/kernel/kernel.ts";
+import { type Emitter, PREFETCH_ITERATIONS } from "./emitter.ts";
+
+/** A long transform has at least one stage on either side of the turn. */
+const MIN_SHARES = TURN_PREFETCH_SHARES + 2;
+
+export interface Prefetcher {
+	/** Emits the code before the loop over the columns, which begins at the pointer `row`. */
+	readonly beforeRow: (row: string) => void;
+	readonly inButterfly: () => void;
+}
+
+/** For a stage of this radix that has this many shares of the next group to prefetch. */
+export function nextGroupPrefetcher(e: Emitter, radix: number, shares = 1): Prefetcher {
+	e.line("const farPitch: usize = prefetchPitch;");
+	// This is enough for the fastest pace. At a slower one, some rows are prefetched twice.
+	const addresses = e.stridedAddresses("farPitch", Math.ceil((shares * radix) / MIN_SHARES))("far");
+	return {
+		beforeRow(row) {
+			const inNextGroup = `prefetchStart + (prefetchedRows >> ${PREFETCH_FRACTION_BITS}) * farPitch`;
+			e.pointers({ far: `farPitch != 0 ? ${inNextGroup} : ${row}` });
+			e.advance({ prefetchedRows: `${shares * radix} * prefetchPace` });
+		},
+		inButterfly() {
+			for (const address of addresses) e.prefetch(address, 0, e.complexBytes, "later");
+			e.advance({ far: e.complexBytes });
+		},
+	};
+}
+
+/** The strings are expressions in the emitted code. */
+interface Inputs {
+	/** The addresses of the inputs of the butterfly that begins at a pointer. */
+	readonly inputsAt: (pointer: string) => string[];
+	/** The bytes of the group in one row, and those from a butterfly to the one in the next row. */
+	readonly width: string;
+	readonly toNextRow: string;
+}
+
+/** Adds the prefetches for a butterfly that comes after the one at the pointer `data`. */
+export function withLaterInputs(e: Emitter, nextGroup: Prefetcher, { inputsAt, width, toNextRow }: Inputs): Prefetcher {
+	const inSameRow = PREFETCH_ITERATIONS * e.complexBytes;
+	e.line(`const ahead: usize = ${width} > ${NARROW_GROUP_BYTES} ? ${inSameRow} : (${toNextRow});`);
+	return {
+		beforeRow: nextGroup.beforeRow,
+		inButterfly() {
+			nextGroup.inButterfly();
+			e.pointers({ later: "data + ahead" });
+			for (const address of inputsAt("later")) e.prefetch(address, 0, e.complexBytes);
+		},
+	};
+}

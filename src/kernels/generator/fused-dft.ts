@@ -1,0 +1,119 @@
+// Generates an inverse DFT of T complex vectors, a conversion of each result (the carry), and a
+// forward DFT, as one piece of code. It computes the same as
+//
+//   forward(inverse(bins).map(convert)).forEach(store)          with the functions of dft.ts
+//
+// but in an order that needs fewer registers: a few points at a time go through the conversion and
+// the steps next to it. "Bins" are the outputs of the forward DFT, and "points" its inputs.
+// The bins are stored in a permuted order: index i holds bin binOrder(T)[i].
+//
+// This runs at build time: each operation appends code to the emitter `e`. e.interleave() calls a
+// list of functions and returns their results, but merges their code so that they run overlapped.
+import { binOrder } from "../../engine/kernel/points.ts";
+import { butterfly, swapParts } from "./complex.ts";
+import { forwardFromPairs, inverse } from "./dft.ts";
+import { at, batchesOf, type Complex, type Emitter, range } from "./emitter.ts";
+import { coprimeFactor, dft, dftOf, pairsOf, twistedDft3 } from "./odd-dft.ts";
+
+type Convert = (value: Complex, point: number) => Complex;
+type Store = (value: Complex, index: number) => void;
+
+/** Operations between the starts of two interleaved pairs of points. */
+const PAIR_LAG = 8;
+/** Interleaving 3 or 7 columns of the table was slower. */
+const MAX_INTERLEAVED_COLUMNS = 5;
+
+export function inverseAndForward(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const factor = coprimeFactor(bins.length);
+	if (bins.length === 9) fuseNine(e, bins, convert, store);
+	else if (factor === undefined) fuseByPairs(e, bins, convert, store);
+	else fuseByColumns(e, bins, factor, convert, store);
+}
+
+/** For T = 4, 8 or a prime, the forward DFT begins with butterflies. Each follows its two conversions. */
+function fuseByPairs(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const values = inverse(e, bins);
+	const convertPoint = (k: number): Complex => convert(at(values, k), k);
+	const unpaired = bins.length % 2 === 1 ? convertPoint(0) : undefined;
+	const steps = pairsOf(bins.length).map((pair) => () => {
+		const converted = e.interleave(pair.map((k) => () => convertPoint(k)));
+		return butterfly(e, at(converted, 0), at(converted, 1));
+	});
+	// Each pair needs the registers of two interleaved computations.
+	const pairsAtOnce = Math.ceil(e.processor.maxInterleaved / 2);
+	const pairs = batchesOf(steps, pairsAtOnce).flatMap((batch) => e.interleave(batch, PAIR_LAG));
+	forwardFromPairs(e, pairs, unpaired).forEach(store);
+}
+
+/**
+ * If T = height * width with coprime factors, the prime-factor algorithm arranges the inputs in a
+ * table, and transforms its rows and its columns, in either order. For T = 10:
+ *
+ *   inputs  0 2 4 6 8      outputs  0 6 2 8 4      (output k is in row k mod 2, and column k mod 5)
+ *           5 7 9 1 3               5 1 7 3 9
+ *
+ * The inverse DFT is computed as a forward one, whose output T - k is point k. So it yields the
+ *
+ *   points  0 4 8 2 6
+ *           5 9 3 7 1
+ *
+ * Its columns 0 3 1 4 2 are the columns of inputs that the forward DFT needs. So if the inverse DFT
+ * does the columns last and the forward DFT does them first, each goes through all three steps at once.
+ */
+function fuseByColumns(e: Emitter, bins: readonly Complex[], height: number, convert: Convert, store: Store): void {
+	const points = bins.length;
+	const width = points / height;
+	const order = binOrder(points);
+	const inputAt = (row: number, column: number): number => (width * row + height * column) % points;
+	const outputWithPoint = (k: number): number => points - k;
+	/** For each column of the forward DFT, the column of the inverse DFT that yields its points: 0 3 1 4 2. */
+	const sources = range(width).map((column) => outputWithPoint(inputAt(0, column)) % width);
+	const binAt = (bin: number): Complex => at(bins, order.indexOf(bin));
+
+	// The rows of the inverse DFT.
+	const rows = range(height).map((row) => dftOf(e, width, (column) => binAt(inputAt(row, column))));
+
+	// Each column: inverse DFT, conversion, forward DFT.
+	const steps = range(width).map((source) => () => {
+		const forwardColumn = sources.indexOf(source);
+		const outputs = dftOf(e, height, (row) => at(at(rows, row), source));
+		const conversions = range(height).map((row) => () => {
+			const point = inputAt(row, forwardColumn);
+			const sourceRow = outputWithPoint(point) % height;
+			return convert(at(outputs, sourceRow), point);
+		});
+		return dft(e, e.interleave(conversions));
+	});
+	const batches = Math.ceil(width / MAX_INTERLEAVED_COLUMNS);
+	const bySource = batchesOf(steps, Math.ceil(width / batches)).flatMap((batch) => e.interleave(batch));
+	const columns = sources.map((source) => at(bySource, source));
+
+	// The rows of the forward DFT.
+	for (const row of range(height)) {
+		const outputs = dftOf(e, width, (column) => at(at(columns, column), row));
+		for (const [index, bin] of order.entries()) {
+			if (bin % height === row) store(at(outputs, bin % width), index);
+		}
+	}
+}
+
+/**
+ * The same for T = 9, with twiddle factors. The columns have the points 0 3 6, 1 4 7 and 2 5 8. Here
+ * the inverse DFT is a forward one with the real and imaginary parts swapped. twistedDft3(e, t, ...)
+ * is a DFT of 3 points whose input k is first multiplied by exp(2 pi i k t / 9).
+ */
+function fuseNine(e: Emitter, bins: readonly Complex[], convert: Convert, store: Store): void {
+	const order = binOrder(9);
+	const binAt = (bin: number): Complex => swapParts(at(bins, order.indexOf(bin)));
+	const rows = range(3).map((row) => twistedDft3(e, 0, (column) => binAt(row + 3 * column)));
+	const steps = range(3).map((column) => () => {
+		const values = twistedDft3(e, column, (row) => at(at(rows, row), column));
+		const converted = e.interleave(values.map((z, row) => () => convert(swapParts(z), column + 3 * row)));
+		return twistedDft3(e, 0, (row) => at(converted, row));
+	});
+	const columns = e.interleave(steps);
+	for (const row of range(3)) {
+		const outputs = twistedDft3(e, row, (column) => at(at(columns, column), row));
+		outputs.forEach((z, column) => store(z, order.indexOf(row + 3 * column)));
+	}
+}

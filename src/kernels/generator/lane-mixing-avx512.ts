@@ -1,0 +1,129 @@
+// Generates the stage of the FFT that works across the 8 lanes of a vector (lane-mixing.ts), for
+// AVX-512. "Mixing" a vector is a radix-2 FFT of 8 points, in three rounds of butterflies:
+//
+//   between halves       lanes 0-4  1-5  2-6  3-7     with all twiddle factors, from the row's table
+//   between pairs        lanes 0-2  1-3  4-6  5-7     then lanes 3 and 7 are multiplied by i
+//   between neighbours   lanes 0-1  2-3  4-5  6-7
+//
+// Input z[j] has the twiddle Z^j, for the row's root Z. With w = exp(2 pi i / 8), the first round puts
+// Z^k z[k] + Z^(k+4) z[k+4] into lane k < 4, and their difference times w^k into lane k + 4. What
+// remains is a DFT of 4 points in each half. The bins end up in the order 0 4 2 6 1 5 3 7.
+//
+// "Unmixing" undoes the rounds in reverse order. A mirror row, the second row of a pair, needs the
+// complex conjugate transform. That is the same code with the real and imaginary parts swapped.
+import type { Broadcast } from "../description.ts";
+import { CONSTANTS, EIGHT_LANE_ROOTS } from "../../engine/kernel/tables.ts";
+import { type Direction, DIRECTIONS } from "./butterflies.ts";
+import { addScaled, mapParts, shuffle, swapParts } from "./complex.ts";
+import { type Complex, type Emitter, range } from "./emitter.ts";
+import { loadHalves, MIXING_FUNCTIONS, MIXING_PARAMETERS, type RowMixer } from "./lane-mixer.ts";
+
+const LANES_3_AND_7 = 0b1000_1000;
+/** The loops are unrolled for a whole row of 4 vectors, and for 16 vectors of a longer row. */
+const UNROLLED_VECTORS = [4, 16] as const;
+/** Operations between the starts of two interleaved vectors. Fewer, or 8, were up to 3 % slower. */
+const LAG = 4;
+
+interface Avx512Mixer extends RowMixer {
+	/** Mixes a vector that is given as two: `lower` has its lanes 0 to 3 twice, and `upper` 4 to 7. */
+	readonly mixHalves: (lower: Complex, upper: Complex) => Complex;
+}
+
+export function avx512Mixer(e: Emitter): (roots: string, isMirrorRow?: boolean) => Avx512Mixer {
+	const butterflies = laneButterflies(e);
+	return (roots, isMirrorRow = false) => {
+		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
+		// In the round between halves, a lane becomes a weighted sum of two lanes. Mixing has factors for
+		// the lower and the upper one, and unmixing for the lane itself and the other one.
+		const lowerFactor = loadFactor(EIGHT_LANE_ROOTS.lowerHalf);
+		const upperFactor = loadFactor(EIGHT_LANE_ROOTS.upperHalf);
+		const ownFactor = loadFactor(EIGHT_LANE_ROOTS.ownHalf);
+		const otherFactor = loadFactor(EIGHT_LANE_ROOTS.otherHalf);
+		const swapIfMirror = (z: Complex): Complex => (isMirrorRow ? swapParts(z) : z);
+
+		const mixHalves = (lower: Complex, upper: Complex): Complex => {
+			const first = sumOfProducts(e, lowerFactor, swapIfMirror(lower), upperFactor, swapIfMirror(upper));
+			const second = butterflies(first, "swapPairs", "i");
+			return swapIfMirror(butterflies(second, "swapNeighbours"));
+		};
+		const unmix = (z: Complex): Complex => {
+			const first = butterflies(swapIfMirror(z), "swapNeighbours", "-i");
+			const second = butterflies(first, "swapPairs");
+			return swapIfMirror(sumOfProducts(e, ownFactor, second, otherFactor, shuffle(e, "swapHalves", second)));
+		};
+		return { mixHalves, unmix, mix: (pointer, offset) => mixHalves(...loadHalves(e, pointer, offset)) };
+	};
+}
+
+/**
+ * A round of butterflies between the lanes that `swap` exchanges: the lower lane gets their sum, and
+ * the upper one their difference. Lanes 3 and 7 are then multiplied by `factor`.
+ */
+type LaneButterflies = (z: Complex, swap: "swapPairs" | "swapNeighbours", factor?: "i" | "-i") => Complex;
+
+function laneButterflies(e: Emitter): LaneButterflies {
+	const signs = {
+		swapNeighbours: e.load("g_constants", CONSTANTS.neighbourSigns),
+		swapPairs: e.load("g_constants", CONSTANTS.pairSigns),
+	};
+	const mask = e.constantMask(LANES_3_AND_7);
+	return (z, swap, factor) => {
+		const swapped = shuffle(e, swap, z);
+		const result = addScaled(e, swapped, signs[swap], z);
+		if (factor === undefined) return result;
+		// The lanes of the mask hold swapped - z. They are computed again with the factor, as i (b - a).
+		const [a, b] = factor === "i" ? [z, swapped] : [swapped, z];
+		return { re: e.where(mask, result.re, "sub", a.im, b.im), im: e.where(mask, result.im, "sub", b.re, a.re) };
+	};
+}
+
+/** v a + w b, alternating between the real and the imaginary part to hide the latency. */
+function sumOfProducts(e: Emitter, v: Complex, a: Complex, w: Complex, b: Complex): Complex {
+	let sum = mapParts(a, (part) => e.mul(v.re, part));
+	sum = { re: e.subProduct(sum.re, v.im, a.im), im: e.addProduct(sum.im, v.im, a.re) };
+	sum = addScaled(e, sum, w.re, b);
+	return { re: e.subProduct(sum.re, w.im, b.im), im: e.addProduct(sum.im, w.im, b.re) };
+}
+
+/**
+ * Emits the functions that mix and unmix a whole row. Mirror rows call the same loops with the
+ * pointers to the two parts swapped, which saves room in the cache of decoded instructions.
+ */
+export function emitAvx512Mixing(e: Emitter): void {
+	const [few, many] = UNROLLED_VECTORS;
+	const [real, imaginary] = ["data", `data + ${e.vectorBytes}`];
+	for (const direction of DIRECTIONS) {
+		const name = MIXING_FUNCTIONS[direction];
+		const callLoop = (re: string, im: string): void => {
+			e.line(`if (columns < ${many}) ${name}${few}(${re}, ${im}, columns, roots, nextRow);`);
+			e.line(`else ${name}${many}(${re}, ${im}, columns, roots, nextRow);`);
+		};
+		for (const unrolled of UNROLLED_VECTORS) emitRowLoop(e, direction, unrolled);
+		e.function(`${name}(${MIXING_PARAMETERS})`, () => callLoop(real, imaginary));
+		e.function(`${name}Mirrored(${MIXING_PARAMETERS})`, () => callLoop(imaginary, real));
+	}
+}
+
+function emitRowLoop(e: Emitter, direction: Direction, unrolled: number): void {
+	const name = `${MIXING_FUNCTIONS[direction]}${unrolled}`;
+	const bytes = unrolled * e.complexBytes;
+	const load = (offset: number, broadcast?: Broadcast): Complex => ({
+		re: e.load("re", offset, broadcast),
+		im: e.load("im", offset, broadcast),
+	});
+	e.function(`${name}(re: usize, im: usize, columns: i32, roots: usize, nextRow: usize)`, () => {
+		const { mixHalves, unmix } = avx512Mixer(e)("roots");
+		const mix = (offset: number): Complex => mixHalves(load(offset, "half"), load(offset + e.lanes / 2, "half"));
+		const steps = range(unrolled).map((vector) => () => {
+			const offset = vector * e.complexDoubles;
+			e.prefetch("nextRow", (vector * e.complexBytes) / 2);
+			const result = direction === "forward" ? mix(offset) : unmix(load(offset));
+			e.store("re", result.re, offset);
+			e.store("im", result.im, offset);
+		});
+		e.block(`for (let column: i32 = 0; column < columns; column += ${unrolled})`, () => {
+			e.interleave(steps, LAG);
+			e.advance({ re: bytes, im: bytes, nextRow: bytes / 2 });
+		});
+	});
+}

@@ -1,0 +1,72 @@
+// Generates the stage of the FFT that works across the 2 or 4 lanes of a vector (lane-mixing.ts),
+// for WebAssembly. Each lane has a root of unity r: in order w, -w, i w and -i w, where w depends on
+// the row. With 2 lanes, the last two terms of these sums are left out:
+//
+//   mix (a b c d):     each lane gets  a + b r + c r^2 + d r^3
+//   unmix (a b c d):   lane j gets     (a + (-1)^j b + (-i)^j c + i^j d) / w^j
+//
+// V8 cannot form shuffles that cross the halves of a 256-bit vector. So a, b, c and d are each
+// loaded into all lanes, and the sums are computed as they stand.
+import { CONSTANTS } from "../../engine/kernel/tables.ts";
+import { add, addMul, addScaled, mul, sub } from "./complex.ts";
+import { type Complex, type Emitter, range, type Vector } from "./emitter.ts";
+import { emitMirroredAlias, MIXING_PARAMETERS } from "./lane-mixer.ts";
+
+export function emitWebAssemblyMixing(e: Emitter): void {
+	emitMixing(e);
+	emitUnmixing(e, "unmixLanes", (input) => input);
+	// A mirror row has its roots, and so its mixed lanes, in reverse order.
+	emitMirroredAlias(e, "mixLanes");
+	emitUnmixing(e, "unmixLanesMirrored", (input) => e.lanes - 1 - input);
+}
+
+function emitMixing(e: Emitter): void {
+	e.function(`mixLanes(${MIXING_PARAMETERS})`, () => {
+		// The row's table begins with the vectors r, r^2 ...
+		const powers = range(e.lanes - 1).map((i) => e.loadComplex("roots", i * e.complexDoubles));
+		replaceEachVector(e, () => {
+			let sum = broadcastLane(e, 0);
+			for (const [i, power] of powers.entries()) sum = addMul(e, sum, power, broadcastLane(e, i + 1));
+			return sum;
+		});
+	});
+}
+
+/** a is in lane laneOf(0), b in lane laneOf(1), and so on. */
+function emitUnmixing(e: Emitter, name: string, laneOf: (input: number) => number): void {
+	const input = (index: number): Complex => broadcastLane(e, laneOf(index));
+	e.function(`${name}(${MIXING_PARAMETERS})`, () => {
+		const powersOfMinusOne: Vector = e.load("g_constants", CONSTANTS.neighbourSigns);
+		const powersOfI = e.lanes === 4 ? e.loadComplex("g_constants", CONSTANTS.powersOfI) : undefined;
+		// 1 / w^j follows the powers of r in the table.
+		const inverseTwiddles = e.loadComplex("roots", (e.lanes - 1) * e.complexDoubles);
+		replaceEachVector(e, () => {
+			let sum = addScaled(e, input(0), powersOfMinusOne, input(1));
+			if (powersOfI !== undefined) sum = addLastTerms(e, sum, powersOfI, input(2), input(3));
+			return mul(e, inverseTwiddles, sum);
+		});
+	});
+}
+
+/** sum + conj(u) c + u d */
+function addLastTerms(e: Emitter, sum: Complex, u: Complex, c: Complex, d: Complex): Complex {
+	const plus = add(e, c, d);
+	const minus = sub(e, c, d);
+	return {
+		re: e.addProduct(e.addProduct(sum.re, u.re, plus.re), u.im, minus.im),
+		im: e.subProduct(e.addProduct(sum.im, u.re, plus.im), u.im, minus.re),
+	};
+}
+
+/** Emits the loop in which the pointer `data` goes through the row. */
+function replaceEachVector(e: Emitter, newValue: () => Complex): void {
+	e.repeat("column", "columns", () => {
+		e.storeComplex("data", newValue());
+		e.advance({ data: e.complexBytes });
+	});
+}
+
+/** Loads one lane of the complex vector at `data` into all lanes. */
+function broadcastLane(e: Emitter, lane: number): Complex {
+	return { re: e.broadcast("data", lane), im: e.broadcast("data", e.lanes + lane) };
+}

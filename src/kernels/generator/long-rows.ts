@@ -1,0 +1,142 @@
+// Generates the vector code for the FFT of long rows (../assembly/long-rows.ts), in machine code.
+// Such rows may not fit the L1 cache, and a radix-4 stage alone has too little arithmetic to hide its
+// loads and stores. So each function here does two things at once, in place:
+//
+//   first stage    the stage across the lanes of each vector ("mixing"), and the first radix-4 stage
+//   block stages   two radix-4 stages, if the processor has the registers for that
+//   pair stage     one radix-4 stage in both rows of a pair, which share its twiddle factors
+//
+// A node is a range of vectors that a stage splits into four. The second row of a pair is called the
+// mirror row. It has the complex conjugate roots of unity, in reverse order.
+//
+// A node's twiddle factors w, w^2, w^3 are products, which nodeTwiddles() computes from two tables:
+//
+//   g_rowRoots    the "node roots", by the node's index in its row; they are 1 for node 0
+//   rowTwiddles   the part that depends on the row and the lane, with one entry for each stage
+//
+// The emitter `e` appends code. Strings such as "data" are expressions in that code.
+import { QUARTER_ROOTS } from "../../engine/kernel/tables.ts";
+import {
+	type Direction,
+	DIRECTIONS,
+	loadTwiddles,
+	nodeTwiddles,
+	transformMirrorNode,
+	transformNode,
+	transformSixteen,
+	TWIDDLES_BYTES,
+} from "./butterflies.ts";
+import { at, type Emitter, range } from "./emitter.ts";
+import { avx2FirstStage } from "./first-stage-avx2.ts";
+import type { FirstStage } from "./lane-mixer.ts";
+import { avx512Mixer } from "./lane-mixing-avx512.ts";
+
+/** A node of this many vectors goes through all of its remaining stages before the next one. */
+export const BLOCK_COLUMNS = 256;
+
+export function emitLongRows(e: Emitter): void {
+	for (const direction of DIRECTIONS) {
+		emitFirstStage(e, direction);
+		if (e.processor.hasRadix16) emitBlockStages(e, direction);
+		emitPairStage(e, direction);
+	}
+}
+
+/** Emits mixAndSplit() or its inverse joinAndUnmix(), and the loops that they call. */
+function emitFirstStage(e: Emitter, direction: Direction): void {
+	const { hasMirroredMixer } = e.processor;
+	const loop = `${direction}FirstStage`;
+	emitFirstStageLoop(e, loop, direction, false);
+	if (hasMirroredMixer) emitFirstStageLoop(e, `${loop}Mirrored`, direction, true);
+
+	const name = direction === "forward" ? "mixAndSplit" : "joinAndUnmix";
+	const quarterRowBytes = `g_columns * ${e.complexBytes / 4}`;
+	const quarterRoots = `g_quarterRoots + row * ${4 * QUARTER_ROOTS.length * e.complexBytes}`;
+	const twiddles = e.processor.name === "avx2" ? quarterRoots : "rowTwiddlesOf(row)";
+	const args = `data, ${quarterRowBytes}, laneRootsOf(row), ${twiddles}, nextRow`;
+	e.function(`${name}(data: usize, row: i32, isMirror: i32, nextRow: usize)`, () => {
+		if (hasMirroredMixer) e.line(`if (isMirror != 0) ${loop}Mirrored(${args}); else ${loop}(${args});`);
+		else e.line(`${loop}(${args});`);
+	});
+}
+
+/**
+ * The whole row is node 0, and each iteration transforms one vector from each of its quarters. These
+ * have `quarter` bytes, and as many are prefetched at `nextRow`. Mixing has its own twiddle factors,
+ * at `laneRoots`.
+ */
+function emitFirstStageLoop(e: Emitter, name: string, direction: Direction, isMirrorRow: boolean): void {
+	e.function(`${name}(data: usize, quarter: usize, laneRoots: usize, twiddles: usize, nextRow: usize)`, () => {
+		const stage = e.processor.name === "avx2" ? avx2FirstStage(e) : avx512FirstStage(e, isMirrorRow);
+		// data, data + quarter, data + 2 * quarter, data + 3 * quarter
+		const addresses = e.stridedAddresses("quarter", 4)("data");
+		const transform = (): void => stage[direction](addresses).forEach((z, k) => e.storeComplex(at(addresses, k), z));
+		const prefetch = (): void => {
+			e.prefetch("nextRow", 0, e.complexBytes, "later");
+			e.prefetchAhead(addresses);
+		};
+		e.pointers({ end: "data + quarter" });
+		e.block(`for (; data < end; data += ${e.complexBytes})`, () => {
+			e.withPrefetches(prefetch, () => e.withScheduling(transform));
+			e.advance({ nextRow: e.complexBytes });
+		});
+	});
+}
+
+function avx512FirstStage(e: Emitter, isMirrorRow: boolean): FirstStage {
+	const { mix, unmix } = avx512Mixer(e)("laneRoots", isMirrorRow);
+	const twiddles = loadTwiddles(e, "twiddles");
+	return {
+		forward(addresses) {
+			const mixed = e.interleave(addresses.map((address) => () => mix(address, 0)));
+			return transformNode(e, "forward", mixed, twiddles);
+		},
+		inverse(addresses) {
+			const inputs = addresses.map((address) => e.loadComplex(address));
+			return e.interleave(transformNode(e, "inverse", inputs, twiddles).map((z) => () => unmix(z)));
+		},
+	};
+}
+
+/**
+ * Emits the two stages that split a node of BLOCK_COLUMNS vectors and then its four children. `node` is
+ * its index in the row. The first iteration transforms the vectors 0, 16 ... 240, the next 1, 17 ... 241.
+ */
+function emitBlockStages(e: Emitter, direction: Direction): void {
+	const distance = BLOCK_COLUMNS / 16;
+	const rootsOf = (node: string): string => e.pointer(`g_rowRoots + (${node}) * ${TWIDDLES_BYTES}`);
+	e.function(`${direction}BlockStages(data: usize, node: i32, rowTwiddles: usize)`, () => {
+		const ofNode = nodeTwiddles(e, rootsOf("node"), loadTwiddles(e, "rowTwiddles"));
+		const nextRowTwiddles = loadTwiddles(e, e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`));
+		const ofChildren = range(4).map((child) => nodeTwiddles(e, rootsOf(`4 * node + ${child}`), nextRowTwiddles));
+		const addresses = range(16).map((i) => `data + ${i * distance * e.complexBytes}`);
+		// A node and its mirror node exceed the L1 cache, so even the inverse stages must prefetch.
+		const prefetch = (): void => e.prefetchAhead(addresses, 1);
+		e.repeat("column", distance, () => {
+			e.withPrefetches(prefetch, () =>
+				transformSixteen(e, direction, addresses, ofNode, (child) => at(ofChildren, child)),
+			);
+			e.advance({ data: e.complexBytes });
+		});
+	});
+}
+
+/** Emits the stage for nodes of 16 vectors. `data` moves forward, and `mirror` backward from its end. */
+function emitPairStage(e: Emitter, direction: Direction): void {
+	const nodeBytes = 16 * e.complexBytes;
+	const parameters = "data: usize, mirror: usize, nodes: i32, nodeRoots: usize, rowTwiddles: usize";
+	e.function(`${direction}PairStage(${parameters})`, () => {
+		e.repeat("n", "nodes", () => {
+			e.advance({ mirror: -nodeBytes });
+			const twiddles = nodeTwiddles(e, "nodeRoots", loadTwiddles(e, "rowTwiddles"));
+			const update = (row: string, vectors: number[], transform: typeof transformMirrorNode): void =>
+				e.withEarlyStores(() => e.updateComplex(row, vectors, (inputs) => transform(e, direction, inputs, twiddles)));
+			for (const first of range(4)) {
+				const vectors = [first, first + 4, first + 8, first + 12];
+				update("data", vectors, transformNode);
+				update("mirror", vectors, transformMirrorNode);
+			}
+			e.advance({ data: nodeBytes, nodeRoots: TWIDDLES_BYTES });
+		});
+	});
+}

@@ -1,0 +1,47 @@
+// What the two generators of Montgomery's multiplication (P. L. Montgomery 1985) have in common:
+// montgomery-integers.ts and montgomery-doubles.ts. They serve the SIMD code for trial factoring
+// (montgomery-powers.ts), which squares a number x modulo each candidate q, again and again.
+//
+// The method replaces the division by q with one by W, the size of a word, which is a power of 2:
+//
+//     m := x^2 / q mod W        x := (x^2 - m q) / W
+//
+// The last division is exact, because m q has the same lowest word as x^2. In decimal, with W = 100,
+// q = 23 and x = 21: x^2 = 441, m = 67, m q = 1541, and x becomes -11, which is 441 / 100 mod 23.
+import type { Vector } from "../description.ts";
+import { MONTGOMERY_PARAMETERS } from "../../engine/kernel/factor-parameters.ts";
+import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
+
+/** The name of a mask, or of a vector of factors, that says whether a square is doubled. */
+type Doubling = string;
+
+/** All methods here append code, and return the names of its vectors. */
+export interface Montgomery {
+	/** Computes q, 1 / q mod W and the first x, for a vector of entries from the list of candidates. */
+	start(entries: Vector): Power;
+	/** Loads an element of MONTGOMERY_PARAMETERS.doublings. */
+	loadDoubling(pointer: string): Doubling;
+	/** Returns, in each lane, the score that is closer to 0. */
+	closerToZero(a: Vector, b: Vector): Vector;
+}
+
+/** The x of one vector of candidates. */
+export interface Power {
+	/** Squares x, divides it by W for each of its words, and doubles it if `doubling` says so. */
+	square(doubling: Doubling): void;
+	/** Returns a number that is close to 0 if x is 1 modulo q, and hardly ever otherwise. */
+	score(): Vector;
+}
+
+/**
+ * The number of Newton steps v := v (2 - q v) that lead from v = q to 1 / q mod 2^bits. At first
+ * 3 bits are correct, because q^2 = 1 mod 8, and each step doubles that.
+ */
+export function newtonSteps(bits: number): number {
+	return Math.ceil(Math.log2(bits / 3));
+}
+
+/** Loads a field of the generated function's argument `parameters` into every lane. */
+export function parameter(e: Emitter, name: "low" | "high" | "distance" | "start"): Vector {
+	return e.broadcast("parameters", MONTGOMERY_PARAMETERS[name] / BYTES_PER_DOUBLE);
+}

@@ -1,0 +1,115 @@
+// What differs between the three kinds of processor for which kernels (the SIMD code that squares)
+// are generated: the instructions that each has, and the choices that were fastest on it. The
+// generator reads an entry as `e.processor`, and the files in ../assembly/ as PROCESSOR.
+//
+// Most choices follow from the vector registers. AVX-512 has 32 and AVX2 has 16. WebAssembly leaves
+// them to V8, which runs out of them unless the code is simple.
+import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../../engine/kernel/points.ts";
+import { isNative, type Variant } from "../../engine/kernel/variants.ts";
+
+export interface Processor {
+	readonly name: "webAssembly" | "avx2" | "avx512";
+
+	/** Whether a load or store can use the sum of two variables as its address. */
+	readonly hasIndexedAddresses: boolean;
+	readonly hasPrefetch: boolean;
+	/** Whether a * b - c is one instruction. */
+	readonly hasMultiplySubtract: boolean;
+	/** Whether numbers can move between the lanes of a register (shuffles.ts). */
+	readonly hasShuffles: boolean;
+
+	/** How many independent computations Emitter.interleave() merges at a time. */
+	readonly maxInterleaved: number;
+	/** How many registers Emitter.withScheduling() tries to fill with results. 0 keeps the order. */
+	readonly scheduledRegisters: number;
+	/** Whether a butterfly absorbs the multiplication before it (complex.ts). */
+	readonly fusesButterflies: boolean;
+	/** Whether a DFT stores each result as soon as it is known, which frees a register. */
+	readonly storesEarly: boolean;
+	/** From this radix on, a DFT of prime radix computes the real parts first (prime-dft.ts). */
+	readonly minSplitRadix: number;
+	/** Whether 16 complex vectors nearly fit the registers, so that two radix-4 stages can be one. */
+	readonly hasRadix16: boolean;
+
+	/** The radices that the first stage of the FFT can have. */
+	readonly firstRadices: readonly number[];
+	/** Whether the column pass prefetches its data. */
+	readonly prefetchesColumns: boolean;
+	/** Whether the shortest transforms have their whole column pass in one function (short-turn.ts). */
+	readonly hasShortColumnPass: boolean;
+
+	/** Whether short and long rows have code of their own (short-rows.ts, long-rows.ts). */
+	readonly hasTunedRows: boolean;
+	/** Whether a pair of rows of 4 vectors is squared in registers (rows-of-four.ts). */
+	readonly hasRowsOfFour: boolean;
+	/** Whether long rows mix the lanes of a mirror row with other code, not just other twiddles. */
+	readonly hasMirroredMixer: boolean;
+	/** How many vectors a sum of products computes at a time (sums.ts). */
+	readonly vectorsPerSum: number;
+}
+
+const WEB_ASSEMBLY: Processor = {
+	name: "webAssembly",
+	hasIndexedAddresses: false,
+	hasPrefetch: false,
+	hasMultiplySubtract: false,
+	hasShuffles: false,
+	maxInterleaved: 1,
+	scheduledRegisters: 0,
+	fusesButterflies: false,
+	storesEarly: false,
+	minSplitRadix: 11,
+	hasRadix16: false,
+	firstRadices: POINT_COUNTS,
+	prefetchesColumns: false,
+	hasShortColumnPass: false,
+	hasTunedRows: false,
+	hasRowsOfFour: false,
+	hasMirroredMixer: false,
+	vectorsPerSum: 1,
+};
+
+const AVX2: Processor = {
+	...WEB_ASSEMBLY,
+	name: "avx2",
+	hasIndexedAddresses: true,
+	hasPrefetch: true,
+	hasMultiplySubtract: true,
+	hasShuffles: true,
+	maxInterleaved: 4,
+	scheduledRegisters: 9,
+	fusesButterflies: true,
+	storesEarly: true,
+	minSplitRadix: 5,
+	prefetchesColumns: true,
+	hasShortColumnPass: true,
+	hasTunedRows: true,
+};
+
+const AVX512: Processor = {
+	...AVX2,
+	name: "avx512",
+	maxInterleaved: Number.POSITIVE_INFINITY,
+	scheduledRegisters: 0,
+	minSplitRadix: 11,
+	hasRadix16: true,
+	firstRadices: [...POINT_COUNTS, ...WIDE_POINT_COUNTS],
+	hasRowsOfFour: true,
+	hasMirroredMixer: true,
+	vectorsPerSum: 2,
+};
+
+/** Kernels with a separate number in each lane serve only small exponents, and use the general code. */
+const WITH_INDEPENDENT_LANES: Partial<Processor> = {
+	firstRadices: POINT_COUNTS,
+	prefetchesColumns: false,
+	hasShortColumnPass: false,
+	hasTunedRows: false,
+	hasRowsOfFour: false,
+};
+
+export function processorOf({ name, lanes, independentLanes }: Variant): Processor {
+	if (!isNative(name)) return WEB_ASSEMBLY;
+	const processor = lanes === 8 ? AVX512 : AVX2;
+	return independentLanes ? { ...processor, ...WITH_INDEPENDENT_LANES } : processor;
+}

@@ -1,0 +1,186 @@
+// Generates the loops of the "turn", where one squaring ends and the next begins: the last stage of
+// the inverse FFT, the carry, and the first stage of the forward FFT. Doing the three together keeps
+// the data in registers. The emitter `e` appends code, and strings are names in that code.
+//
+// The number is a matrix, whose words run along the rows. That stage divides the rows into equal
+// ranges, "bands", and each of its butterflies takes one vector from each band. With 3 bands of 2
+// rows, it combines the rows 0 2 4, and then 1 3 5. So the loops are:
+//
+//   for each row of a band:
+//     load one vector of carries for each band
+//     for each column:  inverse butterfly, carry, forward butterfly      (turn-column.ts)
+//     store the carries
+//
+// The body is unrolled over the bands, so each number of bands has functions of its own. There are
+// also "modes" that do only a part of the turn, "checked" functions that measure every word's
+// round-off error, and "tabled" ones for short transforms, whose words have their weights in a table.
+// For example, turnColumnsChecked() calls turn8CheckedTabled() for a short transform with 8 bands.
+import { NARROW_GROUP_BYTES, TURN_PREFETCH_SHARES } from "../../engine/kernel/kernel.ts";
+import {
+	columnWeightDoubles,
+	CONSTANTS,
+	FLAG_BYTES,
+	hasLaneWeights,
+	maxLengthWithWeightTable,
+	packedBands,
+	WEIGHT_PAIR,
+	WORD_WEIGHT_VECTORS,
+} from "../../engine/kernel/tables.ts";
+import { loadCarryConstants } from "./carry.ts";
+import { nextGroupPrefetcher, type Prefetcher, withLaterInputs } from "./column-prefetch.ts";
+import { BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitter.ts";
+import { emitShortTurn } from "./short-turn.ts";
+import { emitColumn, hasPackedWeights, type Mode, MODES, type Turn, type TurnVectors } from "./turn-column.ts";
+
+/** The turn of this many rows takes longer than a load from the memory. */
+const FLAG_PREFETCH_ROWS = 8;
+
+export function emitTurns(e: Emitter): void {
+	for (const mode of Object.keys(MODES) as Mode[]) {
+		emitMode(e, mode, false);
+		if (MODES[mode].measuresRoundOff) emitMode(e, mode, true);
+	}
+	if (e.processor.hasShortColumnPass) {
+		for (const bands of e.processor.firstRadices) emitShortTurn(e, bands);
+		e.function("turnShort()", () => switchByBands(e, (bands) => `turnShort${bands}()`));
+	}
+}
+
+/** Emits a function such as turnColumns(), and the specialised ones among which it chooses. */
+function emitMode(e: Emitter, mode: Mode, isChecked: boolean): void {
+	const maxTabledWords = MODES[mode].carries ? maxLengthWithWeightTable(e) : 0;
+	const emitForAllBands = (hasWeightTable: boolean): void => {
+		for (const bands of e.processor.firstRadices) emitTurn(e, { bands, mode, isChecked, hasWeightTable });
+	};
+	if (maxTabledWords > 0) emitForAllBands(true);
+	emitForAllBands(false);
+
+	const parameterNames = parametersOf(isChecked).replaceAll(/: \w+/g, "");
+	const dispatch = (hasWeightTable: boolean): void =>
+		switchByBands(e, (bands) => `${nameOf({ bands, mode, isChecked, hasWeightTable })}(${parameterNames})`);
+	e.function(`${mode}Columns${isChecked ? "Checked" : ""}(${parametersOf(isChecked)})`, () => {
+		if (maxTabledWords === 0) return dispatch(false);
+		e.block(`if (g_words <= ${maxTabledWords})`, () => dispatch(true));
+		e.block("else", () => dispatch(false));
+	});
+}
+
+function switchByBands(e: Emitter, call: (bands: number) => string): void {
+	e.block("switch (g_bands)", () => {
+		for (const bands of e.processor.firstRadices) e.line(`case ${bands}: ${call(bands)}; break;`);
+	});
+}
+
+function nameOf({ bands, mode, isChecked, hasWeightTable }: Turn): string {
+	return `${mode}${bands}${isChecked ? "Checked" : ""}${hasWeightTable ? "Tabled" : ""}`;
+}
+
+function parametersOf(isChecked: boolean): string {
+	const parameters = [
+		"start: usize", // the address of the first column in row 0
+		"columns: i32",
+		"pitch: usize", // the bytes from one row to the next
+		"bandBytes: usize", // the bytes from one band to the next
+		"carries: usize", // a vector for each row, which the outgoing carries replace
+		"firstColumnWeights: usize", // a word's weight is its column's times its row's
+		"rowFlags: usize", // the table that says how to round each word
+		"flagPitch: usize", // the bytes from the flags of one row to the next
+	];
+	if (isChecked) parameters.push("triples: i32"); // 1 to multiply the number by 3, otherwise 0
+	return parameters.join(", ");
+}
+
+/** Returns the address in each band that corresponds to a pointer into band 0. */
+type InEachBand = (pointer: string) => string[];
+
+function emitTurn(e: Emitter, turn: Turn): void {
+	const { bands, mode, isChecked, hasWeightTable } = turn;
+	const prefetches = e.processor.prefetchesColumns && mode === "turn" && !hasWeightTable;
+	e.function(`${nameOf(turn)}(${parametersOf(isChecked)})`, () => {
+		const constants = loadCarryConstants(e);
+		const roundOff = MODES[mode].measuresRoundOff ? e.variable(e.load("g_roundOff")) : undefined;
+		const factor = isChecked ? loadOneOrThree(e) : undefined;
+		e.line("const rows = rowsPerBand();");
+		const inEachBand = e.stridedAddresses("bandBytes", bands);
+		const prefetcher = prefetches ? turnPrefetcher(e, bands, inEachBand) : undefined;
+		e.pointers({ flagTable: "g_flagTable", rowCarries: "carries", rowWeights: "g_rowWeights" });
+		const isPacked = hasPackedWeights(e, turn);
+		const weightsPerRow = isPacked ? packedBands(bands, e.lanes) : bands * e.lanes;
+		if (isPacked) {
+			e.advance({ rowWeights: `g_rows * ${WEIGHT_PAIR.length * e.vectorBytes}` });
+			e.pointers({ products: "g_scratch" });
+		}
+		const emitRow = (): void => {
+			// The mode "suspend" begins without carries. `magic` stands for a carry of 0 (carry.ts).
+			const loadCarry = (band: number): Vector =>
+				e.variable(mode === "suspend" ? constants.magic : e.load("rowCarries", band * e.lanes));
+			const carries = MODES[mode].carries ? range(bands).map(loadCarry) : [];
+			emitColumnLoop(e, turn, { constants, roundOff, factor, carries }, inEachBand, prefetcher);
+			carries.forEach((carry, band) => e.store("rowCarries", carry, band * e.lanes));
+			e.advance({
+				start: "pitch",
+				rowFlags: "flagPitch",
+				rowCarries: bands * e.vectorBytes,
+				rowWeights: weightsPerRow * WEIGHT_PAIR.length * BYTES_PER_DOUBLE,
+			});
+		};
+		e.withHoistedConstants(() => e.repeat("row", "rows", emitRow));
+		if (roundOff !== undefined) e.store("g_roundOff", roundOff);
+	});
+}
+
+function loadOneOrThree(e: Emitter): Vector {
+	return e.broadcast(e.pointer(`g_constants + ${BYTES_PER_DOUBLE} * (${CONSTANTS.oneAndThree} + triples)`));
+}
+
+/** Besides `data`, this moves the pointers through which word-weights.ts reads its tables. */
+function emitColumnLoop(
+	e: Emitter,
+	turn: Turn,
+	vectors: TurnVectors,
+	inEachBand: InEachBand,
+	prefetcher?: Prefetcher,
+): void {
+	const { bands, hasWeightTable } = turn;
+	const weightBytes = WORD_WEIGHT_VECTORS * e.vectorBytes;
+	e.pointers({ data: "start", columnWeights: "firstColumnWeights", flags: "rowFlags" });
+	// The table of complete weights has the same order as the flags.
+	if (hasWeightTable) e.pointers({ wordWeights: `g_wordWeights + (rowFlags - g_flags) * ${weightBytes / FLAG_BYTES}` });
+	prefetcher?.beforeRow("start");
+	e.repeat("column", "columns", () => {
+		const addresses = inEachBand("data");
+		e.withPrefetches(prefetcher?.inButterfly, () => emitColumn(e, turn, vectors, addresses));
+		e.advance({
+			data: e.complexBytes,
+			columnWeights: columnWeightDoubles(e) * BYTES_PER_DOUBLE,
+			flags: bands * FLAG_BYTES,
+		});
+		if (hasWeightTable) e.advance({ wordWeights: bands * weightBytes });
+	});
+}
+
+function turnPrefetcher(e: Emitter, bands: number, inEachBand: InEachBand): Prefetcher {
+	const inputs = { inputsAt: inEachBand, width: `g_groupColumns * ${e.complexBytes}`, toNextRow: "pitch" };
+	const forData = withLaterInputs(e, nextGroupPrefetcher(e, bands, TURN_PREFETCH_SHARES), inputs);
+	if (!hasLaneWeights(e)) return forData;
+	return {
+		beforeRow(row) {
+			forData.beforeRow(row);
+			prefetchTables(e, bands);
+		},
+		inButterfly: forData.inButterfly,
+	};
+}
+
+/**
+ * In a narrow group, each row has only a few columns, and so would wait for its entries in the tables.
+ * Its flags come from the memory, and its carries and packed weights from the L2 cache.
+ */
+function prefetchTables(e: Emitter, bands: number): void {
+	const flagBytes = (NARROW_GROUP_BYTES / e.complexBytes) * bands * FLAG_BYTES;
+	const carryBytes = bands * e.vectorBytes;
+	const weightBytes = packedBands(bands, e.lanes) * WEIGHT_PAIR.length * BYTES_PER_DOUBLE;
+	e.prefetch("rowFlags", FLAG_PREFETCH_ROWS * flagBytes, flagBytes, "later");
+	e.prefetch("rowCarries", carryBytes, carryBytes);
+	e.prefetch("rowWeights", weightBytes, weightBytes);
+}
