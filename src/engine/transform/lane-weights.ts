@@ -20,13 +20,9 @@ import {
 import { MAGIC } from "./constants.ts";
 import { firstWordOf, rowIndex, rowPositions, vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
+import { LANE_SPLITTERS_PER_SIZE } from "./splitters.ts";
 import type { TableViews } from "./table-views.ts";
 import type { WordSizes } from "./word-sizes.ts";
-
-/** Two words in 8 lanes have fewer overflows than this, because lane 0 has the weight 1. */
-const SPLITTERS_PER_SIZE = 32;
-/** Those of small words come first, and then those of big ones. */
-export const LANE_SPLITTERS: number = 2 * SPLITTERS_PER_SIZE;
 
 /** 1 and ln 2 in fixed point. */
 const ONE = 1n << 100n;
@@ -73,7 +69,7 @@ function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number
 	let overflows = overflowsAt(0);
 	for (let offset = 0; offset < 2 * columns; offset++) {
 		const nextOverflows = overflowsAt(offset + 1);
-		const splitter = (sizes.isBig(offset) ? SPLITTERS_PER_SIZE : 0) + overflows + nextOverflows;
+		const splitter = (sizes.isBig(offset) ? LANE_SPLITTERS_PER_SIZE : 0) + overflows + nextOverflows;
 		const entry = vectorIndex(shape, row, Math.floor(offset / 2)) * FLAG_BYTES + (offset % 2);
 		flags[entry + FLAGS.overflows] = overflows * lanes;
 		flags[entry + FLAGS.splitter] = splitter;

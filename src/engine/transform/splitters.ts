@@ -11,6 +11,12 @@ import { vectorIndex } from "./row-order.ts";
 import type { Shape } from "./shape.ts";
 import type { WordSizes } from "./word-sizes.ts";
 
+/**
+ * With lane weights (lane-weights.ts), there are this many splitters for small words, and then as
+ * many for big ones. Two words in 8 lanes have fewer overflows, because lane 0 has the weight 1.
+ */
+export const LANE_SPLITTERS_PER_SIZE = 32;
+
 export function splitterCount(lanes: number): number {
 	return 2 * 3 ** lanes;
 }

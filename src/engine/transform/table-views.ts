@@ -16,9 +16,8 @@ import {
 	QUARTER_ROOTS,
 	WEIGHT_PAIR,
 } from "../kernel/tables.ts";
-import { LANE_SPLITTERS } from "./lane-weights.ts";
 import type { Shape } from "./shape.ts";
-import { splitterCount } from "./splitters.ts";
+import { LANE_SPLITTERS_PER_SIZE, splitterCount } from "./splitters.ts";
 
 /** Doubles in a complex number, and in the twiddle factors w, w^2, w^3 of a radix-4 butterfly. */
 const COMPLEX = 2;
@@ -34,7 +33,7 @@ function tableSizes(shape: Shape) {
 	const hasQuarterRoots = shape.lanesPerResidue === 4 && rowStages >= LONG_ROW_STAGES;
 	const usesLaneWeights = hasLaneWeights(shape) && !hasWordWeights;
 	const packedWeights = usesLaneWeights ? (rows / firstRadix) * packedBands(firstRadix, lanes) : 0;
-	const splitters = usesLaneWeights ? LANE_SPLITTERS : splitterCount(lanes);
+	const splitters = usesLaneWeights ? 2 * LANE_SPLITTERS_PER_SIZE : splitterCount(lanes);
 	return {
 		columnRoots: chunks * nodesPerChunk * TWIDDLES,
 		oddRoots: hasOddTwiddles(firstRadix, oddRadix) ? firstRadix * (oddRadix - 1) * COMPLEX : 0,
