@@ -2,13 +2,17 @@
 // length of the Fourier transform, a plan says which kernel (build of the code) and which shape
 // (arrangement of the data) were the fastest on this machine. The file is only a cache: if it
 // cannot be read or written, the measurements are repeated.
+import { readFileSync } from "node:fs";
 import { cpus } from "node:os";
 import { join } from "node:path";
+import { crc32 } from "node:zlib";
 import { attempt } from "../../common/attempt.ts";
 import { isRevectorizing, REVECTORIZE_FLAG } from "../host/flags.ts";
-import type { KernelName } from "../kernel/variants.ts";
+import { isNative, type KernelName, KERNELS_FOLDER } from "../kernel/variants.ts";
 import { readIfPresent, writeAtomically } from "../../platform/atomic-file.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
+import { candidateShapes, usefulThreads } from "./default-shape.ts";
+import { supportedLength } from "./lengths.ts";
 
 /** The result of tune() for one length and number of threads, as it is stored in the file. */
 export interface PlanEntry {
@@ -31,43 +35,53 @@ export interface PlanEntry {
 
 type Plan = readonly PlanEntry[];
 
+interface PlanFileOptions {
+	/** Null to store nothing. */
+	readonly dataDir: string | null;
+	/** How many processes square at the same time. Default: 1. */
+	readonly workers?: number;
+	/** The one that is expected to be the fastest. */
+	readonly kernel?: KernelName | undefined;
+}
+
 export class PlanFile {
 	readonly #path: string | undefined;
-	readonly #key: string;
-	#plan: Plan = [];
+	readonly #options: PlanFileOptions;
+	readonly #keys = new Map<string, string>();
+	#plans: Readonly<Record<string, Plan>> = {};
 
-	/**
-	 * dataDir: null to store nothing. workers: how many processes square at the same time. kernel:
-	 * the one expected to be the fastest.
-	 */
-	constructor(options: {
-		readonly dataDir: string | null;
-		readonly workers?: number;
-		readonly kernel?: string | undefined;
-	}) {
+	constructor(options: PlanFileOptions) {
 		this.#path = options.dataDir === null ? undefined : join(options.dataDir, "plans.json");
-		this.#key = planKey(options.workers ?? 1, options.kernel);
+		this.#options = options;
 	}
 
 	find(length: number, threads: number): PlanEntry | undefined {
-		return this.#plan.findLast((entry) => entry.length === length && entry.threads === threads);
+		if (Object.keys(this.#plans).length === 0) return undefined;
+		const plan = this.#plans[this.#keyFor(length, threads)];
+		return plan?.findLast((entry) => entry.length === length && entry.threads === threads);
 	}
 
 	async read(): Promise<void> {
-		this.#plan = (await this.#readAllPlans())[this.#key] ?? [];
+		this.#plans = await this.#readAllPlans();
 	}
 
 	/**
-	 * Adds an entry and merges the plan into the file. If two processes write at the same time, an
-	 * entry may be lost and measured again.
+	 * Adds an entry, and merges it into the file. If two processes write at the same time, an entry
+	 * may be lost and measured again.
 	 */
 	async add(entry: PlanEntry): Promise<void> {
-		this.#plan = withEntry(this.#plan, entry);
+		const added = { [this.#keyFor(entry.length, entry.threads)]: [entry] };
+		this.#plans = { ...this.#plans, ...added };
 		if (this.#path === undefined) return;
-		const content = await this.#readAllPlans();
-		const merged = this.#plan.reduce(withEntry, content[this.#key] ?? []);
-		const text = JSON.stringify({ ...content, [this.#key]: merged }, null, "\t");
+		const text = JSON.stringify({ ...(await this.#readAllPlans()), ...added }, null, "\t");
 		await explainIfRefused(writeAtomically(this.#path, [`${text}\n`]));
+	}
+
+	#keyFor(length: number, threads: number): string {
+		const transform = `${length} ${threads}`;
+		const key = this.#keys.get(transform) ?? planKey(length, threads, this.#options);
+		this.#keys.set(transform, key);
+		return key;
 	}
 
 	async #readAllPlans(): Promise<Readonly<Record<string, Plan>>> {
@@ -84,34 +98,26 @@ function isEntry(value: Partial<PlanEntry> | null): value is PlanEntry {
 }
 
 /**
- * Returns the plan with this entry, which replaces any earlier one for the same length and number
- * of threads.
+ * Names everything that a measurement depends on, because a data folder outlives upgrades and may move
+ * to another machine. Plans with other keys stay in the file, unused.
  */
-function withEntry(plan: Plan, entry: PlanEntry): Plan {
-	const others = plan.filter((other) => other.length !== entry.length || other.threads !== entry.threads);
-	return [...others, entry];
-}
-
-/**
- * Increased when a change to the kernels makes other shapes the fastest. Older measurements stay in
- * the file, unused.
- */
-const KERNELS_VERSION = "kernels 8";
-
-/**
- * The file has a separate plan for each combination of things that affect the speed, because a data
- * folder may move to another machine.
- */
-function planKey(workers: number, kernel: string | undefined): string {
-	const machine = cpus()[0]?.model.trim() ?? process.arch;
-	const flag = isRevectorizing() && REVECTORIZE_FLAG;
+function planKey(length: number, threads: number, { workers = 1, kernel }: PlanFileOptions): string {
 	const parts = [
-		machine,
+		cpus()[0]?.model.trim() ?? process.arch,
 		`node ${process.versions.node}`,
-		flag,
-		kernel,
+		isRevectorizing() && REVECTORIZE_FLAG,
 		workers > 1 && `${workers} workers`,
-		KERNELS_VERSION,
+		threads > 1 && `${threads} threads`,
+		`${length} words`,
+		kernel && `${kernel} ${fingerprintOf(kernel, length, threads)}`,
 	];
 	return parts.filter(Boolean).join(", ");
+}
+
+/** Changes with the kernel's code, and with the default shape and its rivals. */
+function fingerprintOf(kernel: KernelName, length: number, threads: number): string {
+	const file = new URL(`${kernel}.${isNative(kernel) ? "so" : "wasm"}`, KERNELS_FOLDER);
+	const code = attempt(() => readFileSync(file), Buffer.of());
+	const shapes = candidateShapes(supportedLength(length, kernel), kernel, usefulThreads(length, threads));
+	return crc32(JSON.stringify(shapes), crc32(code)).toString(16);
 }
