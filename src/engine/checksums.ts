@@ -73,6 +73,44 @@ export function computeTwice<T extends { readonly checksum?: number | undefined 
 	return value;
 }
 
+/**
+ * Plain data in which every field has a checksum, whichever fields there are. Reading a field that has
+ * changed other than by set() throws DamagedStateError. `name` says what the data is, for the user.
+ */
+export class CheckedRecord<Fields extends object> {
+	readonly #name: string;
+	readonly #fields: Fields;
+	readonly #checksums = new Map<keyof Fields, number>();
+
+	constructor(name: string, fields: Fields) {
+		this.#name = name;
+		this.#fields = { ...fields };
+		for (const key of Object.keys(fields) as (keyof Fields)[]) this.set(key, fields[key]);
+	}
+
+	get<Key extends keyof Fields>(key: Key): Fields[Key] {
+		const value = this.#fields[key];
+		if (checksumOfData(value) !== this.#checksums.get(key)) {
+			throw new DamagedStateError(`${this.#name} has changed in memory`);
+		}
+		return value;
+	}
+
+	set<Key extends keyof Fields>(key: Key, value: Fields[Key]): void {
+		this.#fields[key] = value;
+		this.#checksums.set(key, checksumOfData(value));
+	}
+
+	/** Also notices damage to an object that get() has returned earlier. */
+	assertIntact(): void {
+		for (const key of this.#checksums.keys()) this.get(key);
+	}
+}
+
+function checksumOfData(value: unknown): number {
+	return checksumOf(JSON.stringify(value ?? null));
+}
+
 /** The fields in which a result of any kind says something about its number. */
 const CLAIMS = [
 	"exponent",

@@ -6,19 +6,17 @@
 //
 // A method computes with a Squarer. The product is the squarer's current value, and all other
 // numbers are in its "slots", which are numbered like the registers of a calculator.
+import type { CheckedRecord } from "../checksums.ts";
 import type { Sweep } from "../saves/save-file.ts";
 import type { Slot } from "../squaring/squarer.ts";
 import type { Work } from "./slot-arithmetic.ts";
+import type { StageTwoPlan } from "./stage-two-plan.ts";
 
 export interface StageTwoMethod {
 	/** Computes the method's tables from the INPUT_SLOTS. It may overwrite the current value. */
 	prepare(): Work;
-	/** Multiplies the current value, the product so far, until it covers the whole range. */
+	/** Multiplies the current value, the product so far, until it covers the whole range. Sets `position`. */
 	multiplyAll(): Work;
-	/** The progress of multiplyAll(). To resume, pass it to a new method as `from`. */
-	readonly coveredUpTo: number;
-	/** Progress beyond coveredUpTo, for the method that goes through the range several times. */
-	readonly sweep?: Sweep | undefined;
 }
 
 /** The slots that the stage fills before it calls prepare(). All others belong to the method. */
@@ -29,12 +27,35 @@ export const INPUT_SLOTS = {
 	base: 1,
 } as const satisfies Record<string, Slot>;
 
-export interface StageTwoRange {
+/** How far a product has got. */
+export interface Position {
+	/** The product covers all primes up to this number. */
+	readonly coveredUpTo: number;
+	/** Progress beyond coveredUpTo, for the method that goes through the range several times. */
+	readonly sweep?: Sweep | undefined;
+}
+
+/**
+ * All that the stage and its method remember, apart from residues and their slots. Each field is
+ * protected against flipped bits, so a new one belongs here and not into a class.
+ */
+export type StageTwoState = CheckedRecord<StageTwoFields>;
+
+export interface StageTwoFields {
+	readonly plan: StageTwoPlan;
 	/** The stage as a whole covers the primes r with b1 < r <= b2. */
 	readonly b1: number;
 	readonly b2: number;
-	/** The method begins after this number. */
-	readonly from: number;
-	/** Progress beyond `from`, if the stage is resumed. */
-	readonly sweep?: Sweep | undefined;
+	/** That of the current product. A new method begins here. */
+	readonly position: Position;
+	/** That of the last check, for a rollback. */
+	readonly verifiedPosition: Position;
+	/** Where and when this process began. */
+	readonly start: { readonly position: Position; readonly at: number };
+	/** During the preparation, the squarer holds intermediate values instead of the product. */
+	readonly isPreparing: boolean;
+	/** In squarings. */
+	readonly costSoFar: number;
+	/** The limit that an earlier process has saved, because it could not set up larger tables in time. */
+	readonly maxSlots: number | undefined;
 }

@@ -11,7 +11,7 @@ import { babyStepsOf, nearestGiantIndex, RELOCATION_FACTOR } from "./baby-steps.
 import { pairUp } from "./prime-pairs.ts";
 import { SlotArithmetic, type Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The squarer's memory cells that lead from one giant step to the next by two multiplications. */
@@ -29,44 +29,47 @@ function babySlot(index: number): Slot {
 	return FIXED_SLOTS.pairs + index;
 }
 
+function storedBabySteps({ step, slots }: StageTwoPlan): readonly number[] {
+	return babyStepsOf(step, slots - FIXED_SLOTS.pairs);
+}
+
 export class PairMethod implements StageTwoMethod {
-	coveredUpTo: number;
 	readonly #squarer: Squarer;
 	readonly #arithmetic: SlotArithmetic;
-	readonly #range: StageTwoRange;
-	readonly #step: number;
-	readonly #babySteps: readonly number[];
+	readonly #state: StageTwoState;
 
-	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		this.coveredUpTo = range.from;
+	constructor(squarer: Squarer, state: StageTwoState) {
 		this.#squarer = squarer;
 		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#range = range;
-		this.#step = plan.step;
-		this.#babySteps = babyStepsOf(plan.step, plan.slots - FIXED_SLOTS.pairs);
+		this.#state = state;
 	}
 
 	*prepare(): Work {
-		const step = BigInt(this.#step);
-		const m = step * BigInt(nearestGiantIndex(this.#range.from, this.#step));
+		const plan = this.#state.get("plan");
+		const step = BigInt(plan.step);
+		const m = step * BigInt(nearestGiantIndex(this.#state.get("position").coveredUpTo, plan.step));
 		yield* this.#storePowerOfH(SLOT.giant, m ** 2n);
 		yield* this.#storePowerOfH(SLOT.ratio, (m + step) ** 2n - m ** 2n);
 		yield* this.#storePowerOfH(SLOT.growth, 2n * step ** 2n);
-		for (const [index, d] of this.#babySteps.entries()) {
+		for (const [index, d] of storedBabySteps(plan).entries()) {
 			yield* this.#storePowerOfH(babySlot(index), BigInt(d) ** 2n);
 		}
 	}
 
 	*multiplyAll(): Work {
-		const { b1, from, b2 } = this.#range;
+		const state = this.#state;
+		const plan = state.get("plan");
+		const b1 = state.get("b1");
+		const from = state.get("position").coveredUpTo;
+		const range = { step: plan.step, babySteps: storedBabySteps(plan), from, to: state.get("b2") };
 		const isWanted = (number: number): boolean => standsForPrimeAbove(b1, number);
-		for (const giantStep of pairUp({ step: this.#step, babySteps: this.#babySteps, from, to: b2, isWanted })) {
+		for (const giantStep of pairUp({ ...range, isWanted })) {
 			for (const index of giantStep.terms) {
 				// Multiplies the product by the difference of the two slots.
 				this.#squarer.multiplyByKept(SLOT.giant, babySlot(index));
 				yield COST.pair;
 			}
-			this.coveredUpTo = Math.max(from, giantStep.coveredUpTo);
+			state.set("position", { coveredUpTo: Math.max(from, giantStep.coveredUpTo) });
 			yield* this.#arithmetic.multiply(SLOT.giant, SLOT.giant, SLOT.ratio);
 			yield* this.#arithmetic.multiply(SLOT.ratio, SLOT.ratio, SLOT.growth);
 		}

@@ -31,33 +31,28 @@ import { Chirp } from "./chirp.ts";
 import { buildPolynomial, resultFrom } from "./product-tree.ts";
 import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
-import { FIXED_SLOTS, polynomialSlots, type StageTwoPlan } from "./stage-two-plan.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
+import { FIXED_SLOTS, polynomialSlots } from "./stage-two-plan.ts";
 
 /** Holds a constant, first for scaling the coefficients and then for the chirp. */
 const SPARE_SLOT = 2;
 
 export class PolynomialMethod implements StageTwoMethod {
-	coveredUpTo: number;
 	readonly #squarer: Squarer;
 	readonly #arithmetic: SlotArithmetic;
-	readonly #range: StageTwoRange;
-	readonly #step: number;
-	readonly #babySteps: readonly number[];
+	readonly #state: StageTwoState;
 	readonly #chirp: Chirp;
 	/** F[0] to F[n], and later A[0] to A[n]. */
 	readonly #coefficients: readonly Slot[];
 	/** In ascending order of k. Between two multiplications, only the first 2 n are filled. */
 	#window: readonly Slot[];
 
-	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		this.coveredUpTo = range.from;
+	constructor(squarer: Squarer, state: StageTwoState) {
+		const plan = state.get("plan");
 		this.#squarer = squarer;
 		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#range = range;
-		this.#step = plan.step;
-		this.#babySteps = babyStepsOf(plan.step);
-		const counts = polynomialSlots(this.#babySteps.length, plan.slots);
+		this.#state = state;
+		const counts = polynomialSlots(babyStepsOf(plan.step).length, plan.slots);
 		const free = slotRange(FIXED_SLOTS.polynomials, plan.slots - FIXED_SLOTS.polynomials);
 		this.#chirp = new Chirp(this.#arithmetic, {
 			base: INPUT_SLOTS.base,
@@ -70,22 +65,25 @@ export class PolynomialMethod implements StageTwoMethod {
 	}
 
 	*prepare(): Work {
-		const n = this.#babySteps.length;
+		const { step } = this.#state.get("plan");
+		const babySteps = babyStepsOf(step);
+		const n = babySteps.length;
 		const scratch = this.#window.slice(0, n);
-		yield* buildPolynomial(this.#arithmetic, this.#babySteps, this.#coefficients, scratch);
+		yield* buildPolynomial(this.#arithmetic, babySteps, this.#coefficients, scratch);
 		yield* this.#scaleCoefficients(scratch);
-		const firstGiant = nearestGiantIndex(this.#range.from, this.#step);
+		const firstGiant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
 		yield* this.#chirp.start(this.#window.slice(0, 2 * n), firstGiant - n);
 	}
 
 	*multiplyAll(): Work {
-		const lastGiant = nearestGiantIndex(this.#range.b2, this.#step);
-		let giant = nearestGiantIndex(this.#range.from, this.#step);
+		const { step } = this.#state.get("plan");
+		const lastGiant = nearestGiantIndex(this.#state.get("b2"), step);
+		let giant = nearestGiantIndex(this.#state.get("position").coveredUpTo, step);
 		while (giant <= lastGiant) {
 			const values = yield* this.#evaluateNext(lastGiant + 1 - giant);
 			for (const value of values) {
 				this.#squarer.multiplyByKept(value);
-				this.coveredUpTo = endOfGiantStep(giant, this.#step);
+				this.#state.set("position", { coveredUpTo: endOfGiantStep(giant, step) });
 				giant++;
 				yield COST.term;
 			}
@@ -110,10 +108,11 @@ export class PolynomialMethod implements StageTwoMethod {
 	/** Changes F[t] to A[t]. `scales` are n scratch slots. */
 	*#scaleCoefficients(scales: readonly Slot[]): Work {
 		const arithmetic = this.#arithmetic;
+		const { step } = this.#state.get("plan");
 		const cSquared = SPARE_SLOT;
-		arithmetic.raise(cSquared, INPUT_SLOTS.base, BigInt(this.#step));
+		arithmetic.raise(cSquared, INPUT_SLOTS.base, BigInt(step));
 		// scales[t] := (-c)^(2 t + 1)
-		arithmetic.raiseAndNegate(scales[0]!, INPUT_SLOTS.base, BigInt(this.#step / 2));
+		arithmetic.raiseAndNegate(scales[0]!, INPUT_SLOTS.base, BigInt(step / 2));
 		for (let t = 1; t < scales.length; t++) yield* arithmetic.multiply(scales[t]!, scales[t - 1]!, cSquared);
 		// scales[t] := (-c)^(n^2 - t^2), as the odd numbers from 2 t + 1 to 2 n - 1 have that sum.
 		for (let t = scales.length - 2; t >= 0; t--) yield* arithmetic.multiply(scales[t]!, scales[t]!, scales[t + 1]!);

@@ -36,8 +36,8 @@ import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts"
 import { lucasAdd, lucasLadder, lucasNext, type Neighbours } from "./lucas-sequence.ts";
 import { SlotArithmetic, slotRange, type Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
-import { blockLength, FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
+import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
+import { blockLength, FIXED_SLOTS } from "./stage-two-plan.ts";
 
 /** The slots of 1, V[1] and V[step]. */
 const SLOT = { one: INPUT_SLOTS.one, v1: INPUT_SLOTS.base, vStep: 2 } as const;
@@ -51,58 +51,51 @@ interface Recurrence {
 }
 
 export class RecurrenceMethod implements StageTwoMethod {
-	/** The product has the factors of all baby steps up to this number. */
-	coveredUpTo: number;
-	/** The current sweep has babySteps.slice(start, end), and has reached the number `upTo`. */
-	sweep: Sweep | undefined;
 	readonly #squarer: Squarer;
 	readonly #arithmetic: SlotArithmetic;
-	/** The end of the range. */
-	readonly #b2: number;
-	readonly #step: number;
-	readonly #babySteps: readonly number[];
-	readonly #maxBabiesPerSweep: number;
+	readonly #state: StageTwoState;
 
-	constructor(squarer: Squarer, plan: StageTwoPlan, range: StageTwoRange) {
-		this.coveredUpTo = range.from;
-		if (range.sweep?.step === plan.step) this.sweep = range.sweep;
+	constructor(squarer: Squarer, state: StageTwoState) {
 		this.#squarer = squarer;
 		this.#arithmetic = new SlotArithmetic(squarer);
-		this.#b2 = range.b2;
-		this.#step = plan.step;
-		this.#babySteps = babyStepsOf(plan.step);
-		// plan.length is the largest N.
-		this.#maxBabiesPerSweep = (plan.length - 1) / 2;
+		this.#state = state;
 	}
 
 	prepare(): Work {
-		return lucasLadder(this.#arithmetic, this.#step, SLOT.v1, [SLOT.vStep, SCRATCH[0]]);
+		return lucasLadder(this.#arithmetic, this.#state.get("plan").step, SLOT.v1, [SLOT.vStep, SCRATCH[0]]);
 	}
 
 	*multiplyAll(): Work {
-		if (this.sweep !== undefined) {
+		const { step, length: largestN } = this.#state.get("plan");
+		const maxBabiesPerSweep = (largestN - 1) / 2;
+		const babyCount = babyStepsOf(step).length;
+		const { coveredUpTo, sweep: resumed } = this.#state.get("position");
+		let start = 0;
+		if (resumed?.step === step) {
 			// With less memory than before, some baby steps of a resumed sweep must start again later.
-			const end = Math.min(this.sweep.end, this.sweep.start + this.#maxBabiesPerSweep);
-			yield* this.#runSweep({ ...this.sweep, end });
+			start = Math.min(resumed.end, resumed.start + maxBabiesPerSweep);
+			yield* this.#runSweep({ ...resumed, end: start }, coveredUpTo);
 		}
-		let start = this.sweep?.end ?? 0;
-		while (start < this.#babySteps.length) {
-			const babyStepsLeft = this.#babySteps.length - start;
-			const sweepsLeft = Math.ceil(babyStepsLeft / this.#maxBabiesPerSweep);
-			const end = start + Math.ceil(babyStepsLeft / sweepsLeft);
-			yield* this.#runSweep({ step: this.#step, start, end, upTo: this.coveredUpTo });
+		while (start < babyCount) {
+			const sweepsLeft = Math.ceil((babyCount - start) / maxBabiesPerSweep);
+			const end = start + Math.ceil((babyCount - start) / sweepsLeft);
+			yield* this.#runSweep({ step, start, end, upTo: coveredUpTo }, coveredUpTo);
 			start = end;
 		}
 	}
 
-	/** Multiplies the product by y for the sweep's baby steps, at all giant steps from `upTo` on. */
-	*#runSweep(sweep: Sweep): Work {
-		this.sweep = sweep;
+	/**
+	 * Multiplies the product by y for the baby steps from `start` to before `end`, at all giant steps
+	 * from `upTo` on. Only the last sweep covers more primes than those up to `coveredUpTo`.
+	 */
+	*#runSweep(sweep: Sweep, coveredUpTo: number): Work {
+		this.#state.set("position", { coveredUpTo, sweep });
 		const arithmetic = this.#arithmetic;
-		const firstGiant = nearestGiantIndex(sweep.upTo, this.#step);
-		const lastGiant = nearestGiantIndex(this.#b2, this.#step);
-		const babySteps = this.#babySteps.slice(sweep.start, sweep.end);
-		const isLastSweep = sweep.end === this.#babySteps.length;
+		const firstGiant = nearestGiantIndex(sweep.upTo, sweep.step);
+		const lastGiant = nearestGiantIndex(this.#state.get("b2"), sweep.step);
+		const allBabySteps = babyStepsOf(sweep.step);
+		const babySteps = allBabySteps.slice(sweep.start, sweep.end);
+		const isLastSweep = sweep.end === allBabySteps.length;
 		const n = babySteps.length;
 		const coefficients = slotRange(FIXED_SLOTS.recurrence, n);
 		const values = slotRange(FIXED_SLOTS.recurrence + n, 2 * n + 1);
@@ -117,8 +110,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 		for (let i = 0; firstGiant + i <= lastGiant; i++) {
 			if (i >= values.length) yield* arithmetic.sum(...sumsForValue({ coefficients, values }, i));
 			this.#squarer.multiplyByKept(values[i % values.length]!);
-			this.sweep = { ...sweep, upTo: endOfGiantStep(firstGiant + i, this.#step) };
-			if (isLastSweep) this.coveredUpTo = this.sweep.upTo;
+			const upTo = endOfGiantStep(firstGiant + i, sweep.step);
+			this.#state.set("position", { coveredUpTo: isLastSweep ? upTo : coveredUpTo, sweep: { ...sweep, upTo } });
 			yield COST.term;
 		}
 	}

@@ -13,17 +13,17 @@
 // go through the range several times, each time for some of the primes, so it also records its `sweep`.
 //
 // No equation checks this arithmetic. An error that the round-off does not reveal can make the stage
-// miss a factor, but never report a false one.
-import { assertIntact, DamagedStateError, withChecksum } from "../checksums.ts";
+// miss a factor, but never report a false one. The stage's own state has checksums (StageTwoState).
+import { assertIntact, CheckedRecord, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import { isZero } from "../integers/residue-bytes.ts";
-import type { Point, Save, SequenceState } from "../saves/save-file.ts";
+import type { Point, Save, SequenceState, Sweep } from "../saves/save-file.ts";
 import { Sequence } from "../sequence/sequence.ts";
 import { STEP_MS } from "../sequence/sequence-run.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import type { Work } from "./slot-arithmetic.ts";
-import { INPUT_SLOTS, type StageTwoMethod, type StageTwoRange } from "./stage-two-method.ts";
+import { INPUT_SLOTS, type Position, type StageTwoFields, type StageTwoState } from "./stage-two-method.ts";
 import { PairMethod } from "./stage-two-pairs.ts";
 import type { StageTwoPlan } from "./stage-two-plan.ts";
 import { PolynomialMethod } from "./stage-two-polynomials.ts";
@@ -40,7 +40,12 @@ const CHECK_INTERVAL = 25_000;
 const LONG_SET_UP_MS = 120_000;
 const MIN_HALVED_SLOTS = 16;
 
-interface StageTwoOptions extends StageTwoRange {
+interface StageTwoOptions {
+	readonly b1: number;
+	readonly b2: number;
+	/** The stage begins after this number. If it is resumed, `sweep` is its progress beyond that. */
+	readonly from: number;
+	readonly sweep?: Sweep | undefined;
 	readonly squarer: Squarer;
 	/** h, the result of the first stage, or h + 1/h for the recurrence. */
 	readonly base: Uint8Array;
@@ -55,32 +60,31 @@ interface StageTwoOptions extends StageTwoRange {
 /** The work is not plain squarings, so `iteration` counts its estimated cost in squarings. */
 export class StageTwo extends Sequence {
 	readonly kind = "P-1 stage 2";
-	readonly #options: StageTwoOptions;
+	readonly #state: StageTwoState;
 	readonly #base: Point;
-	readonly #startedAt = now();
-	readonly #firstPosition: string;
-	#method: StageTwoMethod;
-	/** What remained to be covered at the last check, for rollBack(). */
-	#verifiedRange: StageTwoRange;
 	/** Each call of next() does a small piece of the work and yields its cost. */
 	#pieces: Work;
-	#costSoFar: number;
-	/** During the preparation, the squarer holds intermediate values instead of the product. */
-	#isPreparing = true;
-	/** Always the opposite, so that a change of either shows. */
-	#isMultiplying = false;
 
 	constructor(options: StageTwoOptions) {
-		const { squarer, plan, b1, from, b2, sweep, start, costSoFar = 0 } = options;
+		const { squarer, plan, b1, from, b2, sweep, start, maxSlots, costSoFar = 0 } = options;
 		const first = withChecksum({ iteration: costSoFar, shift: 0, residue: start });
 		const resume = { current: first, verified: first };
 		super({ squarer, iterations: costSoFar + Math.ceil(plan.squarings), shift: 0, resume }, first);
-		this.#options = options;
-		this.#verifiedRange = { b1, from, b2, sweep };
+		// Only the same method with the same step can continue a sweep.
+		const canContinueSweep = plan.method === "recurrence" && sweep?.step === plan.step;
+		const position = { coveredUpTo: from, sweep: canContinueSweep ? sweep : undefined };
+		this.#state = new CheckedRecord<StageTwoFields>("the state of the second stage of P-1", {
+			plan,
+			b1,
+			b2,
+			position,
+			verifiedPosition: position,
+			start: { position, at: now() },
+			isPreparing: true,
+			costSoFar,
+			maxSlots,
+		});
 		this.#base = withChecksum({ iteration: 0, shift: 0, residue: options.base });
-		this.#method = this.#createMethod();
-		this.#firstPosition = this.#position();
-		this.#costSoFar = costSoFar;
 		this.#pieces = this.#compute();
 	}
 
@@ -93,13 +97,15 @@ export class StageTwo extends Sequence {
 	advance(count: number): number {
 		const startIteration = this.iteration;
 		const deadline = now() + STEP_MS;
+		let costSoFar = this.#state.get("costSoFar");
 		do {
 			const { done, value } = this.#pieces.next();
-			this.#costSoFar += value ?? 0;
+			costSoFar += value ?? 0;
 			// The cost is only an estimate, so the last iteration is reserved for the real end.
-			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(this.#costSoFar)));
+			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(costSoFar)));
 			this.count((done === true ? this.iterations : estimate) - this.iteration);
 		} while (this.iteration < Math.min(startIteration + count, this.iterations) && now() < deadline);
+		this.#state.set("costSoFar", costSoFar);
 		return this.iteration - startIteration;
 	}
 
@@ -112,70 +118,63 @@ export class StageTwo extends Sequence {
 		// Continues from exactly the bytes that are checked.
 		this.load(point);
 		this.verified = point;
-		const { coveredUpTo: from, sweep } = this.#method;
-		this.#verifiedRange = { ...this.#verifiedRange, from, sweep };
+		this.#state.set("verifiedPosition", this.#state.get("position"));
 		return Promise.resolve(true);
 	}
 
 	override rollBack(squarer: Squarer): void {
 		super.rollBack(squarer);
-		this.#method = this.#createMethod();
-		this.#costSoFar = this.iteration;
+		this.#state.set("position", this.#state.get("verifiedPosition"));
+		this.#state.set("costSoFar", this.iteration);
 		this.#pieces = this.#compute();
 	}
 
 	override state(): SequenceState {
-		const { plan, maxSlots } = this.#options;
-		const isStuck = this.#position() === this.#firstPosition && now() - this.#startedAt >= LONG_SET_UP_MS;
+		const start = this.#state.get("start");
+		const position = this.#state.get("position");
+		const isStuck = progressOf(position) === progressOf(start.position) && now() - start.at >= LONG_SET_UP_MS;
+		const halvedSlots = Math.max(MIN_HALVED_SLOTS, Math.floor(this.#state.get("plan").slots / 2));
 		return {
 			...super.state(),
-			coveredUpTo: this.#method.coveredUpTo,
-			sweep: this.#method.sweep,
-			maxSlots: isStuck ? Math.max(MIN_HALVED_SLOTS, Math.floor(plan.slots / 2)) : maxSlots,
+			coveredUpTo: position.coveredUpTo,
+			sweep: position.sweep,
+			maxSlots: isStuck ? halvedSlots : this.#state.get("maxSlots"),
 		};
 	}
 
 	override assertCountersAgree(): void {
 		super.assertCountersAgree();
-		if (this.#isPreparing === this.#isMultiplying) {
-			throw new DamagedStateError("the phase of the second stage of P-1 has changed in memory");
-		}
+		this.#state.assertIntact();
 	}
 
 	/** The product and the iteration, for a check or a save. */
 	protected override point(): Point {
 		this.assertCountersAgree();
-		if (!this.#isPreparing) return super.point();
+		if (!this.#state.get("isPreparing")) return super.point();
 		const point = withChecksum({ ...this.verified, iteration: this.iteration });
 		assertIntact(this.verified, "the last verified residue");
 		return point;
 	}
 
-	#position(): string {
-		const { coveredUpTo: covered, sweep } = this.#method;
-		return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
-	}
-
-	#createMethod(): StageTwoMethod {
-		const { plan } = this.#options;
-		return new METHODS[plan.method](this.squarer, plan, this.#verifiedRange);
-	}
-
 	*#compute(): Work {
 		const { squarer } = this;
-		this.#isPreparing = true;
-		this.#isMultiplying = false;
+		const method = new METHODS[this.#state.get("plan").method](squarer, this.#state);
+		this.#state.set("isPreparing", true);
 		// load() sets the squarer's current value, and keep() copies that to a numbered memory cell.
 		squarer.load(1n);
 		squarer.keep(INPUT_SLOTS.one);
 		this.load(this.#base);
 		squarer.keep(INPUT_SLOTS.base);
-		yield* this.#method.prepare();
+		yield* method.prepare();
 		this.load(this.verified);
-		this.#isPreparing = false;
-		this.#isMultiplying = true;
-		yield* this.#method.multiplyAll();
+		this.#state.set("isPreparing", false);
+		yield* method.multiplyAll();
 	}
+}
+
+/** Equal for two positions whose products have the same terms, even if only one has begun a sweep. */
+function progressOf({ coveredUpTo: covered, sweep }: Position): string {
+	return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
 }
 
 /** Returns the position of a saved stage with the bounds b1 and b2. */

@@ -212,12 +212,14 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		message: /round-off/,
 		removal: ["squaring/bigint-squarer.ts", "this.#isMersenne && this.#modulus + 1n", "false && this.#modulus + 1n"],
 	},
-	"phase-of-p-1": {
+	// Aims at all that the stage holds, so it fails for a new field that has no protection.
+	"state-of-p-1": {
 		scenario: "both stages of P-1",
-		from: /before StageTwo.check/,
-		target: /^StageTwo.is(Preparing|Multiplying)$/,
-		message: /the phase of the second stage of P-1 has changed/,
-		removal: ["factoring/stage-two.ts", "this.#isPreparing === this.#isMultiplying", "false"],
+		from: /before StageTwo.(check|advance)/,
+		target: /^StageTwo\./,
+		runs: 150,
+		message: /the state of the second stage of P-1 has changed/,
+		removal: ["checksums.ts", "checksumOfData(value) !== this.#checksums.get(key)", "false"],
 	},
 	"exponent-of-p-1": {
 		scenario: "first stage of P-1",
