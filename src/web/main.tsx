@@ -14,6 +14,7 @@ import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
 import { followServer } from "./model/event-stream.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
+import { PASSWORD_REFUSED, whyStreamIsRefused } from "./model/refusal.ts";
 import { Assignment } from "./nodes/assignment.tsx";
 import { Nodes } from "./nodes/nodes.tsx";
 import { Search } from "./search/search.tsx";
@@ -35,6 +36,19 @@ const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs"
 function hunterState(): ShownState | null {
 	const state = network.nodes.length === 1 ? network.nodes[0]!.state : null;
 	return state !== null && isClubMember(state) ? state : null;
+}
+
+/** Why the server refuses the event stream, or "". */
+let refusal = "";
+let isAskingWhy = false;
+
+/** A user who has dismissed the browser's question for the password is not asked again. */
+async function updateRefusal(isRefused: boolean): Promise<void> {
+	if (!isRefused) refusal = "";
+	if (!isRefused || isAskingWhy || refusal === PASSWORD_REFUSED) return;
+	isAskingWhy = true;
+	refusal = await whyStreamIsRefused();
+	isAskingWhy = false;
 }
 
 /** A suspended machine does not close the page's connection, but only falls silent. */
@@ -133,7 +147,7 @@ function Health() {
 function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
 	if (isServerLost()) {
-		return { alarm: "the page's server does not answer", summary: "showing its last report, and retrying" };
+		return { alarm: refusal || "the page's server does not answer", summary: "showing its last report, and retrying" };
 	}
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
 	// Students come and go, which is no alarm. The list of the class shows it.
@@ -192,7 +206,8 @@ network.onChange = draw;
 addEventListener("hashchange", drawNow);
 setInterval(draw, REDRAW_INTERVAL_MS);
 followServer((update) => {
-	if ("isLost" in update) network.setServerLost(update.isLost);
-	else network.apply(update.event, JSON.parse(update.data));
+	if ("event" in update) return network.apply(update.event, JSON.parse(update.data));
+	network.setServerLost(update.isLost);
+	void updateRefusal(update.isRefused === true);
 });
 draw();

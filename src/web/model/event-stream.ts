@@ -5,8 +5,13 @@
 /* oxlint-disable unicorn/require-post-message-target-origin -- a port takes no origin */
 import { serverUrl } from "../common/server-url.ts";
 
-/** An event with its JSON text, or whether the connection to the server is lost. */
-type StreamUpdate = { readonly event: string; readonly data: string } | { readonly isLost: boolean };
+/**
+ * An event with its JSON text, or whether the connection to the server is lost. `isRefused` means that
+ * the server has answered, but not with a stream.
+ */
+type StreamUpdate =
+	| { readonly event: string; readonly data: string }
+	| { readonly isLost: boolean; readonly isRefused?: boolean };
 
 const EVENTS = ["nodes", "cluster", "find", "rumour", "pace", "reach", "state", "message"];
 /**
@@ -23,8 +28,9 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 		source = new EventSource(url);
 		source.addEventListener("open", () => onUpdate({ isLost: false }));
 		source.addEventListener("error", () => {
-			onUpdate({ isLost: true });
-			if (source.readyState === EventSource.CLOSED) timer = setTimeout(open, RETRY_DELAY_MS);
+			const isRefused = source.readyState === EventSource.CLOSED;
+			onUpdate({ isLost: true, isRefused });
+			if (isRefused) timer = setTimeout(open, RETRY_DELAY_MS);
 		});
 		for (const event of EVENTS) {
 			source.addEventListener(event, ({ data }: MessageEvent<string>) => onUpdate({ event, data }));
