@@ -13,6 +13,8 @@ x-node: &node
     GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
     # Set this variable to pino for pino-pretty and pino's transports.
     GIMPS_NODE_LOG_FORMAT: ${GIMPS_NODE_LOG_FORMAT:-json}
+    # If this variable is set, in the shell or in .env, the page asks for it as its password.
+    GIMPS_NODE_HTTP_PASSWORD:
   restart: unless-stopped
   # Long enough to save the running tests.
   stop_grace_period: 15s

@@ -23,7 +23,8 @@ export interface ComposeFile {
 
 export function readComposeFile(): ComposeFile {
 	const withDefaults = readFileSync(`${ROOT}docker-compose.yml`, "utf8").replaceAll(/\$\{\w+:-(\w+)\}/g, "$1");
-	return parse(withDefaults, { merge: true });
+	// Compose leaves out a variable without a value, unless its own environment has it.
+	return parse(withDefaults.replaceAll(/^ +GIMPS_NODE_\w+:\n/gm, ""), { merge: true });
 }
 
 export interface Image {
