@@ -28,6 +28,7 @@ import { defaultName } from "../common/node-names.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../platform/output.ts";
 import { assignmentLines, prepareAssignment, printAssignment } from "./cluster-assignment.ts";
+import { noteDashboard } from "./cluster-note.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
@@ -144,7 +145,9 @@ export async function runCluster(
 	const classroom = programs === null ? undefined : await lesson?.open(cluster, programs);
 
 	// 2. Start the web servers and the output on the terminal.
-	const dashboard = await startDashboard(config, cluster, nodeOptions.get("data-dir") ?? config["data-dir"]);
+	const dashboard = await startDashboard(config, cluster, nodeOptions.get("data-dir") ?? config["data-dir"], (text) =>
+		warn(text),
+	);
 	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
 	const visitors = await openVisitors(config, ports, {
 		cluster,
@@ -251,12 +254,18 @@ async function openOutput(
 	};
 }
 
-function startDashboard(config: ClusterConfig, cluster: Cluster, dataFolder: string): Promise<Dashboard> {
+async function startDashboard(
+	config: ClusterConfig,
+	cluster: Cluster,
+	dataFolder: string,
+	warn: (text: string) => void,
+): Promise<Dashboard> {
 	const findsFile = join(dataFolder, "finds.jsonl");
 	const options = {
 		host: config["http-host"],
 		allowedHosts: config["http-allow"],
 		password: config["http-password-file"],
+		onWrongPassword: (host: string) => warn(`the dashboard received a wrong password from ${host}`),
 		port: config.http,
 		nodes: cluster.addresses,
 		cluster,
@@ -264,13 +273,15 @@ function startDashboard(config: ClusterConfig, cluster: Cluster, dataFolder: str
 		visitors: config.visitors,
 		visitorsUrl: config["public-url"],
 	};
-	return startClusterHttp(options)
+	const dashboard = await startClusterHttp(options)
 		.catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`))
 		.catch((error: unknown) => {
 			throw isSystemError(error)
 				? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`)
 				: error;
 		});
+	noteDashboard(config["data-dir"], config["base-port"], dashboard.url);
+	return dashboard;
 }
 
 interface VisitorsDependencies {

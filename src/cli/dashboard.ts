@@ -30,6 +30,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			port: config.http,
 			allowedHosts: config["http-allow"],
 			password: config["http-password-file"],
+			onWrongPassword: (host) => process.stderr.write(`the dashboard received a wrong password from ${host}\n`),
 			nodes: config.nodes.map((url) => ({ url })),
 		}).catch((error: NodeJS.ErrnoException) => {
 			throw new CommandError(

@@ -14,6 +14,7 @@ import { fieldsOf } from "../common/loose-json.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { LARGEST_EXPONENT } from "../search/exponents.ts";
 import { readPublicKey } from "../storage/identity.ts";
+import { findDashboards } from "./cluster-note.ts";
 import { huntFoldersReport } from "./hunt-folders.ts";
 import {
 	ask,
@@ -149,25 +150,29 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	// Any program may have the default port, so it does not get the password.
-	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	// The nodes of a cluster have no channel, and are shown by its dashboard.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
+	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
+	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
+	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
+	// Any program may have the default port, so only a known dashboard gets the password.
+	const password = dashboards.includes(root) ? config["http-password-file"] : null;
 	const askInstead = (error: unknown): Promise<Report> => {
 		if (!(error instanceof CommandError) || (error instanceof PasswordError && !haveChannels)) throw error;
 		return askLocally(selection);
 	};
 	if (node !== null) {
 		if (haveChannels) return askLocally(selection);
-		return askOverHttp(defaultRoot, node).catch(askInstead);
+		return askOverHttp(root, node, password).catch(askInstead);
 	}
-	if (isFolderNamed) return askLocally(selection);
+	const hasOnlyCluster = dashboards.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
+	if (isFolderNamed && !hasOnlyCluster) return askLocally(selection);
 	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
 	// Programs that ask for JSON have always got the node on the default HTTP port.
 	if (haveChannels && !isJson) return askLocally(selection);
 	const complete = async (report: Report): Promise<Report> =>
-		mentionOmitted(isJson ? report : await addOmitted(report, selection), selection, defaultRoot);
-	return askOverHttp(defaultRoot, null).then(complete, askInstead);
+		mentionOmitted(isJson ? report : await addOmitted(report, selection), selection, root);
+	return askOverHttp(root, null, password).then(complete, askInstead);
 }
 
 async function askLocally(selection: Selection): Promise<Report> {

@@ -44,6 +44,7 @@ export class HttpServers {
 				peerUrls: config["http-peers"],
 				findsFile: join(nodeFolder(config), "finds.jsonl"),
 				visitorsUrl: config["public-url"],
+				onWrongPassword: (host) => recorder.write("wrong-password", { host }),
 				onRefused: () => increment(recorder.messageLog.counts.connections_refused, "too many HTTP connections"),
 				// A private network has no visitors, because a browser does not have the network key.
 				...(config["network-key"] === null && { visitors: config.visitors, upgrade: acceptClusterVisitors(transport) }),

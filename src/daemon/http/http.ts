@@ -4,11 +4,12 @@
 // can neither read nor change anything: the Host header is checked against DNS rebinding, the
 // Origin header against request forgery.
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server, type ServerResponse } from "node:http";
+import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { isLoopback } from "../../common/address.ts";
 import type { Password } from "../../common/password.ts";
+import { ConnectionLimit } from "./connection-limit.ts";
 import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
 import { refuseSharedPort, urlOf } from "./server-url.ts";
 
@@ -74,7 +75,7 @@ export interface ServerOptions {
 	readonly host: string;
 	/** 0 means any free port. */
 	readonly port: number;
-	/** Further host names that this server answers to, without ports. */
+	/** Further host names, without ports, that this server answers to, and whose pages may send commands. */
 	readonly allowedHosts?: readonly string[];
 	/**
 	 * Only for the page for visitors: the value of --public-url. Requests for it are accepted, even
@@ -83,6 +84,8 @@ export interface ServerOptions {
 	readonly publicUrl?: string | null;
 	/** Required for all but /healthz. A dashboard also sends it to its nodes. */
 	readonly password?: Password | null;
+	/** Called at a limited rate, with the address from which a wrong password came. */
+	readonly onWrongPassword?: (address: string) => void;
 	/** Replaces MAX_CONNECTIONS. */
 	readonly maxConnections?: number;
 	/**
@@ -116,7 +119,7 @@ export async function listen(
 	answer: (request: HttpRequest) => Promise<HttpResponse>,
 ): Promise<HttpServer> {
 	const { host, upgrade, password } = options;
-	const passwordCheck = password && new PasswordCheck(password);
+	const passwordCheck = password && new PasswordCheck(password, options.onWrongPassword);
 	const checkPassword = ({ socket, headers }: IncomingMessage) =>
 		passwordCheck?.check(performance.now(), socket.remoteAddress ?? "", headers.authorization) ?? "right";
 	const answerIfPermitted = async (incoming: IncomingMessage): Promise<HttpResponse> => {
@@ -129,10 +132,14 @@ export async function listen(
 	const server = createServer({
 		headersTimeout: HEADERS_TIMEOUT_MS,
 		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
-		// Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer.
-		shouldUpgradeCallback: ({ headers }) => headers.upgrade?.toLowerCase() === "websocket",
+		shouldUpgradeCallback: wantsWebSocket,
 	});
-	onRequestInTurn(server, async (incoming, response) => {
+	const connections = new ConnectionLimit(options.maxConnections ?? MAX_CONNECTIONS);
+	// Runs after the listener of node:http, which handles the errors of the socket.
+	server.on("connection", (socket) => {
+		if (!connections.add(socket)) options.onRefused?.();
+	});
+	const handle = async (incoming: IncomingMessage, response: ServerResponse): Promise<void> => {
 		// The client may disconnect at any time, which is not an error.
 		response.on("error", () => {});
 		try {
@@ -144,11 +151,14 @@ export async function listen(
 			if (response.headersSent) response.destroy();
 			else response.writeHead(500).end("this server could not answer\n");
 		}
-	});
+	};
+	onRequestInTurn(server, handle);
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
 		// From here on node:http no longer handles errors of this socket, and an unhandled one would
 		// end the process.
 		socket.on("error", () => {});
+		// Node before 24.9 ignores shouldUpgradeCallback.
+		if (!wantsWebSocket(incoming)) return void handle(incoming, lastResponseTo(incoming));
 		const request = parseRequest(incoming);
 		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a
 		// POST request.
@@ -158,13 +168,10 @@ export async function listen(
 		if (checkPassword(incoming) !== "right") return refuseUpgrade(socket, "401 Unauthorized");
 		// WebSockets must not use up the connection limit, or they would lock out other clients.
 		// `upgrade` limits their number.
-		server.maxConnections++;
-		socket.once("close", () => server.maxConnections--);
+		connections.release(socket);
 		upgrade(request, incoming, socket, head);
 	});
-	server.maxConnections = options.maxConnections ?? MAX_CONNECTIONS;
 	server.timeout = IDLE_TIMEOUT_MS;
-	server.on("drop", () => options.onRefused?.());
 	await refuseSharedPort(host, options.port);
 	server.listen(options.port, host);
 	await once(server, "listening");
@@ -174,6 +181,25 @@ export async function listen(
 		await once(server, "close");
 	};
 	return { url: await urlOf(host, server.address() as AddressInfo), close };
+}
+
+/** Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer. */
+function wantsWebSocket({ headers }: IncomingMessage): boolean {
+	return headers.upgrade?.toLowerCase() === "websocket";
+}
+
+/** A response on a connection that node:http has handed over. The connection ends with it. */
+function lastResponseTo(incoming: IncomingMessage): ServerResponse {
+	const { socket } = incoming;
+	const response = new ServerResponse(incoming);
+	response.once("finish", () => socket.destroySoon());
+	try {
+		response.assignSocket(socket);
+	} catch {
+		// The answer to an earlier, pipelined request still uses the connection.
+		socket.destroy();
+	}
+	return response;
 }
 
 /**
@@ -235,14 +261,27 @@ export function refusal(
 		return `refused: this server does not answer to the host ${JSON.stringify(host ?? "")}${remedy}`;
 	}
 	if (method === "GET" || method === "HEAD") return null;
-	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin ?? "")?.[1]?.toLowerCase();
-	if (origin !== undefined && originHost !== host?.toLowerCase() && origin !== publicUrl?.origin) {
-		return "refused: a page from another origin may not change this node";
+	if (origin !== undefined && origin !== publicUrl?.origin && !isOwnOrigin(origin, host, options)) {
+		const page = URL.parse(origin)?.hostname;
+		const remedy = page && site !== "cross-site" ? `; if that is your proxy, start it with --http-allow ${page}` : "";
+		return `refused: a page from another origin may not change this node${remedy}`;
 	}
 	if (site !== undefined && site !== "same-origin" && site !== "none") {
 		return "refused: a page from another site may not change this node";
 	}
 	return null;
+}
+
+/**
+ * A proxy replaces the Host header, or removes its port. So a page at an allowed name counts as this
+ * server's own, unless the header shows that it is on another port of that name.
+ */
+function isOwnOrigin(origin: string, host = "", { allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
+	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase();
+	if (originHost === host.toLowerCase()) return true;
+	const name = hostName(originHost);
+	const isOtherPort = name === hostName(host) && /:\d+$/.test(host);
+	return !isOtherPort && allowedHosts.some((allowed) => allowed.toLowerCase() === name);
 }
 
 /**

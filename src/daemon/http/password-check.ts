@@ -10,6 +10,9 @@ import type { Password } from "../../common/password.ts";
 export const SECONDS_PER_GUESS = 5;
 const GUESSES = { burst: 10, perSecond: 1 / SECONDS_PER_GUESS };
 const MAX_CLIENTS = 4_096;
+/** Reports of wrong passwords: one a minute for each address, and this many for all together. */
+const REPORT_INTERVAL_MS = 60_000;
+const REPORTS = { burst: 20, perSecond: 1 / 10 };
 
 interface Client {
 	readonly guesses: TokenBucket;
@@ -18,13 +21,17 @@ interface Client {
 	 * outdated password does not lock out the browser on the same machine.
 	 */
 	wrong: readonly string[];
+	reportedAt?: number;
 }
 
 export class PasswordCheck {
 	readonly #hash: Buffer;
 	readonly #clients = new Map<string, Client>();
+	readonly #reports = new TokenBucket(0, REPORTS);
+	readonly #onWrong: (address: string) => void;
 
-	constructor(password: Password) {
+	constructor(password: Password, onWrong: (address: string) => void = () => {}) {
+		this.#onWrong = onWrong;
 		this.#hash = hashOf(password.text);
 	}
 
@@ -37,14 +44,23 @@ export class PasswordCheck {
 		const host = parseHost(address) ?? address;
 		// A local program can choose among millions of loopback addresses.
 		const source = isLoopback(host) ? "loopback" : sourceOf(host);
-		const client = this.#clients.get(source) ?? { guesses: new TokenBucket(nowMs, GUESSES), wrong: [] };
-		if (client.wrong.includes(hash.toString("hex"))) return "wrong";
+		const client: Client = this.#clients.get(source) ?? { guesses: new TokenBucket(nowMs, GUESSES), wrong: [] };
+		if (client.wrong.includes(hash.toString("hex"))) return this.#refuse(nowMs, client, host);
 		if (!client.guesses.hasToken(nowMs)) return "must-wait";
 		if (timingSafeEqual(hash, this.#hash)) return "right";
 		client.guesses.take(nowMs);
 		client.wrong = [...client.wrong, hash.toString("hex")].slice(-GUESSES.burst);
 		this.#clients.set(source, client);
 		dropOldest(this.#clients, MAX_CLIENTS);
+		return this.#refuse(nowMs, client, host);
+	}
+
+	#refuse(nowMs: number, client: Client, address: string): "wrong" {
+		const isDue = nowMs - (client.reportedAt ?? -Infinity) >= REPORT_INTERVAL_MS;
+		if (isDue && this.#reports.take(nowMs)) {
+			client.reportedAt = nowMs;
+			this.#onWrong(address);
+		}
 		return "wrong";
 	}
 }

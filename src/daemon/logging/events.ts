@@ -70,6 +70,7 @@ interface DaemonEvents {
 	readonly "on-prime-failed": { readonly exponent: number; readonly reason: string };
 	readonly "not-reachable": Hint;
 	readonly "proxy-misconfigured": Hint;
+	readonly "wrong-password": { readonly host: string };
 
 	readonly "message-received": MessageFields & { readonly duplicate: boolean };
 	readonly "message-sent": MessageFields;

@@ -194,6 +194,7 @@ export const LOG_LINES = {
 		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
 		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },
+		"wrong-password": { sentence: "received a wrong password for its page from {host}" },
 		"table-missed": {
 			text: "table unreachable",
 			sentence: "finds no other nodes, because no DHT bootstrap node answers",

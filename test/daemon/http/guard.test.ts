@@ -73,6 +73,17 @@ describe("a request that changes the node", () => {
 		expect(refusal({ ...post, host, fetchSite }, loopback)).toContain("another site");
 	});
 
+	test.each([
+		["https://gimps.example", "127.0.0.1:8080", "same-origin", true],
+		["http://gimps.example:81", "127.0.0.1:8080", undefined, true],
+		["https://gimps.example:8443", "gimps.example", "same-origin", true],
+		["https://gimps.example:8443", "127.0.0.1:8080", "same-site", false],
+		["http://gimps.example:3000", "gimps.example:8080", undefined, false],
+		["http://gimps.example.evil.example", "127.0.0.1:8080", undefined, false],
+	])("from %s through a proxy that sends the host %s (%s) is accepted: %s", (origin, sent, fetchSite, isAccepted) => {
+		expect(refusal({ ...post, host: sent, origin, fetchSite }, allInterfaces) === null).toBe(isAccepted);
+	});
+
 	test("is checked for other methods than POST, too", () => {
 		expect(
 			refusal({ method: "DELETE", host, origin: "http://evil.example", fetchSite: undefined }, loopback),

@@ -61,6 +61,12 @@ describe("endpoints of a node", () => {
 			connect(Number(new URL(bounded.url).port), "127.0.0.1").on("error", () => {}),
 		);
 		await expect.poll(() => refused).toBe(200 - 128);
+		// Only Linux has a second loopback address by default.
+		if (process.platform === "linux") {
+			const other = connect({ port: Number(new URL(bounded.url).port), host: "127.0.0.1", localAddress: "127.0.0.2" });
+			other.write("GET /healthz HTTP/1.0\r\nHost: localhost\r\n\r\n");
+			expect((await other.toArray()).join(""), "another address is still served").toContain("200 OK");
+		}
 		for (const socket of sockets) socket.destroy();
 		await until("it answers", async () => (await request(`${bounded.url}/healthz`)).status === 200);
 		await bounded.close();

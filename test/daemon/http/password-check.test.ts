@@ -24,3 +24,15 @@ test("a client that repeats an outdated password locks nobody out", () => {
 	for (let count = 0; count < 100; count++) check.check(0, "::1", basic("outdated"));
 	expect(check.check(0, "::1", basic("sesame"))).toBe("right");
 });
+
+test("wrong passwords are reported once a minute for each address, and at a limited rate for all", () => {
+	const reported: string[] = [];
+	const check = new PasswordCheck(new Password("sesame"), (address) => reported.push(address));
+	check.check(0, "192.0.2.1", basic("sesame"));
+	check.check(0, "192.0.2.1", "");
+	expect(reported).toEqual([]);
+	for (let second = 0; second < 100; second++) check.check(1_000 * second, "::ffff:192.0.2.1", basic(`${second}`));
+	expect(reported).toEqual(["192.0.2.1", "192.0.2.1"]);
+	for (let host = 0; host < 250; host++) check.check(100_000, `198.51.100.${host}`, basic("guess"));
+	expect(reported.length).toBeLessThan(25);
+});

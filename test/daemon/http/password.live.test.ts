@@ -117,6 +117,24 @@ test("status, dashboard and --http-peers send the password", async () => {
 	}
 });
 
+test("status finds a cluster on any port, and a wrong password leaves a line with its address", async () => {
+	const [id, cwd] = [await freePorts(), bed.folder()];
+	const { command, url } = await startPage(["cluster", "--nodes", 1, "--workers", 0, "--base-port", id], cwd);
+	await until("the node answers", async () => (await statusOf(`${url}/${id}/state`, RIGHT)) === 200);
+	for (const args of [[], ["--node", String(id)], ["--data-dir", "gimps-data"]]) {
+		const status = bed.run(["status", "--json", ...args], { env, cwd });
+		expect(await status.ended, status.stderr).toMatchObject({ code: 0 });
+		expect(JSON.parse(status.stdout)).toMatchObject({ id });
+	}
+
+	const [node] = JSON.parse((await request(`${url}/nodes`, "GET", RIGHT)).body) as [{ url: string }];
+	for (const root of [url, node.url]) await statusOf(`${root}/state`, basic("guess"));
+	await until("the dashboard reports it", () => command.stderr.includes("wrong password from 127.0.0.1"));
+	await until("the node logs it", () => /"host":"127.0.0.1".*"msg":"wrong password"/.test(command.stdout));
+	await command.end("SIGTERM");
+	expect(readdirSync(join(cwd, "gimps-data"))).not.toContain(`cluster-${id}.json`);
+});
+
 test("a redirect does not take the password to another server", async () => {
 	const serve = async (listener: RequestListener): Promise<string> => {
 		const server = createServer(listener).listen(0, "127.0.0.1");

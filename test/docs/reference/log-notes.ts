@@ -29,6 +29,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"other machines cannot connect, because of `--host`, `--http-host` or `--advertise`; `hint` gives the remedy",
 	"proxy-misconfigured":
 		"a browser was refused at the page for visitors, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
+	"wrong-password":
+		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all",
 	"table-missed": "with `--join`: the DHT in which nodes find each other does not answer",
 	"folder-away":
 		"its disk is absent, or the folder was deleted. The node holds its writes, and continues if the folder comes back in time",

@@ -1,0 +1,35 @@
+// A running cluster notes the address of its dashboard in its data folder, so that `status` finds it
+// on any port. The file is named after the cluster's first node, since clusters may share a folder.
+import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
+import { fieldsOf } from "../common/loose-json.ts";
+import { atExit } from "../platform/at-exit.ts";
+import { makeFolder } from "../storage/data-folder.ts";
+
+/** The note is only a convenience, so a folder that cannot be written is no error here. */
+export function noteDashboard(dataDir: string, basePort: number, url: string): void {
+	const file = join(dataDir, `cluster-${basePort}.json`);
+	attempt(() => {
+		makeFolder(dataDir);
+		// A second cluster on the same ports is about to fail, and must leave the first one's note.
+		if (dashboardIn(file) !== undefined) return;
+		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
+		atExit(() => attempt(() => rmSync(file), undefined));
+	}, undefined);
+}
+
+/** The URLs of the dashboards of the clusters that run in this folder. */
+export function findDashboards(dataDir: string): string[] {
+	const notes = attempt(() => readdirSync(dataDir), []).filter((name) => /^cluster-\d+\.json$/.test(name));
+	return notes.flatMap((name) => dashboardIn(join(dataDir, name)) ?? []);
+}
+
+/** Undefined if the note is missing or damaged, or if its cluster was killed. */
+function dashboardIn(file: string): string | undefined {
+	return attempt(() => {
+		const { pid, dashboard } = fieldsOf(JSON.parse(readFileSync(file, "utf8")));
+		const isRunning = typeof pid === "number" && pid !== process.pid && process.kill(pid, 0);
+		return isRunning ? new URL(String(dashboard)).origin : undefined;
+	}, undefined);
+}
