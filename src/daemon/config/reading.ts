@@ -74,10 +74,10 @@ export function gatherOptions(
 ): Map<string, OptionText> {
 	const fromFile = "config" in table ? readConfigFile(table, commandLine, environment) : {};
 	const gathered = new Map<string, OptionText>();
-	for (const [name, { separator }] of Object.entries(table)) {
+	for (const [name, option] of Object.entries(table)) {
 		const sources = [
-			[`--${name}`, toText(commandLine[name], separator)],
-			[environmentName(name), fromEnvironment(environment, name)],
+			[`--${name}`, toText(commandLine[name], option.separator)],
+			[environmentName(name), variableOf(environment, name, option)],
 			[`"${name}" in the config file`, fromFile[name]],
 		] as const;
 		const [source, text] = sources.find(([, candidate]) => candidate !== undefined) ?? [];
@@ -157,7 +157,7 @@ function readConfigFile(
 	environment: NodeJS.ProcessEnv,
 ): Record<string, string> {
 	const source = commandLine["config"] === undefined ? environmentName("config") : "--config";
-	const pathText = toText(commandLine["config"]) ?? fromEnvironment(environment, "config");
+	const pathText = toText(commandLine["config"]) ?? variableOf(environment, "config", table["config"]!);
 	if (pathText === undefined) return {};
 	const path = parseOption(parse.path, { source, text: pathText });
 	let value: unknown;
@@ -207,6 +207,16 @@ export function hasOtherVariables(environment: NodeJS.ProcessEnv, optionNames: r
 
 function variablesOf(optionNames: readonly string[]): Set<string> {
 	return new Set([...optionNames.map(environmentName), PASSWORD_VARIABLE]);
+}
+
+/**
+ * Wrappers pass optional settings on as NAME=${NAME}, so an empty variable for a path counts as unset.
+ * A data folder, a key and a password are not optional in that sense: their parsers refuse it.
+ */
+function variableOf(environment: NodeJS.ProcessEnv, name: string, option: Option<unknown>): string | undefined {
+	const text = fromEnvironment(environment, name);
+	const isOptionalPath = option.read === parse.path && name !== "data-dir";
+	return isOptionalPath && text?.trim() === "" ? undefined : text;
 }
 
 function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string | undefined {

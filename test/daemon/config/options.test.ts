@@ -277,15 +277,25 @@ test("null in a config file means the default, and control characters are remove
 test.for([
 	["data-dir", NODE_OPTIONS],
 	["network-key", NODE_OPTIONS],
-	["config", NODE_OPTIONS],
-	["respond", NODE_OPTIONS],
 	["data-dir", CLUSTER_OPTIONS],
-	["dir", WORK_OPTIONS],
 ] as const)("an empty path for %s is refused by the name of its source", ([name, table]) => {
 	for (const empty of ["", " ", '""']) {
 		expect(() => readConfig(table, {}, { [environmentName(name)]: empty })).toThrow(
 			`${environmentName(name)}: must be`,
 		);
+		expect(() => readConfig(table, { [name]: empty }, {})).toThrow(`--${name}: must be`);
+	}
+});
+
+test.for([
+	["config", NODE_OPTIONS],
+	["respond", NODE_OPTIONS],
+	["dir", WORK_OPTIONS],
+	["status", WORK_OPTIONS],
+	["autoprimenet", WORK_OPTIONS],
+] as const)("an empty variable for %s counts as unset, but an empty argument is refused", ([name, table]) => {
+	for (const empty of ["", " ", '""']) {
+		expect(readConfig(table, {}, { [environmentName(name)]: empty })).toEqual(readConfig(table, {}, {}));
 		expect(() => readConfig(table, { [name]: empty }, {})).toThrow(`--${name}: must be`);
 	}
 });
