@@ -72,6 +72,8 @@ export const resultsCommand = defineCommand(
 			}
 			const folders = await findDatabaseFolders(config, node);
 			if (config.export !== null || config.mine) for (const line of folders.remarks) process.stderr.write(`${line}\n`);
+			const wantsOwn = config.mine || (config.export !== null && !config.all);
+			if (wantsOwn && folders.isOwnerUnknown) process.exitCode = 1;
 			await (config.export === null ? print(config, folders) : exportForGimps(folders, config.export, config));
 		},
 	},
@@ -166,7 +168,12 @@ async function findDatabaseFolders(
 	{ "data-dir": dataDir, port }: Config<typeof RESULTS_OPTIONS>,
 	node: number | null,
 ): Promise<NodeFolders> {
-	const asNamed = (folder: string): NodeFolders => ({ own: [folder], handedOver: [], remarks: [] });
+	const asNamed = (folder: string): NodeFolders => ({
+		own: [folder],
+		handedOver: [],
+		isOwnerUnknown: false,
+		remarks: [],
+	});
 	if (existsSync(databasePath(dataDir))) return asNamed(dataDir);
 	const { occupants, chosen } = await select({ "data-dir": dataDir, node });
 	const mayHaveDatabase = (folder: string): boolean => existsSync(databasePath(folder)) || isClosed(folder);

@@ -1,5 +1,5 @@
 // Commands go by what a folder contains: its saves, its list of work, and whose journal it has.
-import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, globSync, mkdirSync, readFileSync, writeFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { findOccupants } from "../../src/daemon/control/occupants.ts";
@@ -32,6 +32,21 @@ test("paused or stopped work shows how far its save is", async () => {
 	expect(await run(home, "status --dir .")).toContain(line);
 	await work.end("SIGTERM");
 	expect(await run(home, "status --dir .")).toContain(line);
+});
+
+test("a renamed folder without a name is one's own, and in a club it is not left out unnoticed", async () => {
+	const home = bed.folder();
+	for (const p of [9697, 9719]) {
+		await run(home, `--port ${await freePorts()} --id ${p} --from ${p} --to ${p} --nice 0 --exit-when-done`);
+	}
+	renameSync(join(home, "gimps-data/node-9697"), join(home, "gimps-data/node-laptop"));
+	expect(await run(home, "results --mine")).toContain('"exponent":9697');
+
+	writeFileSync(join(home, "gimps-data/invitation.txt"), "");
+	const inClub = start(home, "results --mine");
+	expect(await inClub.ended).toMatchObject({ code: 1 });
+	expect(inClub.stdout).toMatch(/^[^\n]*"exponent":9719[^\n]*\n$/);
+	expect(inClub.stderr).toContain("(node-laptop) do not count as yours");
 });
 
 test("an export leaves out the folder of another member, and says whose results it takes", async () => {

@@ -1,7 +1,9 @@
 // Tells the user's own node folders from those that other members have handed over. A node can run
-// only in a folder with a number, so any other was put there by hand. It counts as the user's own only
-// if its journal names the same member as one with a number. For folders with a number nothing shows
-// the owner, since one person may run nodes under several names.
+// only in a folder with a number, so any other was put there by hand. It belongs to somebody else if its
+// journal has a name that none of the user's nodes has. For folders with a number nothing shows the
+// owner, since one person may run nodes under several names.
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { memberNames } from "../../common/member-names.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -9,10 +11,13 @@ import type { Occupant } from "../../daemon/control/occupants.ts";
 import { NAME_EXPONENT, summarize } from "../../search/journal-summaries.ts";
 import { readPublicKey } from "../../storage/identity.ts";
 import { DatabaseReader } from "../../storage/reader.ts";
+import { COPY_FILE } from "../club/invitation.ts";
 
 export interface NodeFolders {
 	readonly own: readonly string[];
 	readonly handedOver: readonly string[];
+	/** Whether one of those has no name, and so may be the user's own. */
+	readonly isOwnerUnknown: boolean;
 	/** Lines that tell the user whose results count as their own, if that is not obvious. */
 	readonly remarks: readonly string[];
 }
@@ -20,8 +25,12 @@ export interface NodeFolders {
 /** `chosen` are those of `all` nodes in a data folder that a command reads. At least one becomes `own`. */
 export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[]): NodeFolders {
 	const numbered = chosen.filter(({ number }) => number !== null);
-	const isOwn = (node: Occupant): boolean =>
-		node.number !== null || numbered.length === 0 || numbered.map(memberIn).includes(memberIn(node));
+	const isOwn = (node: Occupant): boolean => {
+		if (node.number !== null || numbered.length === 0) return true;
+		if (numbered.some((each) => memberIn(each).label === memberIn(node).label)) return true;
+		// Outside a club there are no other members. In one, their results must not be reported as ours.
+		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
+	};
 	const own = chosen.filter(isOwn);
 	const handedOver = chosen.filter((node) => !own.includes(node));
 	const hasSeveral = all.length - handedOver.length > 1;
@@ -35,25 +44,27 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 	return {
 		own: own.map(({ folder }) => folder),
 		handedOver: handedOver.map(({ folder }) => folder),
+		isOwnerUnknown: handedOver.some((node) => !memberIn(node).isNamed),
 		remarks: remarks.map((line) => sanitize(line)),
 	};
 }
 
 function describe(node: Occupant): string {
-	return `${memberIn(node)} (${node.name})`;
+	return `${memberIn(node).label} (${node.name})`;
 }
 
-/** The name that the node has published, or else the start of its key. */
-function memberIn({ folder, name: folderName }: Occupant): string {
+/** `label` is the name that the node has published, or else the start of its key. */
+function memberIn({ folder, name: folderName }: Occupant): { label: string; isNamed: boolean } {
+	const unreadable = { label: folderName, isNamed: false };
 	return attempt(() => {
 		const key = readPublicKey(folder);
 		const reader = new DatabaseReader(folder);
 		try {
 			const summaries = Array.from(reader.batches({ key, from: NAME_EXPONENT, to: NAME_EXPONENT }), summarize);
 			const name = summaries.findLast((summary) => summary.name !== undefined)?.name ?? "";
-			return memberNames([{ key, name }])(key);
+			return { label: memberNames([{ key, name }])(key), isNamed: name !== "" };
 		} finally {
 			reader.close();
 		}
-	}, folderName);
+	}, unreadable);
 }

@@ -15,7 +15,7 @@ export const HUNTING_NOTES = {
 			"Rejected results":
 				"The next run sends those in `results_rejected.txt` again, unless you delete that file. A changed `--user` applies to all that the server has not accepted yet.",
 			"Whose results":
-				"With several nodes, the export says whose results count as yours. A copy such as `node-sophie` counts only if its node has the same `--name` as one of yours. Of a node's former keys, only factors and results with a proof are taken.",
+				"With several nodes, the export says whose results count as yours. A renamed folder such as `node-sophie` counts if its node has the same `--name` as one of yours, or none. In a club, such a folder without a name is left out, and the exit code is 1; export it with `--data-dir` if it is yours. Of a node's former keys, only factors and results with a proof are taken.",
 			Fields:
 				"`fft-length`, `error-code`, `errors`, `res2048` and `b2` come from the node's `runs.jsonl`. With `--all`, `computer` names the member; where it has not published its program's version, the line has that of the exporter.",
 			"Left out":
