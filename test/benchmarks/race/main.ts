@@ -19,7 +19,7 @@ import { basename, join, resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { Contender, TURN_MS } from "./contender.ts";
 import { mean, withInterval } from "./interval.ts";
-import { commandFor } from "./programs.ts";
+import { commandFor, lacksBenchmarks } from "./programs.ts";
 import { listWork, type Work } from "./work.ts";
 
 const { values: options, positionals } = parseArgs({
@@ -37,7 +37,9 @@ const { values: options, positionals } = parseArgs({
 });
 const isBusy = options["processor-time"];
 // npm runs scripts in the package's folder, and names the user's in INIT_CWD.
-const rivals = positionals.map((path) => resolve(process.env["INIT_CWD"] ?? ".", path));
+const paths = positionals.map((path) => resolve(process.env["INIT_CWD"] ?? ".", path));
+const untuned = options.untuned || isBusy ? [] : paths.filter(lacksBenchmarks);
+const rivals = paths.map((path) => (untuned.includes(path) ? `${path}:untuned` : path));
 
 /** For each program, ours first: the seconds that the whole work would take, or each stage of P-1. */
 type Round = number[][];
@@ -65,6 +67,10 @@ async function main(): Promise<void> {
 	const kinds = options.only.split(",").filter((kind) => !["cores", "workers"].includes(kind) || !isBusy);
 	const machine = `${cpus()[0]?.model.trim()}, ${availableParallelism()} cores, Node ${process.versions.node}`;
 	console.log(`${machine}${options.avx2 ? ", AVX2 only" : ""}`);
+	for (const path of untuned) {
+		const remedy = "run its Options/Benchmark with all FFT implementations and a worker on each core";
+		console.log(`${basename(path)} is untuned, since it has no gwnum.txt. To race it at its best, ${remedy}.`);
+	}
 	console.log(`Seconds of ${isBusy ? "processor" : "wall"} time for the whole work.\n`);
 	const columns = ["work", "ours", ...rivals.flatMap((path) => [basename(path), `ours : ${basename(path)}`])];
 	printRow(columns);

@@ -11,6 +11,15 @@ export interface Settings {
 	readonly tunes: boolean;
 }
 
+/** Whether this is an mprime that has never run its own benchmark. */
+export function lacksBenchmarks(path: string): boolean {
+	return statSync(path, { throwIfNoEntry: false })?.isFile() === true && !existsSync(benchmarksOf(path));
+}
+
+function benchmarksOf(mprime: string): string {
+	return join(dirname(mprime), "gwnum.txt");
+}
+
 /** Prepares the empty folder, and returns the command line. */
 export function commandFor(path: string, work: Work, folder: string, settings: Settings): string[] {
 	if (existsSync(join(path, "dist/kernels"))) {
@@ -30,18 +39,13 @@ export function commandFor(path: string, work: Work, folder: string, settings: S
 	writeFileSync(join(folder, "worktodo.txt"), sections.join(""));
 	const command = [path, "-d", `-W${folder}`];
 	if (!settings.tunes) return command;
-	copyBenchmarks(join(dirname(path), "gwnum.txt"), folder);
+	copyBenchmarks(benchmarksOf(path), folder);
 	// mprime's own large pages must be reserved by root. This gives it transparent ones, as we have.
 	return ["env", "GLIBC_TUNABLES=glibc.malloc.hugetlb=1", ...command];
 }
 
 /** mprime chooses its transforms by this file. The two settings select its results with all cores busy. */
 function copyBenchmarks(file: string, folder: string): void {
-	if (!existsSync(file)) {
-		throw new Error(
-			`${file} is missing: run mprime's Options/Benchmark with all FFT implementations and a worker on each core, or add --untuned`,
-		);
-	}
 	const cores = availableParallelism();
 	writeFileSync(join(folder, "gwnum.txt"), `BenchCores=${cores}\nBenchWorkers=${cores}\n${readFileSync(file, "utf8")}`);
 }
