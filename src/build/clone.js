@@ -25,15 +25,36 @@ export function linkNode() {
 		.filter((folder) => basename(folder) !== ".bin")
 		.join(delimiter);
 	const { version } = runtime.probe("node", { ...process.env, PATH });
-	const link = join(BIN, runtime.IS_WINDOWS ? "node.cmd" : "node");
+	const link = join(BIN, runtime.IS_WINDOWS ? "node.exe" : "node");
 	fs.mkdirSync(BIN, { recursive: true });
-	// The scripts use the shell's `exec`, so that npm's signals reach their command. cmd.exe lacks it.
-	if (runtime.IS_WINDOWS) fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
-	if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
-	else if (runtime.IS_WINDOWS) fs.writeFileSync(link, `@"%~dp0${relative(BIN, node)}" %*\r\n`);
-	else if (!fs.existsSync(link)) {
-		fs.symlinkSync(relative(fs.realpathSync(BIN), node), `${link}.${process.pid}`);
-		fs.renameSync(`${link}.${process.pid}`, link);
+	if (runtime.IS_WINDOWS) {
+		// The scripts use the shell's `exec`, so that npm's signals reach their command. cmd.exe lacks it.
+		fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
+		// Version 1.4.0 wrote this in place of node.exe.
+		runtime.remove(join(BIN, "node.cmd"));
+	}
+	try {
+		if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
+		else if (runtime.probe(link).version !== runtime.probe(node).version) createLink(link);
+	} catch (error) {
+		// Windows lets nobody replace a program that is running. The next build does it.
+		if (!runtime.IS_WINDOWS || !fs.existsSync(link)) throw error;
+	}
+}
+
+/** On Windows, only administrators may create symbolic links, and FAT has no hard ones. */
+function createLink(link) {
+	const temporary = `${link}.${process.pid}`;
+	try {
+		if (runtime.IS_WINDOWS) fs.linkSync(node, temporary);
+		else fs.symlinkSync(relative(fs.realpathSync(BIN), node), temporary);
+	} catch {
+		fs.copyFileSync(node, temporary);
+	}
+	try {
+		fs.renameSync(temporary, link);
+	} finally {
+		runtime.remove(temporary);
 	}
 }
 

@@ -3,11 +3,13 @@
 import { runProgram } from "../../bin/runtime.js";
 import { build, node } from "./clone.js";
 
-const isAssignment = process.env.npm_lifecycle_event === "assignment";
+const args = process.argv.slice(2);
+const isAssignment = args[0] === "--assignment";
+if (isAssignment) args.shift();
 const defaults = isAssignment
 	? { RESPOND: "respond.py" }
 	: { NODES: 12, SEARCHERS: 4, LINKS: 3, PRIME_TTL: 5, THROTTLE: 25 };
 for (const [name, value] of Object.entries(defaults)) {
 	if (!(`GIMPS_NODE_${name}` in process.env)) process.env[`GIMPS_NODE_${name}`] = value;
 }
-void build(isAssignment ? [] : ["--cluster-first"]).then(() => runProgram(node, ["cluster", ...process.argv.slice(2)]));
+void build(isAssignment ? [] : ["--cluster-first"]).then(() => runProgram(node, ["cluster", ...args]));

@@ -1,12 +1,23 @@
 // What npm's scripts and the standard tools do in a clone.
 import { execFileSync, spawnSync } from "node:child_process";
-import { appendFileSync, cpSync, existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import {
+	appendFileSync,
+	cpSync,
+	existsSync,
+	globSync,
+	mkdirSync,
+	readFileSync,
+	symlinkSync,
+	writeFileSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { transformSync } from "rolldown/utils";
 import { afterEach, expect, test } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
+import { attempt } from "../../../src/common/attempt.ts";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
+import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -37,6 +48,43 @@ test("after a pull, the old build keeps its version, and says that it is old", (
 	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
 	expect(run()).toMatchObject({ status: 0, stdout: `${manifest.version}\n` });
 });
+
+/** What each script prints once it works. Those for a cluster are then stopped. */
+const USER_SCRIPTS = {
+	build: /^$/,
+	page: /gossip\.html/,
+	start: /"msg":"listening"/,
+	assignment: /wrote a starter to respond\.py/,
+};
+/** These need a registry or another platform, or are the tests themselves. */
+const CHECKED_ELSEWHERE = /^(archives|docs|simulate|test|verify:.*)$/;
+
+test("the guides name no npm script that is not started here", () => {
+	const guides = globSync(["README.md", "docs/{course,hunting,running}/*.md"], { cwd: ROOT });
+	const text = guides.map((page) => readFileSync(ROOT + page, "utf8")).join();
+	const named = [...text.matchAll(/npm (?:run ([\w:-]+)|(start|test))/g)].map(([, run, short]) => (run ?? short)!);
+	expect(named.filter((name) => !(name in USER_SCRIPTS) && !CHECKED_ELSEWHERE.test(name))).toEqual([]);
+});
+
+test.for([...Object.keys(USER_SCRIPTS).map((name) => `npm run --silent ${name}`), "node --run assignment"])(
+	"%s does what the guides say",
+	async (line) => {
+		const [program, ...args] = line.split(" ") as [string, ...string[]];
+		const name = args.at(-1) as keyof typeof USER_SCRIPTS;
+		const isCluster = name === "start" || name === "assignment";
+		const options = isCluster ? ["--", "--nodes", "2", "--http", "0", "--base-port", `${await freePorts(2)}`] : [];
+		const script = bed.run([...args, ...options], { program: [program], cwd: copyClone(), tied: false });
+		if (!isCluster) expect((await script.ended).code, script.stderr).toBe(0);
+		await expect.poll(() => script.stdout + script.stderr).toMatch(USER_SCRIPTS[name]);
+		if (!isCluster) return;
+		await until("a node listens", () => script.stdout.includes('"msg":"listening"'));
+		// Unlike npm, `node --run` passes no signal on, so the cluster itself is stopped.
+		const pids = descendants(script.pid);
+		for (const pid of pids) attempt(() => process.kill(pid, "SIGTERM"), false);
+		await script.end("SIGTERM");
+		await until("no process is left", () => !pids.some(isAlive));
+	},
+);
 
 test("npm link builds", async () => {
 	const [clone, prefix] = [copyClone(), bed.folder()];

@@ -113,6 +113,16 @@ test.skipIf(skipReason !== undefined)("has declarations with which the examples 
 	expect(spawnSync(process.execPath, args, { cwd: app, encoding: "utf8" })).toMatchObject({ stdout: "", status: 0 });
 });
 
+test("asks npm for no package that would warn on Node 20", () => {
+	const { packages } = JSON.parse(readFileSync(`${ROOT}package-lock.json`, "utf8"));
+	const fetched = Object.keys(packages).filter((name) => !packages[name].dev && !packages[name].inBundle);
+	const lowestMajor = (name: string): number => Number(/\d+/.exec(packages[name].engines?.node ?? "0"));
+	expect(
+		fetched.filter((name) => lowestMajor(name) > 20),
+		"add them to bundleDependencies",
+	).toEqual([]);
+});
+
 test.skipIf(skipReason !== undefined)("has no build tools and no install script", () => {
 	expect(readdirSync(join(installedAt, "bin")).filter((name) => /setup|bundle|check|archives/.test(name))).toEqual([]);
 	const { scripts } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8"));

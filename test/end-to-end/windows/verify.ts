@@ -53,6 +53,7 @@ try {
 			verifyService(machine, machine.windowsPath(CLONE, ...PROGRAM)),
 		);
 		await runTest("two nodes with one on Linux between them complete a range", searchTogether);
+		await runTest("with Node 22, npm test and npx vitest start on a fetched Node", oldNode);
 	}
 } finally {
 	await machine.close();
@@ -104,6 +105,19 @@ async function npmTest(): Promise<string> {
 	const { status, stdout, stderr } = await machine.run([NPM, "test"], { folder: CLONE });
 	check(status === 0, stderr.slice(-8_000));
 	return /Tests +(.*)/.exec(stdout)![1]!;
+}
+
+async function oldNode(): Promise<void> {
+	const run = async (command: string): Promise<string> => {
+		const code = `require("node:child_process").execSync(${JSON.stringify(command)}, { stdio: "inherit" })`;
+		const env = { WINEPATH: "C:\\Program Files\\nodejs 22" };
+		const { status, stdout, stderr } = await machine.run(["-e", code], { folder: CLONE, env });
+		check(status === 0, `${command}: ${stderr.slice(-2_000)}`);
+		return stdout;
+	};
+	check((await run("node --version")).startsWith("v22."), "the PATH has another Node");
+	await run("npm test -- test/common");
+	check((await run("npx vitest --version")).includes(`node-v${version}`), "npx uses the old Node");
 }
 
 async function archive(): Promise<void> {
