@@ -8,6 +8,7 @@ import { types } from "node:util";
 import { Worker } from "node:worker_threads";
 import { LOAD_TIMEOUT_MS } from "./python/python-respond.ts";
 import { requireCache, type SourceFiles } from "./respond-sources.ts";
+import { startWorkClock } from "./work-clock.ts";
 
 /**
  * `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that
@@ -24,6 +25,7 @@ process.argv = workerData.argv;
 module.registerHooks({ resolve: (name, context, next) => next(workerData.aliases[name] ?? name, context) });
 const report = () => parentPort.postMessage("import ended");
 import(workerData.url).then(report, report);`;
+const POLL_INTERVAL_MS = 100;
 
 let loadCount = 0;
 
@@ -78,13 +80,18 @@ function importEnds(url: string): Promise<boolean> {
 		stdout: true,
 		stderr: true,
 	});
-	const timer = setTimeout(() => void thread.terminate(), LOAD_TIMEOUT_MS);
+	const elapsedMs = startWorkClock(() => process.cpuUsage());
+	let remainingMs = LOAD_TIMEOUT_MS;
+	const timer = setInterval(() => {
+		remainingMs -= elapsedMs();
+		if (remainingMs <= 0) void thread.terminate();
+	}, POLL_INTERVAL_MS);
 	return new Promise<boolean>((resolve, reject) => {
 		// Under `node --watch`, Node sends messages of its own.
 		thread.on("message", (message) => message === "import ended" && resolve(true));
 		thread.on("error", reject).on("exit", () => resolve(false));
 	}).finally(() => {
-		clearTimeout(timer);
+		clearInterval(timer);
 		void thread.terminate();
 	});
 }

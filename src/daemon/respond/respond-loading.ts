@@ -1,5 +1,5 @@
 // Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
-// loading is given up after LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
+// loading is given up after LOAD_TIMEOUT_MS of work. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -14,6 +14,7 @@ import { startInterpreter } from "./interpreter.ts";
 import { importAfresh } from "./respond-import.ts";
 import { Mounts } from "./respond-mounts.ts";
 import type { SourceFiles } from "./respond-sources.ts";
+import { MAX_SLOWDOWN } from "./work-clock.ts";
 
 /** `emptyFunctions` names the functions of a Python file that are not written yet. */
 export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
@@ -44,7 +45,7 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 		onImport: (module: string) => sources.add(join(dirname(path), module)),
 	};
 	const load = () => interpreter.load(decodeSource(readFileSync(path)), basename(path), folder);
-	return terminateAfter(LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
+	return terminateAfter(MAX_SLOWDOWN * LOAD_TIMEOUT_MS + PYTHON_GRACE_MS, load);
 }
 
 /**
@@ -101,5 +102,7 @@ async function createPython(): Promise<Interpreter> {
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => void process.stderr.write(`${line}\n`);
 	const interpreter = await startInterpreter(print);
-	return Object.assign(new Python(interpreter, { now: Date.now, print }), { mounts: new Mounts(interpreter.FS) });
+	// During a call the node's peers wait, and they do so in real time.
+	const timing = { now: Date.now, readUsage: () => process.threadCpuUsage(), callClock: "real" } as const;
+	return Object.assign(new Python(interpreter, { ...timing, print }), { mounts: new Mounts(interpreter.FS) });
 }

@@ -5,7 +5,7 @@
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../../../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../../protocol/respond.ts";
-import { TimeLimit } from "./time-limit.ts";
+import { type Clock, TimeLimit, type TimeLimitDependencies } from "./time-limit.ts";
 
 /** What is used of Pyodide's interface. */
 export interface Pyodide {
@@ -24,13 +24,11 @@ export function takeSnapshot(interpreter: Pyodide): Uint8Array<ArrayBuffer> {
 	return interpreter.makeMemorySnapshot();
 }
 
-interface Dependencies {
-	/** Unix time in milliseconds. */
-	readonly now: () => number;
+interface Dependencies extends TimeLimitDependencies {
 	/** Gets each line that the user's code prints. */
 	readonly print: (line: string) => void;
-	/** Called often while Python runs, until its time is up. */
-	readonly onBusy?: () => void;
+	/** What limits a call. Loading is always limited by processor time. The default is the same. */
+	readonly callClock?: Clock;
 	readonly onWrongValue?: (value: WrongValue) => void;
 }
 
@@ -163,7 +161,7 @@ export class Python {
 		const call = (name: string, state: State, message: Message | null) => {
 			this.#random = state.random;
 			const request = JSON.stringify({ name, state: stateForPython(state, message), message });
-			const answer = this.#run(this.timeoutMs, () => nodeOf(state).call(request));
+			const answer = this.#run(this.timeoutMs, () => nodeOf(state).call(request), this.#dependencies.callClock);
 			const effects = this.#read(answer, file) as Effects;
 			const { primes } = nodeOf(state);
 			if (message?.msg_type === "PRIME") storePrime(primes, message);
@@ -216,10 +214,10 @@ export class Python {
 		return { program: latest.program, ...definitions };
 	}
 
-	#run<Result>(timeoutMs: number, run: () => Result): Result {
+	#run<Result>(timeoutMs: number, run: () => Result, clock: Clock = "processor"): Result {
 		if (this.#isRunning) throw new Error("Python has stopped; it starts again when the file is changed");
 		this.#isRunning = true;
-		this.#timeLimit.start(timeoutMs);
+		this.#timeLimit.start(timeoutMs, clock);
 		// No `finally`: the Python side catches every exception, so one that arrives here is a crash.
 		const result = run();
 		this.#isRunning = false;

@@ -1,47 +1,66 @@
 // Interrupts Python when its time is up, without a second thread. Pyodide polls element 0 of an
 // "interrupt buffer" for a signal number. That is meant to be shared memory, which a page that is
 // opened from disk cannot have, so here the element is a getter that reads the clock.
+import { type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;
 /**
- * A longer gap between two reads counts as this much: the process was probably suspended, or
- * starved by others.
+ * Where real time counts, a longer gap between two reads counts as this much: the process was
+ * probably suspended, or starved by others.
  */
 const MAX_COUNTED_GAP_MS = 50;
+/** Reading the processor time takes a system call, and Python polls many times in a millisecond. */
+const WORK_CLOCK_INTERVAL_MS = 10;
 /** The signal is repeated, since the user's code may catch the exception. */
 const REPEAT_AFTER_MS = 60;
 
-interface Dependencies {
+export interface TimeLimitDependencies {
+	/** Unix time in milliseconds. */
 	readonly now: () => number;
+	/** Called often while Python runs, until its time is up. */
 	readonly onBusy?: () => void;
+	/** The processor time of this thread, if the platform tells it. */
+	readonly readUsage?: ReadUsage | undefined;
 }
+
+/** Without `readUsage`, "processor" falls back on real time. */
+export type Clock = "processor" | "real";
 
 export class TimeLimit {
 	readonly interruptBuffer = Object.defineProperty({}, 0, { get: () => this.#poll(), set: () => {} }) as Int32Array;
-	readonly #dependencies: Dependencies;
+	readonly #dependencies: TimeLimitDependencies;
+	#workClock: (() => number) | undefined;
 	#remainingMs = Infinity;
 	#isOver = false;
 	#readAt = 0;
 
-	constructor(dependencies: Dependencies) {
+	constructor(dependencies: TimeLimitDependencies) {
 		this.#dependencies = dependencies;
 	}
 
-	start(timeoutMs: number): void {
+	start(timeoutMs: number, clock: Clock): void {
+		const { now, readUsage } = this.#dependencies;
+		this.#workClock = clock === "processor" && readUsage !== undefined ? startWorkClock(readUsage, now) : undefined;
 		this.#remainingMs = timeoutMs;
 		this.#isOver = false;
-		this.#readAt = this.#dependencies.now();
+		this.#readAt = now();
 	}
 
 	/** Returns the number of a signal, or 0 for none. */
 	#poll(): number {
-		const now = this.#dependencies.now();
-		this.#remainingMs -= Math.min(Math.max(0, now - this.#readAt), MAX_COUNTED_GAP_MS);
-		this.#readAt = now;
+		this.#remainingMs -= this.#elapsedMs();
 		if (!this.#isOver) this.#dependencies.onBusy?.();
 		if (this.#remainingMs > 0) return 0;
 		this.#remainingMs = REPEAT_AFTER_MS;
 		this.#isOver = true;
 		return SIGINT;
+	}
+
+	#elapsedMs(): number {
+		const now = this.#dependencies.now();
+		const gapMs = Math.abs(now - this.#readAt);
+		if (this.#workClock !== undefined && gapMs < WORK_CLOCK_INTERVAL_MS) return 0;
+		this.#readAt = now;
+		return this.#workClock?.() ?? Math.min(gapMs, MAX_COUNTED_GAP_MS);
 	}
 }

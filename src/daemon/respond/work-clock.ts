@@ -1,0 +1,27 @@
+// Measures the time that counts against the limits of a user's code. That is processor time, so
+// that a busy machine does not make a function look endless.
+
+/** Code that waits uses no processor time. It is stopped after this many times its limit. */
+export const MAX_SLOWDOWN = 10;
+/** A longer gap between two readings suggests that the machine was suspended. */
+const MAX_GAP_MS = 1_000;
+
+/** What process.cpuUsage() returns, in microseconds. */
+export type ReadUsage = () => { readonly user: number; readonly system: number };
+
+/** Returns a function that tells how many milliseconds count since it was last called. */
+export function startWorkClock(readUsage: ReadUsage, now = (): number => performance.now()): () => number {
+	const read = () => {
+		const { user, system } = readUsage();
+		return { processorMs: (user + system) / 1_000, realMs: now() };
+	};
+	let latest = read();
+	return () => {
+		const before = latest;
+		latest = read();
+		const realMs = Math.max(0, latest.realMs - before.realMs);
+		// Several threads together may use more than the real time.
+		const processorMs = Math.min(latest.processorMs - before.processorMs, realMs);
+		return Math.max(processorMs, Math.min(realMs, MAX_GAP_MS) / MAX_SLOWDOWN);
+	};
+}
