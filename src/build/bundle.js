@@ -39,6 +39,7 @@ const SPLITTING = {
 		],
 	},
 	"engine/process/compute-main.ts": true,
+	"teaching/grading/grading-thread.ts": true,
 	[LIBRARY[0]]: true,
 };
 /**
@@ -46,7 +47,7 @@ const SPLITTING = {
  * milliseconds to find the files of a small package.
  */
 const BUNDLED_PACKAGES = [
-	"@zip.js/zip.js/lib/zip-core-custom.js",
+	"@zip.js/zip.js/lib/zip-core-native.js",
 	"ansi-escapes",
 	"eventsource-parser",
 	"postal-mime",

@@ -1,114 +1,195 @@
 // `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the
-// exercise's page. The exit code is 0 if all of them are finished, and 1 otherwise.
-import { statSync } from "node:fs";
+// exercise's page. The exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
+// it still reports the students who have been graded.
+import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { availableParallelism, totalmem } from "node:os";
+import { basename, join } from "node:path";
 import stringWidth from "string-width";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
-import { CommandError } from "../platform/shutdown.ts";
-import { isFinished, REQUIRED_RULES } from "../teaching/exercise/rules.ts";
+import { explainFileError } from "../platform/file-error.ts";
+import { CommandError, INTERRUPTED_EXIT_CODE, untilInterrupted } from "../platform/shutdown.ts";
+import { isFinished } from "../teaching/exercise/rules.ts";
 import { readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
-import { BONUS_COUNT, countHeld, formatReportsAsCsv, remarkOf, type Report } from "../teaching/grading/report.ts";
-import { type ClassWork, describeClass } from "../teaching/grading/download.ts";
+import { type ClassWork, describeClass, DownloadError, refuseUnknownFile } from "../teaching/grading/download.ts";
+import { feedbackFiles, feedbackText } from "../teaching/grading/feedback-text.ts";
+import { withoutExtension } from "../teaching/grading/file-names.ts";
 import { isZip } from "../teaching/grading/file-source.ts";
-import type { Layout } from "../teaching/grading/layouts.ts";
-import { GradingError } from "../teaching/grading/supervise.ts";
+import { countOutcomes, type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
 import { Grader } from "../teaching/grading/grader.ts";
+import type { Layout } from "../teaching/grading/layouts.ts";
+import { countHeld, formatRowsAsCsv, remarkOf, type Report, type Row, scoreCells } from "../teaching/grading/report.ts";
+import type { Work } from "../teaching/grading/student-work.ts";
+import type { Submission, Unreadable } from "../teaching/grading/submissions.ts";
+import { GradingError } from "../teaching/grading/supervise.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
 import { adviceLines, ruleLines } from "./terminal/report-lines.ts";
 import { pad } from "./terminal/screen.ts";
 import type { Paint } from "./terminal/style.ts";
 
-const NO_SANDBOX =
-	"This command is no sandbox: the files run with your rights. Grade other people's files in the page: gimps-node page gossip.html, then open gossip.html#grade";
-
-export async function judgeFiles(
-	paths: readonly string[],
-	format: "text" | "csv" | "json",
-	layout: Layout,
-	paint: Paint,
-): Promise<void> {
-	const found = await readAll(paths, layout);
-	const { submissions, studentCount: students, notes } = found;
-	process.stderr.write(`${NO_SANDBOX}\n`);
-	for (const line of describeClass(found)) process.stderr.write(`${sanitize(line)}\n`);
-	const isDetailed = format === "text" && submissions.length === 1;
-	const showsProgress = process.stderr.isTTY && submissions.length > 1;
-	const grader = new Grader();
-	const reports: Report[] = [];
-	try {
-		for (const submission of submissions) {
-			if (showsProgress) process.stderr.write(`\r${reports.length} of ${submissions.length} `);
-			const report = await grader.grade(submission);
-			reports.push(isDetailed ? await grader.withHints(submission, report) : report);
-		}
-	} catch (error) {
-		throw error instanceof GradingError ? new CommandError(error.message) : error;
-	} finally {
-		if (showsProgress) process.stderr.write("\r\u001B[K");
-		await grader.close();
-	}
-	const passed = reports.every(({ statuses }) => isFinished(statuses));
-	if (format === "csv") process.stdout.write(formatReportsAsCsv(reports));
-	else if (format === "json") {
-		process.stdout.write(`${JSON.stringify({ passed, files: reports.map(toJson), students, notes })}\n`);
-	} else {
-		const [first] = reports as [Report];
-		const lines = isDetailed
-			? [...ruleLines(first, paint), "", ...adviceLines(first, paint, Infinity)]
-			: tableOf(reports, paint);
-		if (isDetailed && first.notice) lines.push("", sanitize(first.notice));
-		process.stdout.write(`${lines.join("\n")}\n`);
-	}
-	process.exitCode = passed ? 0 : 1;
+interface Options {
+	readonly format: "text" | "csv" | "json";
+	readonly layout: Layout;
+	/** The folder that gets a text for each student. */
+	readonly feedback: string | undefined;
 }
 
+const NO_SANDBOX =
+	"This command is no sandbox: the files run with your rights. Grade other people's files in the page: gimps-node page gossip.html, then open gossip.html#grade";
+/** What one grader needs for a submission that uses all the memory that it may. */
+const GRADER_BYTES = 900 * 2 ** 20;
+
+export async function judgeFiles(paths: readonly string[], options: Options, paint: Paint): Promise<void> {
+	const { format, layout, feedback } = options;
+	const found = await readAll(paths, layout);
+	if (feedback !== undefined) prepareFolder(feedback);
+	for (const line of [NO_SANDBOX, ...describeClass(found)]) process.stderr.write(`${sanitize(line)}\n`);
+	const isDetailed = format === "text" && found.works.length === 1;
+	await untilInterrupted(async (signal) => {
+		const rows = await gradeAll(found.works, isDetailed, signal);
+		const passed = rows.every(({ statuses }) => isFinished(statuses));
+		if (format === "csv") process.stdout.write(formatRowsAsCsv(rows));
+		else if (format === "json") {
+			const { studentCount: students, notes } = found;
+			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
+		} else process.stdout.write(`${(isDetailed ? detailsOf(rows[0]!, paint) : tableOf(rows, paint)).join("\n")}\n`);
+		if (feedback !== undefined) writeFeedback(feedback, rows);
+		process.exitCode = passed ? 0 : 1;
+		if (!signal.aborted) return;
+		process.stderr.write('Stopped. The rows of the remaining students say "Not graded".\n');
+		process.exitCode = INTERRUPTED_EXIT_CODE;
+	});
+}
+
+/** Among several paths, one that cannot be read may be a student's, and so costs only its own row. */
 async function readAll(paths: readonly string[], layout: Layout): Promise<ClassWork> {
 	const all: ClassWork[] = [];
+	const errors: DownloadError[] = [];
 	for (const path of paths) {
-		const stats = statSync(path, { throwIfNoEntry: false });
-		if (stats === undefined) {
-			throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
+		try {
+			all.push(await readPath(path, layout));
+		} catch (error) {
+			if (!(error instanceof DownloadError)) throw error;
+			errors.push(error);
+			all.push(classOf({ file: error.path, reason: `It was not read: ${error.problem}.` }));
 		}
-		if (stats.isDirectory() || isZip(path)) all.push(await readDownload(path, layout));
-		else all.push({ studentCount: 1, submissions: [await readSubmissionFile(path)], notes: [] });
 	}
+	if (errors.length === paths.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
 	const studentCount = all.reduce((sum, each) => sum + each.studentCount, 0);
 	if (studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} has no files: give a folder with .py, .ts or .js files`);
 	}
-	return {
-		studentCount,
-		submissions: all.flatMap((each) => each.submissions),
-		notes: all.flatMap((each) => each.notes),
-	};
+	return { studentCount, works: all.flatMap((each) => each.works), notes: all.flatMap((each) => each.notes) };
 }
 
-function toJson(report: Report): object {
-	const { file, statuses, isError, title, line, details } = report;
-	const { required, bonus } = countHeld(report);
+async function readPath(path: string, layout: Layout): Promise<ClassWork> {
+	const stats = statSync(path, { throwIfNoEntry: false });
+	if (stats === undefined) {
+		throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
+	}
+	if (stats.isDirectory() || isZip(path)) return readDownload(path, layout);
+	refuseUnknownFile(path);
+	return classOf(await readSubmissionFile(path));
+}
+
+/** A class of one student, who has handed in this. */
+function classOf(submission: Submission | Unreadable): ClassWork {
+	const name = basename(submission.file);
+	const solutions = [{ submission, name, isMeant: true }];
+	const work = { student: withoutExtension(name), solutions, passedOver: [], problems: [] };
+	return { studentCount: 1, works: [work], notes: [] };
+}
+
+async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: AbortSignal): Promise<Row[]> {
+	const graders = Array.from({ length: countGraders() }, () => new Grader());
+	const gradeBy =
+		(grader: Grader): Grade =>
+		async (submission) => {
+			const report = await grader.grade(submission);
+			return wantsHints ? grader.withHints(submission, report) : report;
+		};
+	const showsProgress = process.stderr.isTTY && works.length > 1;
+	const onProgress = (rows: readonly Row[]): void => {
+		if (showsProgress) process.stderr.write(`\rGrading: ${rows.length} of ${works.length} `);
+	};
+	try {
+		onProgress([]);
+		return await gradeClass(works, { graders: graders.map(gradeBy), signal, onProgress });
+	} catch (error) {
+		throw error instanceof GradingError ? new CommandError(error.message) : error;
+	} finally {
+		if (showsProgress) process.stderr.write("\r\u001B[K");
+		await Promise.all(graders.map((grader) => grader.close()));
+	}
+}
+
+/** One for each core, as far as the memory of this machine or container allows. */
+function countGraders(): number {
+	const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
+	return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / GRADER_BYTES)));
+}
+
+/** Checked before the grading, which may take minutes. The lecturer may have edited earlier texts. */
+function prepareFolder(folder: string): void {
+	let names: string[];
+	try {
+		mkdirSync(folder, { recursive: true });
+		names = readdirSync(folder);
+	} catch (error) {
+		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
+	}
+	if (names.length > 0) throw new UsageError(`--feedback: ${folder} is not empty: give a new folder`);
+}
+
+function writeFeedback(folder: string, rows: readonly Row[]): void {
+	try {
+		for (const [name, text] of feedbackFiles(rows)) writeFileSync(join(folder, name), text);
+	} catch (error) {
+		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
+	}
+	process.stderr.write(`Wrote a text for each student to ${folder}.\n`);
+}
+
+function toJson(row: Row): object {
+	const { statuses, isError, title, line, details, student, others } = row;
 	return {
-		file,
-		finished: isFinished(statuses),
-		rules_held: required,
-		bonus_held: bonus,
+		...scoreToJson(row),
 		rules: statuses,
 		error: isError ? { message: title, line } : null,
-		remark: remarkOf(report),
+		remark: remarkOf(row),
 		details,
+		student,
+		other_solutions: others.map(scoreToJson),
+		feedback: feedbackText(row),
 	};
 }
 
-function tableOf(reports: readonly Report[], paint: Paint): string[] {
-	const fileColumns = Math.max(4, ...reports.map(({ file }) => stringWidth(sanitize(file))));
-	const rows = reports.map((report) => {
-		const { required, bonus } = countHeld(report);
-		const verdict = isFinished(report.statuses) ? paint.green("yes     ") : paint.tone.error("no      ");
-		const counts = [`${required} of ${REQUIRED_RULES.length}`, `${bonus} of ${BONUS_COUNT}`];
-		return [pad(sanitize(report.file), fileColumns), verdict, ...counts, sanitize(remarkOf(report))]
-			.join("  ")
-			.trimEnd();
+function scoreToJson(report: Report): object {
+	const { required, bonus } = countHeld(report);
+	return {
+		file: report.file,
+		finished: isFinished(report.statuses),
+		rules_held: required,
+		bonus_held: bonus,
+		not_graded: report.isGraded ? null : report.title,
+	};
+}
+
+function detailsOf(row: Row, paint: Paint): string[] {
+	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, Infinity)];
+	return row.notice === "" ? lines : [...lines, "", sanitize(row.notice)];
+}
+
+function tableOf(rows: readonly Row[], paint: Paint): string[] {
+	const fileColumns = Math.max(4, ...rows.map(({ file }) => stringWidth(sanitize(file))));
+	const lines = rows.map((row) => {
+		const [finished, rules, bonus] = scoreCells(row);
+		const colour = isFinished(row.statuses) ? paint.green : paint.tone.error;
+		const cells = [pad(sanitize(row.file), fileColumns), colour(pad(finished, 8)), pad(rules, 6), pad(bonus, 6)];
+		return [...cells, sanitize(remarkOf(row))].join("  ").trimEnd();
 	});
-	const finished = reports.filter(({ statuses }) => isFinished(statuses)).length;
+	const { finished, notGraded } = countOutcomes(rows);
 	const head = paint.bold(`${pad("file", fileColumns)}  finished  rules   bonus   remark`);
-	return [head, ...rows, "", `${finished} of ${reports.length} finished`];
+	const total = `${finished} of ${rows.length} finished`;
+	return [head, ...lines, "", notGraded === 0 ? total : `${total}, ${notGraded} not graded`];
 }

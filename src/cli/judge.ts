@@ -6,7 +6,7 @@ import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../daemon/config/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
 import { optionGroup, parseOption, UsageError } from "../daemon/config/reading.ts";
-import { integer, oneOf } from "../daemon/config/values.ts";
+import { integer, oneOf, path } from "../daemon/config/values.ts";
 import { type Layout, LAYOUTS } from "../teaching/grading/layouts.ts";
 import {
 	CHECK_IDS,
@@ -94,6 +94,12 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 				describe: "Python, TypeScript or JavaScript files, or folders or zip archives of them",
 			})
 			.option("csv", switchOption("with files: print the report as CSV"))
+			.option("feedback", {
+				type: "string",
+				requiresArg: true,
+				describe: "with files: write a text for each student to this new folder",
+				coerce: (text: unknown) => parseOption(path, { source: "--feedback", text: String(text) }),
+			})
 			.option("layout", {
 				type: "string",
 				requiresArg: true,
@@ -130,13 +136,14 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			if (argv.csv && argv.json) throw new UsageError("judge: give either --csv or --json");
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
-			return judgeFiles(files, format, argv.layout ?? "auto", paint);
+			return judgeFiles(files, { format, layout: argv.layout ?? "auto", feedback: argv.feedback }, paint);
 		}
 		if (command.length === 0) {
 			throw new UsageError(`judge: give a file with a function respond, or ${NODE_COMMAND_HINT}`);
 		}
 		if (argv.csv) throw new UsageError("judge: --csv is for files; for a whole program there is --json");
 		if (argv.layout !== undefined) throw new UsageError("judge: --layout is for files: leave it out");
+		if (argv.feedback !== undefined) throw new UsageError("judge: --feedback is for files: leave it out");
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();

@@ -14,7 +14,7 @@ export class CommandError extends Error {
 	override readonly name = "CommandError";
 }
 
-const INTERRUPTED_EXIT_CODE = 130;
+export const INTERRUPTED_EXIT_CODE = 130;
 /**
  * Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C.
  */

@@ -9,7 +9,7 @@ import type { Browser } from "playwright-core";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
-import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder } from "../teaching/grading/handed-in.ts";
+import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../teaching/grading/handed-in.ts";
 import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
 
 describe.skipIf(noBrowser !== null)("grading in the page", () => {
@@ -29,7 +29,7 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
 		page.setDefaultTimeout(280_000);
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
-		await page.getByLabel("A folder").setInputFiles(submissions);
+		await page.getByLabel("Choose a folder").setInputFiles(submissions);
 		await page.locator("a[download], [role=alert]").waitFor();
 		expect(await page.getByRole("alert").allTextContents()).toEqual([]);
 		expect(await page.getByText(/^Found \d+ students\.$/).count()).toBe(1);
@@ -44,6 +44,29 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const command = bed.run(["judge", "--csv", submissions]);
 		await command.ended;
 		expect(await gradeInPage(submissions)).toBe(command.stdout.replaceAll(`${folder}/`, ""));
+	});
+
+	test("gives the same texts as the command, and refuses a damaged download", async () => {
+		const wrong = solutionOf("js").replace("message.ttl - 1", "message.ttl");
+		const files = { "ann.js": wrong, "bob.js": solutionOf("js") };
+		const downloads = writeFolder(bed.folder(), { "class.zip": await zipOf(files), "damaged.zip": "PK" });
+		const page = await browser.newPage();
+		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+		await page.getByLabel("Choose a zip").setInputFiles(join(downloads, "damaged.zip"));
+		expect(await page.getByRole("alert").textContent()).toContain("damaged.zip cannot be read");
+
+		await page.getByLabel("Choose a zip").setInputFiles(join(downloads, "class.zip"));
+		const [download] = await Promise.all([
+			page.waitForEvent("download"),
+			page.getByRole("button", { name: "Download a text" }).click(),
+		]);
+		await bed.run(["judge", "--feedback", join(downloads, "texts"), join(downloads, "class.zip")]).ended;
+		const saved = readFileSync(await download.path(), "utf8");
+		for (const name of ["ann-feedback.txt", "bob-feedback.txt"]) {
+			// The page's zip is not compressed.
+			expect(saved).toContain(readFileSync(join(downloads, "texts", name), "utf8"));
+		}
+		expect(await page.getByRole("rowheader").allTextContents()).toEqual(["ann", "bob"]);
 	});
 
 	test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
@@ -96,7 +119,7 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const devTools = await page.context().newCDPSession(page);
 		const text = async (): Promise<unknown> =>
 			(await devTools.send("Runtime.evaluate", { expression: "document.body.innerText" })).result.value;
-		await page.getByLabel("A folder").setInputFiles(submissions);
-		await expect.poll(text, { timeout: 280_000, interval: 500 }).toContain("1 of 2 submissions finished");
+		await page.getByLabel("Choose a folder").setInputFiles(submissions);
+		await expect.poll(text, { timeout: 280_000, interval: 500 }).toContain("hold in 1 of 2 submissions");
 	});
 });

@@ -1,6 +1,7 @@
 // Renders the report on a student's file for the terminal: for `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
 import { ALL_RULES, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
+import { labelOf } from "../../teaching/grading/feedback-text.ts";
 import { headingOf, type Report, verdictOf } from "../../teaching/grading/report.ts";
 import type { Paint } from "./style.ts";
 
@@ -14,12 +15,11 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 		waits: paint.dim("--  "),
 		absent: "",
 	};
-	const lines = ALL_RULES.flatMap((rule, index) => {
+	const lines = ALL_RULES.flatMap((rule) => {
 		const status = report.statuses[rule.id];
-		const label = REQUIRED_RULES.includes(rule) ? `${index + 1}.` : "Bonus:";
-		return status === "absent" ? [] : `  ${marks[status]} ${label} ${rule.text}`;
+		return status === "absent" ? [] : `  ${marks[status]} ${labelOf(rule)} ${rule.text}`;
 	});
-	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...lines];
+	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...(report.isGraded ? lines : [])];
 }
 
 /** The same in one line, as in "respond.py: 2 of 8 rules hold  1 ok  2 ok  3 no ...". */

@@ -2,9 +2,9 @@
 // randomness are those of the node that calls it, so that every run is reproducible, and what it
 // prints is collected.
 import { type Folder, type Pyodide, Python } from "../../daemon/respond/python/python-respond.ts";
+import type { TimeLimitDependencies } from "../../daemon/respond/python/time-limit.ts";
 import type { Helpers } from "../../daemon/respond/link.ts";
 import { loadWithBlanks } from "./blanks.ts";
-import { loadJavaScript } from "./load-javascript.ts";
 import {
 	type LoadedFunction,
 	noteWrongValue,
@@ -19,19 +19,22 @@ export type Runtime =
 	| { readonly language: "js"; readonly helpers?: Helpers }
 	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder | undefined };
 
-/** `onBusy` is called often while Python runs, until its time is up. */
-export function createPython(interpreter: Pyodide, onBusy = (): void => {}): Python {
-	return new Python(interpreter, { now: Date.now, print, onBusy, onWrongValue: noteWrongValue });
+export function createPython(
+	interpreter: Pyodide,
+	timing: Pick<TimeLimitDependencies, "onBusy" | "readUsage">,
+): Python {
+	return new Python(interpreter, { now: Date.now, print, onWrongValue: noteWrongValue, ...timing });
 }
 
 /** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. */
 export async function loadCode(code: string, runtime: Runtime): Promise<LoadedFunction> {
 	takePrinted();
 	takeWrongValues();
-	const respond = await loadWithBlanks({ code, language: runtime.language }, (text) =>
-		runtime.language === "js"
-			? loadJavaScript(text, runtime.helpers)
-			: runtime.python.load(text, PYTHON_FILE, runtime.folder),
-	);
+	const respond = await loadWithBlanks({ code, language: runtime.language }, async (text) => {
+		if (runtime.language === "py") return runtime.python.load(text, PYTHON_FILE, runtime.folder);
+		// The TypeScript compiler is large, and each graded Python file would have to load it again.
+		const { loadJavaScript } = await import("./load-javascript.ts");
+		return loadJavaScript(text, runtime.helpers);
+	});
 	return { respond, takePrinted, takeWrongValues };
 }

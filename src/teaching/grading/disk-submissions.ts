@@ -1,19 +1,12 @@
 // Reads submissions (submissions.ts) and classes (download.ts) from this machine's files.
 import { isUtf8 } from "node:buffer";
-import {
-	accessSync,
-	constants,
-	openAsBlob,
-	type PathLike,
-	readdirSync,
-	readFileSync,
-	realpathSync,
-	statSync,
-} from "node:fs";
+import { type PathLike, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import type { Bytes } from "./archive-bytes.ts";
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
-import { type ClassWork, readClass } from "./download.ts";
+import { type ClassWork, describeCodePage, readClass } from "./download.ts";
 import type { Layout } from "./layouts.ts";
 import { readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
@@ -22,7 +15,7 @@ export function readSubmissionFile(file: string): Promise<Submission | Unreadabl
 }
 
 /** Reads a folder or a zip archive. The names of the submissions begin with its path. */
-export function readDownload(download: string, layout: Layout): Promise<ClassWork> {
+export async function readDownload(download: string, layout: Layout): Promise<ClassWork> {
 	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
@@ -40,14 +33,23 @@ export function readDownload(download: string, layout: Layout): Promise<ClassWor
 		});
 	};
 	const read = (path: string) => readSource(rawPaths.get(path) ?? path);
-	return readClass(root, { list, read, open: (path) => openArchive(rawPaths.get(path) ?? path) }, layout);
+	const found = await readClass(root, { list, read, open: (path) => openBytes(rawPaths.get(path) ?? path) }, layout);
+	return rawPaths.size === 0 ? found : { ...found, notes: [...found.notes, describeCodePage([root || "./"])] };
 }
 
-async function openArchive(path: PathLike): Promise<Blob> {
-	if (!statSync(path).isFile()) throw new Error("it is not a regular file");
-	// A Blob would not say why it cannot be read.
-	accessSync(path, constants.R_OK);
-	return openAsBlob(path);
+/** openAsBlob() would not do: on Node 24 it gives a wrong size to a file above 4 GiB. */
+async function openBytes(path: PathLike): Promise<Bytes> {
+	const stats = statSync(path);
+	if (!stats.isFile()) throw new Error("it is not a regular file");
+	const read = async (offset: number, length: number): Promise<Uint8Array> => {
+		const file = await open(path);
+		const data = new Uint8Array(Math.max(0, Math.min(length, stats.size - offset)));
+		const { bytesRead } = await file.read(data, 0, data.length, offset).finally(() => file.close());
+		return data.subarray(0, bytesRead);
+	};
+	// A file without the right to read it must not be called damaged.
+	await read(0, 1);
+	return { size: stats.size, read };
 }
 
 /** A lecturer's link may lead to any folder. A student's must not lead to other people's work, or in a circle. */

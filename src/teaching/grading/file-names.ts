@@ -13,6 +13,8 @@ const PATTERNS = {
 };
 export type Platform = keyof typeof PATTERNS;
 export const PLATFORMS = Object.keys(PATTERNS) as readonly Platform[];
+/** The parts of a `name` that are not the person's: Moodle's id, and Blackboard's assignment. */
+const AROUND_PERSON: Partial<Record<Platform, RegExp>> = { Moodle: /_\d+$/, Blackboard: /^.*_/s };
 
 const BACKUP_WORDS = "old|backup|bak|copy|draft|orig|original|starter|template|examples?|tests?|spec|dist|build";
 /** Words that describe a piece of work, and so do not tell whose it is. */
@@ -37,7 +39,17 @@ export function parsePlatformName(text: string, platforms: readonly Platform[]) 
 	if (platform === undefined) return undefined;
 	const { alias = "", name = alias, id = "", original = "", ...numbers } = PATTERNS[platform].exec(text)!.groups!;
 	const attempt = Number(numbers["attempt"]?.replaceAll("-", "") ?? 0);
-	return { platform, name, id, student: `${name}_${id}`, original, attempt, upload: Number(numbers["upload"] ?? 0) };
+	const upload = Number(numbers["upload"] ?? 0);
+	const person = name.replace(AROUND_PERSON[platform] ?? "", "") || text;
+	return { platform, name, id, student: `${name}_${id}`, person, original, attempt, upload };
+}
+
+export function withoutExtension(name: string): string {
+	return name.replace(/(?<=.)(\.tar)?\.\w+(\.txt)?$/i, "");
+}
+
+export function isDocument(name: string): boolean {
+	return /\.(pdf|docx?|odt|md|txt|png|jpe?g)$/i.test(name);
 }
 
 /** The words that may name a person: "ann" for "Ann_report.pdf", and "" for "final report/". */

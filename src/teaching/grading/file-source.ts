@@ -1,4 +1,5 @@
 // How grading reaches the disk, or the files that a browser was given.
+import type { Bytes } from "./archive-bytes.ts";
 
 /** What tools and archives leave in a folder. */
 const CLUTTER =
@@ -10,7 +11,7 @@ export interface FileSource {
 	readonly list: (folder: string) => readonly string[];
 	readonly read: (path: string) => Promise<Uint8Array | null>;
 	/** For an archive, which may be too large to read at once. */
-	readonly open: (path: string) => Promise<Blob>;
+	readonly open: (path: string) => Promise<Bytes>;
 }
 
 /** The names in each folder that these paths lead through. */
@@ -32,6 +33,17 @@ export function folderOf(path: string): string {
 
 export function isZip(path: string): boolean {
 	return /\.zip$/i.test(path);
+}
+
+export const NOT_A_ZIP = "the archive is not a zip; unpack it, and grade again";
+
+export function isOtherArchive(path: string): boolean {
+	return /\.(tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path);
+}
+
+/** Gradescope's list of who has handed in which folder. */
+export function isRoster(path: string): boolean {
+	return /(^|\/)submission_metadata\.yml$/.test(path);
 }
 
 export function isClutter(name: string): boolean {

@@ -6,7 +6,7 @@ import { starterOf } from "../exercise/functions.ts";
 import type { Code, Language } from "../exercise/languages.ts";
 import type { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isTestFile, parsePlatformName, PLATFORMS } from "./file-names.ts";
-import { folderOf, isClutter, isZip } from "./file-source.ts";
+import { folderOf, isClutter, isOtherArchive, isZip, NOT_A_ZIP } from "./file-source.ts";
 import { MAX_DEPTH } from "./limits.ts";
 import { isSkeleton, REPOSITORIES, type Repository } from "./repositories.ts";
 import { languageOf, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
@@ -39,7 +39,6 @@ const UNNAMED_RESPOND = [
 	/\bmsg_type\b/,
 	/["']hear["']/,
 ];
-const OTHER_ARCHIVE = /\.(tar|t?gz|bz2|xz|7z|rar)$/i;
 
 export async function readTree(path: string, files: FilesWithArchives): Promise<Entry> {
 	const root = await inspectAll(await listFolder({ name: "", path }, files, 0), files.read);
@@ -149,7 +148,7 @@ function isUnpacked(archive: Entry, codes: ReadonlyMap<string, string | undefine
 }
 
 async function inspect(path: string, read: ReadFile): Promise<Pick<Entry, "respond" | "source" | "problem">> {
-	if (OTHER_ARCHIVE.test(path)) return { problem: "the archive is not a zip; unpack it, and grade again" };
+	if (isOtherArchive(path)) return { problem: NOT_A_ZIP };
 	const language = languageOf(path);
 	if (language === null) return {};
 	const bytes = await read(path).catch((error: Error) => error);

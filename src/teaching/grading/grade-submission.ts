@@ -7,6 +7,7 @@ import type { CallInput } from "../exercise/program.ts";
 import type { LoadedFunction } from "../exercise/loaded-function.ts";
 import type { Routine } from "../exercise/rules.ts";
 import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../daemon/respond/python/python-respond.ts";
+import type { ReadUsage } from "../../daemon/respond/work-clock.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { PythonMemory } from "./python-memory.ts";
 import type { Findings } from "./report.ts";
@@ -34,6 +35,8 @@ export type WorkerMessage =
 interface Dependencies {
 	readonly startInterpreter: () => Promise<Pyodide>;
 	readonly post: (message: WorkerMessage) => void;
+	/** The processor time of this thread. A browser does not tell it. */
+	readonly readUsage?: ReadUsage;
 	/** Finds a JavaScript syntax error for which the engine has named no line. */
 	readonly findSyntaxErrorLine?: (code: string) => number | null;
 }
@@ -97,10 +100,10 @@ export class SubmissionChecker {
 	}
 
 	async #startPython(): Promise<Interpreter> {
-		const { startInterpreter, post } = this.#dependencies;
+		const { startInterpreter, post, readUsage } = this.#dependencies;
 		const memory = new PythonMemory(() => post({ type: "broken", reason: OUT_OF_MEMORY }));
 		const pyodide = await startInterpreter();
-		return { python: createPython(pyodide), memory, gc: pyodide.pyimport("gc") as Interpreter["gc"] };
+		return { python: createPython(pyodide, { readUsage }), memory, gc: pyodide.pyimport("gc") as Interpreter["gc"] };
 	}
 }
 
@@ -139,7 +142,8 @@ function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Fin
 		title: withCause(title.replace(/^Line \d+: /, ""), submission),
 		line,
 		details,
-		hints: wantsHints ? [...hints] : [],
+		// Without the experiments, only the first hint is the one that the student would get.
+		hints: hints.slice(0, wantsHints ? undefined : 1),
 	};
 }
 

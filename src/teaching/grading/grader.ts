@@ -8,7 +8,7 @@ import type { Language } from "../exercise/languages.ts";
 import type { Job } from "./grade-submission.ts";
 import type { ProcessMessage } from "./grading-process.ts";
 import { OUT_OF_MEMORY } from "./limits.ts";
-import { failureReport, type Report } from "./report.ts";
+import { failureReport, notGradedReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 import { GradingError, gradeWith, type Run } from "./supervise.ts";
 
@@ -79,8 +79,13 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 	const onClose = (code: number | null, signal: string | null): void => {
 		const ending = `its process ended with ${signal ?? `code ${code}`}`;
 		if (running === undefined) return onError(new Error(ending));
-		const title = isOutOfMemory ? OUT_OF_MEMORY : `The check was cut short: ${ending}.`;
-		resolve({ report: failureReport(job.submission.file, title), stoppedIn: running, isReusable: false });
+		const { file } = job.submission;
+		if (isOutOfMemory) resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
+		else {
+			// Somebody else may have ended the process, such as a system that is short of memory.
+			const report = notGradedReport(file, `The check was cut short: ${ending}.`);
+			resolve({ report, stoppedIn: null, isReusable: false });
+		}
 	};
 	child.stderr?.on("data", onOutput);
 	child.on("message", onMessage).on("error", onError).on("close", onClose);

@@ -5,6 +5,7 @@ import { once } from "node:events";
 import { extname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { Worker } from "node:worker_threads";
+import { startWorkClock } from "../../daemon/respond/work-clock.ts";
 import type { Job } from "./grade-submission.ts";
 import type { ThreadData } from "./grading-thread.ts";
 import { buffersOf, type PythonSnapshot } from "./python-snapshot.ts";
@@ -18,8 +19,6 @@ export type ProcessMessage =
 	| { readonly type: "broken"; readonly reason: string };
 
 const THREAD = new URL(`./grading-thread${extname(import.meta.url)}`, import.meta.url);
-/** Code that waits uses no processor time, so this share of the real time counts at least. */
-const MIN_SHARE_OF_REAL_TIME = 0.1;
 /** What the process may need beside a submission: Node, Python and garbage. Above it, it is replaced. */
 const OWN_BYTES = 384 * 2 ** 20;
 /** Catches what the limits of the two heaps do not count, such as typed arrays and Python's files. */
@@ -63,7 +62,7 @@ async function grade(job: Job): Promise<Run> {
 		thread.on("exit", (code) => onCrash(`it exited with code ${code}`));
 	};
 	const onEnter = (name: string): void => send({ type: "entered", name });
-	const run = await supervise(job.submission, { start, elapsedMs: stopwatch(), onEnter });
+	const run = await supervise(job.submission, { start, elapsedMs: startWorkClock(() => process.cpuUsage()), onEnter });
 	clearInterval(timer);
 	const hasEnded =
 		run.isReusable && (await Promise.race([thread.terminate().then(() => true), sleep(THREAD_END_TIMEOUT_MS, false)]));
@@ -90,16 +89,4 @@ function startThread(workerData: ThreadData): Worker {
 		stderr: true,
 		resourceLimits: { maxOldGenerationSizeMb: MAX_MEMORY_MIB },
 	});
-}
-
-/** Measures processor time, so that a busy machine does not make a function look endless. */
-function stopwatch(): () => number {
-	let [usage, at] = [process.cpuUsage(), performance.now()];
-	return () => {
-		const { user, system } = process.cpuUsage(usage);
-		const realMs = performance.now() - at;
-		[usage, at] = [process.cpuUsage(), performance.now()];
-		// Several threads together may use more than the real time, and a suspended laptop none.
-		return Math.max(Math.min((user + system) / 1_000, realMs), MIN_SHARE_OF_REAL_TIME * Math.min(realMs, 1_000));
-	};
 }

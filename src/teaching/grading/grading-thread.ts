@@ -2,7 +2,6 @@
 // of Python. The code finds what it would in the page, which keeps the verdicts equal.
 import { Script } from "node:vm";
 import { parentPort, workerData } from "node:worker_threads";
-import { toCommonJs } from "../../daemon/respond/link.ts";
 import { type Job, SubmissionChecker } from "./grade-submission.ts";
 import { buffersOf, hideNode, makeSnapshot, type PythonSnapshot, startFromSnapshot } from "./python-snapshot.ts";
 
@@ -15,14 +14,19 @@ export interface ThreadData {
 const { job, snapshot } = workerData as ThreadData;
 const post = parentPort!.postMessage.bind(parentPort);
 
+/** Python does not need the TypeScript compiler, which is most of this thread's code. */
+const compiler = job?.submission.language === "js" ? await import("../../daemon/respond/link.ts") : undefined;
+
 if (job === undefined) giveBack(await makeSnapshot());
 else {
 	// A browser ignores a promise that the student's code has left rejected.
 	process.on("unhandledRejection", () => {});
+	const readUsage = process.threadCpuUsage.bind(process);
 	hideNode();
 	const interpreter = snapshot && (await startFromSnapshot(snapshot));
 	if (snapshot !== undefined) giveBack(snapshot);
-	await new SubmissionChecker({ startInterpreter: async () => interpreter!, post, findSyntaxErrorLine }).check(job);
+	const startInterpreter = async () => interpreter!;
+	await new SubmissionChecker({ startInterpreter, post, readUsage, findSyntaxErrorLine }).check(job);
 }
 
 /** Moves the buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
@@ -33,7 +37,7 @@ function giveBack(python: PythonSnapshot): void {
 /** V8 names the line of a syntax error in a script, but not in a module. */
 function findSyntaxErrorLine(code: string): number | null {
 	try {
-		void new Script(`() => {${toCommonJs(code, "file")}\n}`, { filename: "file" });
+		void new Script(`() => {${compiler!.toCommonJs(code, "file")}\n}`, { filename: "file" });
 		return null;
 	} catch (error) {
 		return Number(/^file:(\d+)/.exec((error as Error).stack ?? "")?.[1]) || null;

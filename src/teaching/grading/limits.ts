@@ -4,6 +4,8 @@
 /** For each file. The original's whole node.py has about a hundredth of this. */
 export const MAX_SOURCE_BYTES = 1_000_000;
 export const MAX_IMPORTED_FILES = 50;
+/** Of one student. */
+export const MAX_SOLUTIONS = 10;
 /** Levels below the chosen folder: enough for a clone inside a few unpacked archives. */
 export const MAX_DEPTH = 16;
 /** With this limit, grading fits into a machine or CI job with 2 GiB. */
@@ -16,10 +18,12 @@ export const ARCHIVE_LIMITS = {
 	codeBytes: 50e6,
 	/** The archive that the lecturer has chosen holds a whole class. */
 	codeBytesOfDownload: 1e9,
-	/** An archive inside another one must be held in memory. */
-	innerBytes: 200e6,
-	/** Code and inner archives at all levels. Nothing else is ever unpacked. */
-	totalBytes: 500e6,
+	/** Of a student's archive and those inside it. */
+	totalCodeBytes: 500e6,
+	/** A student's archive inside the download, and those inside it. A built clone has 230 MB. */
+	innerBytes: 2e9,
+	/** What is held in memory of a compressed archive inside another one: its code and its archives. */
+	keptBytes: 200e6,
 	nesting: 4,
 } as const;
 

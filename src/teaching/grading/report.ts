@@ -20,7 +20,22 @@ const ADVICE = s.object({
 const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
 
 export type Findings = s.Parsed<typeof ADVICE> & { readonly statuses: Statuses };
-export type Report = Findings & { readonly file: string; readonly notice?: string | undefined };
+export type Report = Findings & {
+	readonly file: string;
+	/** false if no code could be checked, which is not the same as wrong code. The title is then the cause. */
+	readonly isGraded: boolean;
+};
+
+/** A student's row: the report on the best of their solutions. */
+export type Row = Report & {
+	readonly student: string;
+	/** The path of that solution within the student's work; "" if there is none. */
+	readonly name: string;
+	/** The other solutions that were graded. */
+	readonly others: readonly (Report & { readonly name: string })[];
+	/** What else the student has handed in; "" if nothing. */
+	readonly notice: string;
+};
 
 /** The findings come from a thread in which the student's code has run, so any input is accepted. */
 export function parseReport(file: string, findings: unknown): Report {
@@ -29,12 +44,16 @@ export function parseReport(file: string, findings: unknown): Report {
 		const unchecked = routine === undefined ? "waits" : "absent";
 		return [id, STATUSES.find((status) => status === given[id]) ?? unchecked];
 	});
-	return { file, ...s.parse(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
+	return { file, isGraded: true, ...s.parse(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
 }
 
-/** The report on a file whose rules could not be checked. */
+/** The report on code that had to be stopped. */
 export function failureReport(file: string, title: string): Report {
 	return parseReport(file, { isError: true, title });
+}
+
+export function notGradedReport(file: string, cause: string): Report {
+	return { ...failureReport(file, cause), isGraded: false };
 }
 
 export function countHeld({ statuses }: Report): { readonly required: number; readonly bonus: number } {
@@ -43,13 +62,21 @@ export function countHeld({ statuses }: Report): { readonly required: number; re
 	return { required, bonus: held.length - required };
 }
 
-export const BONUS_COUNT = ALL_RULES.length - REQUIRED_RULES.length;
+const BONUS_COUNT = ALL_RULES.length - REQUIRED_RULES.length;
 
 /** For example "finished" or "3 of 8 rules hold". */
 export function verdictOf(report: Report): string {
-	return isFinished(report.statuses)
-		? "finished"
-		: `${countHeld(report).required} of ${REQUIRED_RULES.length} rules hold`;
+	if (!report.isGraded) return "not graded";
+	if (isFinished(report.statuses)) return "finished";
+	return `${countHeld(report).required} of ${REQUIRED_RULES.length} rules hold`;
+}
+
+/** The cells "finished", "rules" and "bonus" of a table for people. */
+export function scoreCells(report: Report): readonly [finished: string, rules: string, bonus: string] {
+	if (!report.isGraded) return ["", "", ""];
+	const { required, bonus } = countHeld(report);
+	const finished = isFinished(report.statuses) ? "yes" : "no";
+	return [finished, `${required} of ${REQUIRED_RULES.length}`, `${bonus} of ${BONUS_COUNT}`];
 }
 
 /** The title, with the file before an error, as in "respond.py:7: NameError ...". */
@@ -58,23 +85,28 @@ export function headingOf({ file, isError, title, line }: Report): string {
 }
 
 /** What is left to do and what was not graded, in one line; "" if there is neither. */
-export function remarkOf(report: Report): string {
-	return [nextStepOf(report), report.notice && `(${report.notice})`].filter(Boolean).join(" ");
+export function remarkOf(row: Row): string {
+	return [nextStepOf(row), row.notice && `(${row.notice})`].filter(Boolean).join(" ");
 }
 
-function nextStepOf({ statuses, isError, title, line }: Report): string {
+export function nextStepOf({ statuses, isGraded, isError, title, line }: Report): string {
+	if (!isGraded) return `Not graded: ${title}`;
 	if (isError) return line === null ? title : `Line ${line}: ${title}`;
 	return Object.values(statuses).includes("fails") ? title : "";
 }
 
-/** One row for each file. A rule's column has 1 if it holds, so that a spreadsheet can weigh them. */
-export function formatReportsAsCsv(reports: readonly Report[]): string {
+/**
+ * A rule's column has 1 if it holds, so that a spreadsheet can weigh them. A student who was not
+ * graded has empty cells, which a spreadsheet does not take for a grade.
+ */
+export function formatRowsAsCsv(reports: readonly Row[]): string {
 	const rows = reports.map((report) => {
-		const { file, statuses } = report;
+		const { file, statuses, isGraded } = report;
 		const { required, bonus } = countHeld(report);
 		const remark = remarkOf(report).replaceAll(/[^\t\n]+/g, sanitize);
 		const ticks = ALL_RULES.map(({ id }) => Number(statuses[id] === "holds"));
-		return [sanitize(file), isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks, remark];
+		const scores = [isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks];
+		return [sanitize(file), ...(isGraded ? scores : scores.map(() => "")), remark];
 	});
 	return formatCsv([["file", "finished", "rules", "bonus", ...ALL_RULES.map(({ id }) => id), "remark"], ...rows]);
 }

@@ -1,43 +1,62 @@
-// Chooses the solution among the files of one student, and reads it with the files that it imports,
-// by the names that they had before the upload. Every student gets a row, and every solution either
-// gets one or is named in its student's.
+// Collects the solutions among the files of one student, and reads each with the files that it
+// imports, by the names that they had before the upload. Names do not decide which solution counts:
+// all that differ are graded (grade-class.ts). Every other solution is named in the student's row.
 import {
 	hasStandardName,
 	isBackup,
 	isTestFile,
-	ownerIn,
 	parsePlatformName,
 	plainPath,
 	type Platform,
 	versionIn,
 } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
-import { type Entry, explainMissingWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import { type Entry, explainMissingWork, isSolution, isSource, leavesOf } from "./folder-tree.ts";
+import { MAX_SOLUTIONS } from "./limits.ts";
 import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
 export type OwnFile = ReturnType<typeof filesOf>[number];
 
 export interface Student {
+	readonly name: string;
 	readonly entries: readonly Entry[];
 	readonly files: readonly OwnFile[];
 	/** Files beside the student's that anybody may import. */
 	readonly helpers: readonly OwnFile[];
 }
 
+export interface Solution {
+	readonly submission: Submission | Unreadable;
+	/** Its path within the student's work. */
+	readonly name: string;
+	/** false for a file that only may be a solution. That is mentioned only if it has the best score. */
+	readonly isMeant: boolean;
+}
+
+/** What becomes one row of the table. */
+export interface Work {
+	readonly student: string;
+	/** There is at least one. Among equal scores the first counts. */
+	readonly solutions: readonly Solution[];
+	/** The paths of solutions that are not graded: earlier attempts, untouched starters, and copies. */
+	readonly passedOver: readonly string[];
+	/** A sentence for each file that was left out, although it might be a solution. */
+	readonly problems: readonly string[];
+}
+
 const MAX_NAMED_PROBLEMS = 10;
 
 /** Higher is better. Each decides only among the files that are equal by those before it. */
-type Preferences = readonly ((file: OwnFile) => number | boolean)[];
+type Ranking = readonly ((file: OwnFile) => number | boolean)[];
 
-const PREFERENCES: Preferences = [
-	({ attempt }) => attempt,
-	// Under a name that only resembles Canvas's, an empty function may be another student's.
-	({ respond, upload, name }) => respond !== "starter" || (upload > 0 && ownerIn(name) !== ""),
+/** Decides only between equal scores, and which solutions are left out if there are too many. */
+const LIKELIEST_FIRST: Ranking = [
+	isSolution,
 	({ name }) => !isBackup(name),
-	({ respond, name }) => respond !== undefined || (hasStandardName(name) && /respond[^/]*$/i.test(name)),
 	({ name }) => hasStandardName(name),
 	({ isSuperseded }) => !isSuperseded,
 	({ name }) => -name.split("/").length,
+	({ upload }) => upload,
 ];
 
 /** A file's `name` becomes its path within the student's work, without what a platform has added. */
@@ -61,51 +80,75 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 	});
 }
 
-/** There are several rows if nothing tells which solution is meant, or if `gradesAll` is set. */
+/** Returns one Work, or one for each solution if `gradesAll` is set. */
 export async function readWork(student: Student, read: ReadFile, gradesAll: boolean) {
 	const { entries, files } = student;
-	const isLikely = (file: OwnFile): boolean => isSolution(file) || /(^|\/)respond[^/]*$/i.test(file.name);
-	const sources = files.filter((file) => isSolution(file) || (isSource(file) && !isTestFile(file.name)));
-	// Without a clear solution any source file will do, since the checker can say what it lacks.
-	const isClear = sources.some((file) => isLikely(file) && file.respond !== "starter");
-	const candidates = bestOf(sources, [(file) => (isClear ? isLikely(file) : file.respond !== undefined)]);
-	const parts = new Set(candidates.flatMap((main) => importsOf(main, files).filter((each) => isHelperOf(main, each))));
-	const equals = bestOf(candidates, [(file) => !parts.has(file), ...PREFERENCES]);
-	const preferred = areRenamings(equals) ? bestOf(equals, [({ upload }) => upload]) : equals;
-	const best = candidates.filter((file) =>
-		preferred.some((each) => each.name === file.name && each.attempt === file.attempt),
-	);
-	const chosen = candidates.filter((file) => best.includes(file) || (gradesAll && isSolution(file)));
-	const unread = files.filter((file) => file.problem !== undefined && !chosen.includes(file));
+	const candidates = ranked(candidatesAmong(files), LIKELIEST_FIRST);
+	const current = gradesAll
+		? candidates.filter((file, index) => index === 0 || isSolution(file))
+		: currentOf(candidates);
+	const unread = files.filter((file) => file.problem !== undefined && !current.includes(file));
 	const problems = unread.slice(0, MAX_NAMED_PROBLEMS).map(({ path, problem }) => `${path} was not read: ${problem}.`);
-	const isUsable = chosen.some((file) => isSolution(file) || file.respond !== undefined) || chosen.length === 1;
-	if (!isUsable) return { submissions: [await explainMissingWork(entries, read)], notes: problems };
+	const workOf = (solutions: readonly Solution[], passedOver: readonly OwnFile[] = []): Work => ({
+		student: student.name,
+		solutions,
+		passedOver: passedOver.map(({ path }) => path),
+		problems,
+	});
+	// The real work is likely to be in the file that could not be read.
+	const isWorkUnread = unread.length > 0 && !current.some(isWritten);
+	if (current.length === 0 || isWorkUnread) {
+		const submission = await explainMissingWork(entries, read);
+		return { works: [{ ...workOf([{ submission, name: "", isMeant: true }]), problems: [] }], notes: problems };
+	}
 
-	const imported = new Set(chosen.flatMap((main) => importsOf(main, files)));
-	const rest = sources.filter((file) => !chosen.includes(file));
-	const others = rest.filter(
-		(file) => !imported.has(file) && (isSolution(file) || (mayBeSolution(file) && !parts.has(file))),
-	);
-	const included = rest.filter((file) => imported.has(file) && isSolution(file));
-	const [notes, remarks] = [[...problems], [...problems]];
-	if (included.length > 0) remarks.push(`Graded with ${listPaths(included)}.`);
-	if (others.length > 0) {
-		remarks.push(`Passed over: ${listPaths(others)}.`);
-		notes.push(`Assumed that the solution is ${listPaths(chosen)}, and not ${listPaths(others)}.`);
+	const graded = new Map<OwnFile, Solution>();
+	const contents = new Set<string>();
+	const skipped: OwnFile[] = [];
+	for (const file of current) {
+		const submission = await readMain(file, student, read);
+		const content = JSON.stringify({ ...submission, file: "" });
+		if (!gradesAll && contents.has(content)) continue;
+		contents.add(content);
+		if (!gradesAll && graded.size === MAX_SOLUTIONS) skipped.push(file);
+		else graded.set(file, { submission, name: file.name, isMeant: isSolution(file) });
 	}
-	if (best.length > 1) notes.push(`Assumed that one student wrote ${listPaths(best)}. Each has a row.`);
-	if (files.some(({ attempt }) => attempt > best[0]!.attempt)) {
-		notes.push(`Graded ${listPaths(best)}, since no solution was found in a later attempt.`);
+	if (skipped.some(isSolution)) problems.push(`Only ${MAX_SOLUTIONS} of the solutions of ${student.name} were graded.`);
+	const notes = [...problems];
+	if (gradesAll) return { works: [...graded.values()].map((solution) => workOf([solution])), notes };
+	if (files.some(({ attempt }) => attempt > current[0]!.attempt)) {
+		notes.push(`Graded ${current[0]!.path}, since no solution was found in a later attempt.`);
 	}
-	const submissions: (Submission | Unreadable)[] = [];
-	for (const main of chosen) submissions.push({ ...(await readMain(main, student, read)), notice: remarks.join(" ") });
-	return { submissions, notes };
+	const passedOver = files.filter((file) => isSolution(file) && !graded.has(file));
+	return { works: [workOf([...graded.values()], passedOver)], notes };
 }
 
-/** Whether the names differ, but none can be a person's, as with solution.py and solution_final.py. */
-export function areRenamings(files: readonly OwnFile[]): boolean {
-	const names = new Set(files.map(({ name }) => name));
-	return names.size === files.length && files.every(({ name }) => ownerIn(name.split("/")[0]!) === "");
+/** The files that may have the function. A student's only source file does: the checker can say what it lacks. */
+function candidatesAmong(files: readonly OwnFile[]): readonly OwnFile[] {
+	const sources = files.filter((file) => isSolution(file) || (isSource(file) && !isTestFile(file.name)));
+	const candidates = sources.filter(
+		(file) => isSolution(file) || file.respond !== undefined || /(^|\/)respond[^/]*$/i.test(file.name),
+	);
+	return candidates.length === 0 && sources.length === 1 ? sources : candidates;
+}
+
+/** The files of the latest attempt that has a solution. A starter counts only if nothing else is there. */
+function currentOf(candidates: readonly OwnFile[]): readonly OwnFile[] {
+	const attempts = candidates.some(isSolution) ? candidates.filter(isSolution) : candidates;
+	const latest = Math.max(...attempts.map(({ attempt }) => attempt));
+	const ofLatest = candidates.filter(({ attempt }) => attempt === latest);
+	// Canvas renames a file that is handed in again: respond.py becomes respond-1.py.
+	const current = ofLatest.filter(
+		(file) =>
+			!ofLatest.some(({ plain, name, upload }) => plain === file.plain && name !== file.name && upload > file.upload),
+	);
+	const isStarter = ({ respond }: OwnFile): boolean => respond === "starter";
+	const hasOwnSolution = current.some((file) => isSolution(file) && !isStarter(file));
+	return hasOwnSolution ? current.filter((file) => !isStarter(file)) : current;
+}
+
+function isWritten(file: OwnFile): boolean {
+	return file.respond !== "starter" && (isSolution(file) || file.respond !== undefined);
 }
 
 function readMain(main: OwnFile, { entries, files, helpers }: Student, read: ReadFile) {
@@ -116,11 +159,6 @@ function readMain(main: OwnFile, { entries, files, helpers }: Student, read: Rea
 		if (found !== undefined) return found === main ? null : read(found.path);
 		return isInFolder ? read(folderOf(main.path) + path) : null;
 	});
-}
-
-/** Any default export of JavaScript may be the function. */
-function mayBeSolution({ name, respond, source }: OwnFile): boolean {
-	return respond === "exports" && source?.language === "js" && !name.includes(".config.");
 }
 
 /** The files that `main` imports, also through other files. */
@@ -138,25 +176,18 @@ function findImport(main: OwnFile, relativePath: string, files: readonly OwnFile
 	const lowerCase = wanted.normalize().toLowerCase();
 	const matches = files.filter(({ name, plain }) => name === wanted || plain === lowerCase);
 	const own = matches.filter((file) => isSource(file) && (file.student ?? main.student) === main.student);
-	return bestOf(own, [
+	return ranked(own, [
 		({ attempt }) => attempt,
 		({ upload }) => (upload === main.upload ? Infinity : upload),
 		({ name, version }) => (name === wanted ? Infinity : version),
 	])[0];
 }
 
-/** An imported file is a helper, unless it is the solution and the importer only runs or tests it. */
-function isHelperOf(importer: OwnFile, imported: OwnFile): boolean {
-	if (isBackup(importer.name)) return false;
-	if (importer.name.endsWith("node.py") && importer.respond !== "defines") return false;
-	if (hasStandardName(importer.name) || imported.respond === undefined || imported.respond === "starter") return true;
-	if (!hasStandardName(imported.name)) return importer.respond !== undefined;
-	return importer.respond === "defines" && importer.attempt >= imported.attempt;
-}
-
-function bestOf(files: readonly OwnFile[], preferences: Preferences): readonly OwnFile[] {
-	return preferences.reduce((best, prefer) => {
-		const highest = best.reduce((score, file) => Math.max(score, Number(prefer(file))), -Infinity);
-		return best.filter((file) => Number(prefer(file)) === highest);
-	}, files);
+/** The best first. */
+function ranked(files: readonly OwnFile[], ranking: Ranking): readonly OwnFile[] {
+	const compare = (a: OwnFile, b: OwnFile): number => {
+		const decisive = ranking.find((score) => score(a) !== score(b));
+		return decisive === undefined ? 0 : Number(decisive(b)) - Number(decisive(a));
+	};
+	return files.toSorted(compare);
 }

@@ -4,19 +4,20 @@
 import {
 	hasStandardName,
 	isBackup,
+	isDocument,
 	isTestFile,
 	ownerIn,
 	parsePlatformName,
 	type Platform,
 	PLATFORMS,
+	withoutExtension,
 } from "./file-names.ts";
 import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
-import { areRenamings, filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
+import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
 
 /** Rosters, grades and the metadata of platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
-const DOCUMENT = /\.(pdf|docx?|odt|md|txt|png|jpe?g)$/i;
 const CLASS_FOLDER = /(?<![a-z])(class|section|tutorial|submissions)(?![a-z])/i;
 const TWO_READINGS = "The names may or may not be Canvas's, so every solution has a row. Choose a layout to decide.";
 
@@ -44,7 +45,7 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 		const isAlone = own.length === 1 && entries.length === children!.length;
 		const areSections = isAlone || 2 * own.filter((entry) => holdsStudents(entry, false)).length >= own.length;
 		return own.flatMap((entry) => {
-			if (isSource(entry)) return { entries: [entry], files: looseFiles([entry]), helpers };
+			if (isSource(entry)) return { name: nameOf(entry, []), entries: [entry], files: looseFiles([entry]), helpers };
 			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections))) return studentOf([entry]);
 			notes.push(`Assumed that ${entry.path} is not a student, but has students in it.`);
 			return othersIn(entry);
@@ -54,7 +55,13 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 }
 
 function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = []): Student {
-	return { entries, files: filesOf(entries, platforms), helpers: [] };
+	return { name: nameOf(entries[0]!, platforms), entries, files: filesOf(entries, platforms), helpers: [] };
+}
+
+/** The name that a platform has given the entry, or else that of the file or folder. */
+function nameOf({ path }: Entry, platforms: readonly Platform[]): string {
+	const name = /([^/]*)\/?$/.exec(path)![1]!;
+	return parsePlatformName(name, platforms)?.person ?? (path.endsWith("/") ? name : withoutExtension(name));
 }
 
 /** The entries that these platforms have named, by student. A student's own folder is not searched. */
@@ -95,6 +102,12 @@ function fitsCanvas(groups: readonly Entry[][]): boolean {
 	return isTypical && ambiguous.length < (areDistinct ? groups.length / 2 : 1);
 }
 
+/** Whether the names differ, but none can be a person's, as with solution.py and solution_final.py. */
+function areRenamings(files: readonly OwnFile[]): boolean {
+	const names = new Set(files.map(({ name }) => name));
+	return names.size === files.length && files.every(({ name }) => ownerIn(name.split("/")[0]!) === "");
+}
+
 /** The chosen folder is a clone, or has one respond file and nothing that could be someone else's. */
 function isOneStudent(root: Entry): boolean {
 	if (root.isClone === true || root.problem !== undefined) return true;
@@ -116,7 +129,7 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
 	for (const file of [...rest.filter(isSource), ...rest]) {
 		if (own.has(file) || isTestFile(file.name) || DATA_FILE.test(file.name)) continue;
 		const owner = ownerOf(file);
-		const isReport = DOCUMENT.test(file.name) && owners.some((each) => owner.startsWith(`${each} `));
+		const isReport = isDocument(file.name) && owners.some((each) => owner.startsWith(`${each} `));
 		const mayBeWork = isSource(file) || file.problem !== undefined || !hasSeveral;
 		if (owner === "" ? !mayBeWork : isReport || owners.includes(owner)) continue;
 		own.add(file);

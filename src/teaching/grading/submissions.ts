@@ -8,21 +8,18 @@ import { folderOf } from "./file-source.ts";
 import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";
 
-interface Row {
-	/** For the remark: what else the student has handed in, and was not graded. */
-	readonly notice?: string;
-}
-
-export interface Submission extends Code, Row {
+export interface Submission extends Code {
 	/** The path of its main file. */
 	readonly file: string;
 	readonly helpers: Helpers;
 	/** Why a file that it imports is not among the helpers, although it exists; "" if none is left out. */
 	readonly omission: string;
+	/** That file could not be read, so the code may be right although it fails. */
+	readonly isIncomplete: boolean;
 }
 
 /** Something that was handed in, but has no code to check. */
-export interface Unreadable extends Row {
+export interface Unreadable {
 	readonly file: string;
 	readonly reason: string;
 }
@@ -57,21 +54,23 @@ export async function readSubmission(
 	}
 	const code = decodeSource(bytes);
 	const texts = new Map([[file.slice(folderOf(file).length), code]]);
-	let omission = "";
+	let unread = "";
+	let refused = "";
 	for (const [importer, text] of texts) {
 		for (const path of new Set(importedPaths({ code: text, language }, importer))) {
 			if (texts.has(path) || languageOf(path) !== language) continue;
 			const helper = await readImport(path).catch((error: Error) => error);
 			if (helper === null) continue;
-			if (helper instanceof Error) omission ||= `The imported file ${path} cannot be read: ${helper.message}.`;
+			if (helper instanceof Error) unread ||= `The imported file ${path} cannot be read: ${helper.message}.`;
 			else if (isOurSolution(path)) {
-				omission ||= `The imported file ${path} came with the repository, and does not count.`;
+				refused ||= `The imported file ${path} came with the repository, and does not count.`;
 			} else if (texts.size > MAX_IMPORTED_FILES) {
-				omission ||= `The code imports more than the limit of ${MAX_IMPORTED_FILES} files.`;
+				unread ||= `The code imports more than the limit of ${MAX_IMPORTED_FILES} files.`;
 			} else texts.set(path, decodeSource(helper));
 		}
 	}
-	return { file, language, code, helpers: Object.fromEntries([...texts].slice(1)), omission };
+	const helpers = Object.fromEntries([...texts].slice(1));
+	return { file, language, code, helpers, omission: unread || refused, isIncomplete: unread !== "" };
 }
 
 /** The files that the code may import. Those that do not exist cost nothing. */

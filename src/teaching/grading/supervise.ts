@@ -2,12 +2,12 @@
 // student's code does, there is a report within a bounded time: the worker may loop, crash, or send
 // anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
-import { HARD_RULES, type Routine } from "../exercise/rules.ts";
+import { HARD_RULES, isFinished, type Routine } from "../exercise/rules.ts";
 import type { Language } from "../exercise/languages.ts";
 import { LOAD_TIMEOUT_MS } from "../../daemon/respond/python/python-respond.ts";
 import type { Job } from "./grade-submission.ts";
 import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
-import { failureReport, parseReport, type Report } from "./report.ts";
+import { failureReport, notGradedReport, parseReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 
 /** For one call. Python stops a long call itself and names the line, unless it is stuck in C. */
@@ -54,16 +54,17 @@ interface Dependencies {
  * it is checked again without running that routine, which therefore costs only its own bonus.
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
-	const { file, notice } = submission;
-	if ("reason" in submission) return { ...failureReport(file, submission.reason), notice };
+	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
 	const failedRoutines: Routine[] = [];
 	let first: Report | undefined;
 	for (;;) {
 		const { report, stoppedIn } = await run({ submission, wantsHints: false, failedRoutines });
 		first ??= report;
-		if (stoppedIn === null) return { ...first, statuses: report.statuses, notice };
+		const lacksFile = submission.isIncomplete && report.title === submission.omission;
+		if (lacksFile && !isFinished(report.statuses)) return notGradedReport(submission.file, submission.omission);
+		if (stoppedIn === null) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
 		const routine = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine;
-		if (routine === undefined || failedRoutines.includes(routine)) return { ...report, notice };
+		if (routine === undefined || failedRoutines.includes(routine)) return report;
 		failedRoutines.push(routine);
 	}
 }

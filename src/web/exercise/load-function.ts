@@ -50,5 +50,5 @@ async function startPython(files: PythonFiles): Promise<Python> {
 		heartbeatAt = Date.now();
 		sendHeartbeat();
 	};
-	return createPython(await startPyodide(files), onBusy);
+	return createPython(await startPyodide(files), { onBusy });
 }

@@ -20,6 +20,7 @@ const MAX_COUNTED_GAP_MS = 1_000;
 const FRAME_ENDED = "The browser stopped running the code, as it does when its memory limit is exceeded.";
 
 let idleFrame: WorkerFrame | undefined;
+let latestInFrame: Promise<unknown> = Promise.resolve();
 let locking: Promise<void> | undefined;
 let snapshot: Promise<PythonFiles> | undefined;
 
@@ -47,7 +48,14 @@ async function runPython(job: Job): Promise<Run> {
 	}).finally(() => worker.terminate());
 }
 
-async function runJavaScript(job: Job): Promise<Run> {
+/** One at a time: all frames share a process, which code that exhausts its memory would end. */
+function runJavaScript(job: Job): Promise<Run> {
+	const run = latestInFrame.then(() => runInFrame(job));
+	latestInFrame = run.catch(() => {});
+	return run;
+}
+
+async function runInFrame(job: Job): Promise<Run> {
 	const frame = idleFrame ?? new WorkerFrame();
 	idleFrame = undefined;
 	try {

@@ -10,11 +10,29 @@ import { type Files, zipOf } from "./handed-in.ts";
 const CODE = solutionOf("py");
 const WORK = { "respond.py": CODE };
 
-async function read(files: Files) {
+function readClass(files: Files) {
 	const chosen = Object.entries(files).map(([path, content]) =>
 		Object.assign(new File([Buffer.from(content)], path), { webkitRelativePath: path }),
 	);
-	return (await readChosenFiles(chosen)).submissions;
+	return readChosenFiles(chosen);
+}
+
+async function read(files: Files) {
+	return (await readClass(files)).works.map(({ solutions }) => solutions[0]!.submission);
+}
+
+/** Sets the compression method of each file. Short data in Deflate is also valid Deflate64. */
+async function withMethod(method: number, files: Files): Promise<Buffer> {
+	const zip = await zipOf(files);
+	zip.writeUInt16LE(method, 8);
+	zip.writeUInt16LE(method, zip.indexOf("PK\x01\x02") + 10);
+	return zip;
+}
+
+async function link(): Promise<Buffer> {
+	const zip = await zipOf({ "respond.py": "../bob/respond.py" });
+	zip.writeUInt16LE(0o120_777, zip.indexOf("PK\x01\x02") + 40);
+	return zip;
 }
 
 function replaced(bytes: Buffer, from: string, to: string): Buffer {
@@ -61,8 +79,9 @@ test.each<[string, () => Promise<Uint8Array>, string]>([
 	["encrypted", encrypted, "encrypted"],
 	["one large file", () => declaring(4e9, WORK), "more than 1 MB"],
 	["too much code", () => declaring(1e6, numbered(51, ".py")), "limit of 50 MB"],
-	["a large archive", () => declaring(201e6, numbered(1, ".zip")), "limit of 200 MB"],
-	["many archives", () => declaring(200e6, numbered(3, ".zip")), "limit of 500 MB"],
+	["a large archive", () => declaring(2.1e9, numbered(1, ".zip")), "limit of 2000 MB"],
+	["compressed with bzip2", () => withMethod(12, WORK), "compression method"],
+	["only a link", link, "it is a link"],
 	["too many folders", () => zipOf(numbered(7_000, "/a".repeat(15)), false), "limit of 100000 entries"],
 	["nested too deeply", () => nested(4), "limit of 4 nested"],
 ])("an archive that is %s costs only its own row, which names the cause", async (_, make, cause) => {
@@ -86,6 +105,49 @@ test.each([
 		{ file: `c/ann.zip/${folder}respond.py`, code: "" },
 		{ file: "c/bob/respond.py", code: CODE },
 	]);
+});
+
+test("Deflate64, which Windows uses for large folders, is read", async () => {
+	expect(await read({ "c/ann.zip": await withMethod(9, WORK), "c/bob.py": "" })).toMatchObject([{ code: CODE }, {}]);
+});
+
+test("names in an unknown code page get one note", async () => {
+	const zip = replaced(await zipOf({ "Muller.py": CODE, "Jurgen.py": CODE }), "Mul", "M\u0081l");
+	// The flag that says that a name is UTF-8.
+	for (const [signature, flagAt] of [
+		["PK\x01\x02", 9],
+		["PK\x03\x04", 7],
+	] as const) {
+		for (let at = zip.indexOf(signature); at !== -1; at = zip.indexOf(signature, at + 1)) zip[at + flagAt] = 0;
+	}
+	expect((await readClass({ "c.zip": zip })).notes).toEqual([expect.stringContaining("unknown code page")]);
+	expect((await readClass({ "c.zip": await zipOf({ "M\u00FCller.py": CODE }) })).notes).toEqual([]);
+});
+
+test.each([true, false])("a large archive in the download is read (compressed: %s)", async (isCompressed) => {
+	const work = {
+		"hw/respond.py": `import util\n${CODE}`,
+		"hw/node_modules/large": new Uint8Array(20e6),
+		"hw/util.py": "STEP = 1",
+		"hw/video.mp4": new Uint8Array(40e6),
+	};
+	const download = await zipOf({ "ann.zip": await zipOf(work, false), "bob.py": CODE }, isCompressed);
+	expect(await read({ "c.zip": download })).toMatchObject([
+		{ code: work["hw/respond.py"], helpers: { "util.py": "STEP = 1" } },
+		{ code: CODE },
+	]);
+});
+
+test("a download that cannot be read is an error, wherever it was cut off", async () => {
+	const own = await zipOf(WORK);
+	const whole = await zipOf({ "ann.zip": own, "bob.zip": own }, false);
+	for (let length = 0; length < whole.length; length += 97) {
+		await expect(read({ "c.zip": whole.subarray(0, length) }), `${length} bytes`).rejects.toThrow(/c\.zip.*damaged/);
+	}
+	await expect(read({ "c.zip": await encrypted() })).rejects.toThrow("encrypted");
+	await expect(read({ "c.tar.gz": "" })).rejects.toThrow("not a zip");
+	await expect(read({ "c/all.tar.gz": "" })).rejects.toThrow("not a zip");
+	await expect(read({ "c.zip.crdownload": whole })).rejects.toThrow("cannot be read");
 });
 
 test("an archive that has been unpacked gets no second row, unless it differs", async () => {

@@ -43,6 +43,8 @@ export const HANDED_IN: Files = {
 	"Nina/essay.docx": "PK",
 	"Olga.zip": await zipOf({ "hw/respond.js": JS, "hw/old/respond.js": JS }),
 	"Paul.zip": "PK",
+	"Quinn/respond.js": JS.replace("message.ttl - 1", "message.ttl"),
+	"Quinn/respond_final.js": JS,
 	"__MACOSX/Max/._respond.ts": "\0",
 };
 
@@ -60,21 +62,24 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["h syntax.ts", false, 0, "Line 20: "],
 	["i copies.js", false, 0, "cannot import"],
 	["j commonjs.js", true, 8, ""],
-	["k report.pdf", false, 0, "not a Python"],
+	["k report.pdf", false, 0, "Not graded: This is not a Python"],
 	["l credits a duplicate.js", false, 7, "A duplicate only"],
 	["Lea M\u00FCller/respond.py", true, 8, ""],
 	["Max/src/respond.ts", true, 8, ""],
-	["Nina/", false, 0, "has no .py"],
+	["Nina/", false, 0, "Not graded: The folder has no .py"],
 	["Olga.zip/hw/respond.js", true, 8, "Olga.zip/hw/old/respond.js"],
-	["Paul.zip", false, 0, "the archive is damaged"],
+	["Paul.zip", false, 0, "Not graded: It was not read: the archive is damaged"],
+	["Quinn/respond_final.js", true, 8, "Quinn/respond.js (7 of 8)"],
 ];
+
+type Score = number | null;
 
 const MODULES = Array.from({ length: 60 }, (_, index) => `m${index}`);
 const EVICT =
 	'def evict_stale_peers():\n    STATE["peers"] = {p: t for p, t in STATE["peers"].items() if time.time() - t <= 10}';
 
-/** Submissions at or beyond a limit, each with how many rules and bonus rules hold, and its remark. */
-export const AT_THE_LIMITS: readonly (readonly [Files, number, number, RegExp])[] = [
+/** Submissions at or beyond a limit, each with how many rules and bonus rules hold (null: not graded), and its remark. */
+export const AT_THE_LIMITS: readonly (readonly [Files, Score, Score, RegExp])[] = [
 	[{ "a.js": "export default () => new Array(2 ** 31 - 1).fill(true);" }, 0, 0, /limit/],
 	[{ "b.js": `${JS}export function evict_stale_peers() { for (;;); }` }, 8, 1, /evict_stale_peers never ends.* 2 s/],
 	[
@@ -91,12 +96,17 @@ export const AT_THE_LIMITS: readonly (readonly [Files, number, number, RegExp])[
 			"h/respond.py": `import ${MODULES.join(", ")}\n${PY}`,
 			...Object.fromEntries(MODULES.map((name) => [`h/${name}.py`, ""])),
 		},
-		0,
-		0,
+		null,
+		null,
 		/limit of 50 files/,
 	],
-	[{ "i/respond.js": `import "./table.js";\n${JS}`, "i/table.js": "\n".repeat(1_000_001) }, 0, 0, /table\.js.* 1 MB/],
-	[{ [`${"j/".repeat(17)}respond.js`]: JS }, 0, 0, /limit of 16 folders/],
+	[
+		{ "i/respond.js": `import "./table.js";\n${JS}`, "i/table.js": "\n".repeat(1_000_001) },
+		null,
+		null,
+		/table\.js.* 1 MB/,
+	],
+	[{ [`${"j/".repeat(17)}respond.js`]: JS }, null, null, /limit of 16 folders/],
 	[
 		{
 			"k/respond.ts": 'export { default } from "./test/teaching/judge/solutions/respond.ts";',
@@ -111,13 +121,17 @@ export const AT_THE_LIMITS: readonly (readonly [Files, number, number, RegExp])[
 ];
 
 /** The same three columns of a CSV whose file names have no commas. */
-export function gradesIn(csv: string): [number, number, string][] {
+export function gradesIn(csv: string): [Score, Score, string][] {
 	const rows = csv
 		.trim()
 		.split("\r\n")
 		.slice(1)
 		.map((row) => row.split(","));
-	return rows.map((cells) => [Number(cells[2]), Number(cells[3]), cells.slice(16).join(",")]);
+	return rows.map((cells) => [scoreIn(cells[2]), scoreIn(cells[3]), cells.slice(16).join(",")]);
+}
+
+function scoreIn(cell: string | undefined): Score {
+	return cell === "" ? null : Number(cell);
 }
 
 export function writeFolder(folder: string, files: Files): string {

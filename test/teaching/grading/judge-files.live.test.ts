@@ -1,6 +1,7 @@
 // `gimps-node judge FILE...`, with files as students hand them in.
 import { execFileSync } from "node:child_process";
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { open } from "node:fs/promises";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
@@ -25,6 +26,7 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 		file: `${folder}/${file}`,
 		finished,
 		rules_held: held,
+		not_graded: remark.startsWith("Not graded") ? expect.any(String) : null,
 		remark: remark === "" ? "" : expect.stringContaining(remark),
 	}));
 	expect(JSON.parse(stdout)).toMatchObject({ passed: false, files: rows });
@@ -74,7 +76,7 @@ test("git takes a student's file, and no file of this repository counts as one",
 		cpSync(new URL(`../../../${part}`, import.meta.url), join(clone, part), { recursive: true });
 	}
 	const grades = async () => gradesIn((await judge("--csv", clone)).stdout);
-	expect(await grades()).toEqual([[0, 0, expect.stringContaining("came with the repository")]]);
+	expect(await grades()).toEqual([[null, null, expect.stringContaining("came with the repository")]]);
 
 	writeFolder(clone, { "respond.py": starterOf("respond.py"), "respond.js": solutionOf("js") });
 	const git = (...args: string[]): string => execFileSync("git", args, { cwd: clone, encoding: "utf8", stdio: "pipe" });
@@ -91,7 +93,7 @@ test("links and names that are not UTF-8 neither hide a student nor give credit"
 	const raw = (path: string): Buffer => Buffer.concat([Buffer.from(folder), Buffer.from(path, "latin1")]);
 	mkdirSync(raw("/M\u00FCller"));
 	writeFileSync(raw("/M\u00FCller/respond.js"), solutionOf("js"));
-	expect(gradesIn((await judge("--csv", folder)).stdout).map(([rules]) => rules)).toEqual([0, 8, 8]);
+	expect(gradesIn((await judge("--csv", folder)).stdout).map(([rules]) => rules)).toEqual([null, 8, 8]);
 });
 
 test("one file gets the rules and the advice, and the exit code says whether it is finished", async () => {
@@ -116,6 +118,43 @@ test("a zip is graded in the layout that is given", async () => {
 	const zip = join(writeFolder(bed.folder(), { "all.zip": await zipOf(files) }), "all.zip");
 	expect(await judge(zip)).toMatchObject({ code: 0, stdout: expect.stringContaining(`${zip}/all/ann/old/respond.js`) });
 	expect(gradesIn((await judge("--csv", "--layout", "files", zip)).stdout).map(([rules]) => rules)).toEqual([0, 8]);
+});
+
+test("each student gets a text, and earlier texts are not overwritten", async () => {
+	const folder = writeFolder(bed.folder(), {
+		"Ann.js": solutionOf("js").replace("message.ttl - 1", "message.ttl"),
+		"ann/respond.js": solutionOf("js"),
+		"Bob.zip": "PK",
+	});
+	const texts = join(bed.folder(), "feedback");
+	expect((await judge("--feedback", texts, folder)).stdout).toMatch(
+		/Bob\.zip +Not graded[^]*1 of 3 finished, 1 not graded/,
+	);
+	const read = (name: string): string => readFileSync(join(texts, `${name}-feedback.txt`), "utf8");
+	expect(readdirSync(texts)).toHaveLength(3);
+	expect(read("Ann")).toMatch(/^Feedback for Ann\nFile: Ann\.js\n[^]*\u2713 5\.[^]*\u2717 6\.[^]*Hint/);
+	expect(read("ann-2")).toContain("Result: finished");
+	expect(read("Bob")).toMatch(/not graded\n\n.*damaged/);
+	expect(await judge("--feedback", texts, folder)).toMatchObject({
+		code: 2,
+		stderr: expect.stringContaining("not empty"),
+	});
+});
+
+test("a download that cannot be read is an error, but one of several paths costs only its row", async () => {
+	const folder = writeFolder(bed.folder(), { "a.zip": "PK", "b.js": solutionOf("js") });
+	const [damaged, correct] = [join(folder, "a.zip"), join(folder, "b.js")];
+	expect(await judge("--csv", damaged)).toEqual({ code: 1, stdout: "", stderr: expect.stringContaining("damaged") });
+	expect(gradesIn((await judge("--csv", damaged, correct)).stdout).map(([rules]) => rules)).toEqual([null, 8]);
+});
+
+test("a zip above 4 GiB is read", async ({ skip }) => {
+	skip(process.platform === "win32", "the file would not be sparse");
+	const zip = await zipOf({ "ann.js": solutionOf("js") });
+	const path = join(bed.folder(), "large.zip");
+	const file = await open(path, "w");
+	await file.write(zip, 0, zip.length, 2 ** 32 + 1_000).finally(() => file.close());
+	expect((await judge("--csv", path)).code).toBe(0);
 });
 
 test.each([

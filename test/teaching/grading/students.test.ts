@@ -1,19 +1,22 @@
 // Who is found in a folder, and which files count as their work.
 import { expect, test } from "vitest";
-import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
+import { MAX_SOLUTIONS } from "../../../src/teaching/grading/limits.ts";
 import { readChosenFiles } from "../../../src/web/grading/chosen-files.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, type Texts } from "./classes.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
 import type { Layout } from "../../../src/teaching/grading/layouts.ts";
 
-function read(files: Texts, layout?: Layout) {
-	return readChosenFiles(
+/** `submissions` has each row's first solution, which counts if all have the same score. */
+async function read(files: Texts, layout?: Layout) {
+	const found = await readChosenFiles(
 		Object.entries(files).map(([path, text]) =>
 			Object.assign(new File([text], path), { webkitRelativePath: `c/${path}` }),
 		),
 		layout,
 	);
+	return { ...found, submissions: found.works.map(({ solutions }) => solutions[0]!.submission) };
 }
 
 test("each student of a generated class has one row, with exactly their own code", async () => {
@@ -39,11 +42,11 @@ test.each([
 	["*cs_101_1001_ann.py *cs_101_1002_bob.pdf *math_102_1003_cy.py", 3, "may not be Canvas"],
 	["*project1_31_70_respond.py project1_31_71_a.pdf *project2_32_72_respond.py *by_mail.py", 3, "from Canvas"],
 	["ann_31_70_respond-7.py *ann_31_71_respond-0b6f1c52-9d3e-4a77-8c21-5e90d4a3f6b8.py", 1, "from Canvas"],
-	["*ann/respond.py ann/respond_2026_01_15.py ann/thoughts.pdf *bob.py *cy.py", 3, "and not"],
+	["*ann/respond.py ann/respond_2026_01_15.py ann/thoughts.pdf *bob.py *cy.py", 3, ""],
 	["*ann/mine.py ann/shot_2026_01_15.png *bob/mine.py bob/shot_2026_01_15.png", 2, ""],
 	["*ann_1_70_respond.py ann_1_71_flood.py *bob_2_72_respond.py bob_2_73_respond_v2.py", 2, "from Canvas"],
-	["ann_1_70_solution.py *ann_1_71_solution_final.py *bob_2_72_hw.py *cy_3_73_hw.py", 3, "and not"],
-	["al_1_70_node.py *al_1_71_respond.py bo_2_72_node.py *bo_2_73_respond.py *cy_3_74_node.py", 3, "and not"],
+	["ann_1_70_solution.py *ann_1_71_solution_final.py *bob_2_72_hw.py *cy_3_73_hw.py", 3, "from Canvas"],
+	["al_1_70_node.py *al_1_71_respond.py bo_2_72_node.py *bo_2_73_respond.py *cy_3_74_node.py", 3, "from Canvas"],
 	["*cs_1_70_solution.py *cs_1_71_hw.py *math_2_72_hw.py", 3, "may not be Canvas"],
 	["*monday/ann.py *monday/bob.pdf *friday/cy.py *friday/di.py", 4, "c/monday/ is not a student"],
 	["*ann/respond.py ann.zip *bob.zip", 2, "c/bob.zip was not read"],
@@ -51,9 +54,9 @@ test.each([
 	["*ann/respond.py ann/figures/a.png ann/thoughts.pdf", 1, ""],
 	["*ann/src/respond.py ann/figures/a.png ann/thoughts.pdf", 1, ""],
 	["*ann/flooding.py ann/thoughts.pdf *bob.py", 2, ""],
-	["ann/attempt1/respond.py *ann/attempt2/respond.py", 1, "and not c/ann/attempt1/respond.py"],
-	["ann/respond.py *ann/respond(1).py ann/respond_old.py", 1, "and not c/ann/respond.py"],
-	["*ann/part1/respond.py *ann/part2/respond.py", 1, "Each has a row"],
+	["ann/attempt1/respond.py *ann/attempt2/respond.py", 1, ""],
+	["ann/respond.py *ann/respond(1).py ann/respond_old.py", 1, ""],
+	["*ann/part1/respond.py ann/part2/respond.py", 1, ""],
 	["*monday/ann.py *monday/bob.py *friday/cy/respond.py *friday/di/respond.py", 4, "c/monday/ is not a student"],
 	["*all/respond.py *all/ann.py *all/bob.py", 3, "c/all/ is not a student"],
 	["*monday/respond.py *monday/ann.py *monday/bob.py *cy.py", 4, "c/monday/ is not a student"],
@@ -122,10 +125,15 @@ test("with dates, course numbers and student numbers in the names, each student 
 			{ length: random.integer(2, 30) },
 			(_, index) => outer + [...parts.map((part) => part()), 1_001 + index, random.pick(endings)].join("_"),
 		);
-		const { submissions } = await read({ ...solutionsAt(paths), [paths[1]!]: "def respond(*args):\n    pass\n" });
+		const { works } = await read({ ...solutionsAt(paths), [paths[1]!]: "def respond(*args):\n    pass\n" });
 		// Such names can be exactly those of a student's uploads to Canvas.
 		const mayBeVersions = endings.includes("old.py");
-		const table = submissions.map(({ file, notice }) => (mayBeVersions ? `${file} ${notice}` : file)).join("\n");
+		const table = works
+			.flatMap(({ solutions, passedOver }) => {
+				const files = solutions.map(({ submission }) => submission.file);
+				return mayBeVersions ? [...files, ...passedOver] : files[0];
+			})
+			.join("\n");
 		for (const path of paths) expect(table, `seed ${seed}`).toContain(path);
 	}
 });
@@ -135,9 +143,54 @@ test("a student who hands in only numbered logs has one row", async () => {
 	expect(submissions.map(({ file }) => file)).toEqual(["c/ann/", "c/bob/respond.py"]);
 });
 
-test("a solution that was passed over is named in its student's row", async () => {
-	const { submissions } = await read(solutionsAt(["ann/respond.py", "ann/old/respond.py", "bob.py"]));
-	expect(submissions.map(({ notice }) => notice)).toEqual(["Passed over: c/ann/old/respond.py.", ""]);
+test("all different solutions of the latest attempt are graded, and the others are named", async () => {
+	const [earlier, latest] = ["hw_ann_attempt_2026-03-01-11-00-00_", "hw_ann_attempt_2026-03-02-11-00-00_"];
+	const { works } = await read({
+		[`${earlier}mine.py`]: `${solutionOf("py")}# earlier`,
+		[`${latest}respond.py`]: "def respond(",
+		[`${latest}respond.ts`]: starterOf("respond.ts"),
+		[`${latest}respond_final.py`]: solutionOf("py"),
+		[`${latest}respond_old.py`]: solutionOf("py"),
+	});
+	expect(works).toMatchObject([
+		{
+			solutions: [{ name: "respond.py" }, { name: "respond_final.py" }],
+			passedOver: [`c/${earlier}mine.py`, `c/${latest}respond.ts`, `c/${latest}respond_old.py`],
+		},
+	]);
+});
+
+test("a file that is handed in to Canvas again replaces the earlier one", async () => {
+	const { works } = await read({ "ann_1_70_respond.py": solutionOf("py"), "ann_1_71_respond-1.py": "def respond(" });
+	expect(works).toMatchObject([{ solutions: [{ name: "respond-1.py" }], passedOver: ["c/ann_1_70_respond.py"] }]);
+});
+
+test("of too many solutions the likeliest are graded, and a note says so", async () => {
+	const versions = Array.from({ length: MAX_SOLUTIONS + 2 }, (_, index) => `ann/respond_v${index + 1}.py`);
+	const { works, notes } = await read(Object.fromEntries(versions.map((path) => [path, `def respond(): # ${path}`])));
+	expect(works[0]!.solutions).toHaveLength(MAX_SOLUTIONS);
+	expect(works[0]!.solutions[0]!.name).toContain(`v${versions.length}`);
+	expect(works[0]!.passedOver).toHaveLength(2);
+	expect(notes).toEqual([`Only ${MAX_SOLUTIONS} of the solutions of ann were graded.`]);
+});
+
+test("a starter beside an archive that cannot be read is not graded", async () => {
+	const { submissions } = await read({ "ann/respond.py": starterOf("respond.py"), "ann/work.7z": "", "bob.py": "" });
+	expect(submissions[0]).toEqual({ file: "c/ann/", reason: expect.stringContaining("work.7z was not read") });
+});
+
+test.each([
+	["leeann_LATE_1001_50001_respond.py", "leeann"],
+	["Ann Lee_1001_assignsubmission_file/respond.py", "Ann Lee"],
+	["Lab_2_alee_attempt_2026-03-02-11-00-00_respond.py", "alee"],
+	["submission_7/respond.py", "Ann Lee"],
+	["submission_8/respond.py", "submission_8"],
+	["Ann Lee.py.txt", "Ann Lee"],
+	["Ann M. Lee/respond.py", "Ann M. Lee"],
+])("the student of %s is called %s", async (path, student) => {
+	const roster = "---\nsubmission_7:\n  :submitters:\n  - :name: Ann Lee\n    :sid: '1'\n";
+	const { works } = await read({ ...solutionsAt([path, "zoe.py"]), "submission_metadata.yml": roster });
+	expect(works.map((work) => work.student)).toEqual([student, "zoe"]);
 });
 
 test.each([

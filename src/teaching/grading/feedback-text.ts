@@ -1,0 +1,64 @@
+// The text that a lecturer hands back to a student: a tick for each rule, and the advice that the
+// student would have seen. It names files only by their paths within the student's own work.
+import { sanitize } from "../../common/printable-name.ts";
+import { ALL_RULES, REQUIRED_RULES, type Rule, type Status } from "../exercise/rules.ts";
+import { headingOf, type Row, verdictOf } from "./report.ts";
+
+/** A rule that "waits" was not checked, because it needs one that fails. */
+export const TICKS: Readonly<Record<Status, string>> = {
+	holds: "\u2713",
+	fails: "\u2717",
+	waits: "\u2013",
+	absent: "",
+};
+
+const LABEL_COLUMNS = 11;
+/** File systems allow 255 bytes, and a character may take four. */
+const MAX_NAME_CHARACTERS = 55;
+
+export function feedbackText(row: Row): string {
+	const heading = [`Feedback for ${row.student}`, ...(row.name === "" ? [] : [`File: ${row.name}`])];
+	const paragraphs = row.isGraded
+		? [[...heading, `Result: ${verdictOf(row)}`], ruleLines(row), adviceLines(row)]
+		: [[...heading, "Result: not graded"], [row.title]];
+	if (row.others.length > 0) {
+		const others = row.others.map((other) => `  ${other.name}: ${verdictOf(other)}`);
+		paragraphs.push(["Your best solution counts. You have also handed in:", ...others]);
+	}
+	return `${paragraphs.map((lines) => lines.map(sanitize).join("\n")).join("\n\n")}\n`;
+}
+
+/** The texts by the names of their files, which are valid and distinct on every system. */
+export function feedbackFiles(rows: readonly Row[]): Map<string, string> {
+	const files = new Map<string, string>();
+	const taken = new Set<string>();
+	for (const row of rows) {
+		const allowed = sanitize(row.student.normalize().toWellFormed()).replaceAll(/[<>:"/\\|?*]|^\./g, "_");
+		const start = Array.from(allowed).slice(0, MAX_NAME_CHARACTERS).join("");
+		let name = `${start}-feedback.txt`;
+		for (let count = 2; taken.has(name.toLowerCase()); count++) name = `${start}-${count}-feedback.txt`;
+		taken.add(name.toLowerCase());
+		files.set(name, feedbackText(row));
+	}
+	return files;
+}
+
+/** "3." for a required rule, and "Bonus:" for the others. */
+export function labelOf(rule: Rule): string {
+	return REQUIRED_RULES.includes(rule) ? `${REQUIRED_RULES.indexOf(rule) + 1}.` : "Bonus:";
+}
+
+function ruleLines({ statuses }: Row): string[] {
+	const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent");
+	const lines = rules.map((rule) => `${TICKS[statuses[rule.id]]} ${labelOf(rule)} ${rule.text}`);
+	const hasUnchecked = rules.some(({ id }) => statuses[id] === "waits");
+	return hasUnchecked ? [...lines, `(${TICKS.waits} could not be checked until the problem below is solved)`] : lines;
+}
+
+function adviceLines(row: Row): string[] {
+	const hints = row.hints.slice(0, 1).map((text) => ({ label: "Hint", text }));
+	const details = [...row.details, ...hints].flatMap(({ label, text }) =>
+		text.split("\n").map((line, index) => `  ${(index === 0 ? label : "").padEnd(LABEL_COLUMNS)}${line}`),
+	);
+	return [headingOf({ ...row, file: row.name }), ...details];
+}

@@ -1,0 +1,183 @@
+// Reads one zip archive with zip.js: its directory, its files, and the archives inside it. Every
+// failure becomes an ArchiveError that names the cause.
+import {
+	ERR_ENCRYPTED,
+	ERR_UNSUPPORTED_COMPRESSION,
+	type FileEntry,
+	Reader,
+	ZipReader,
+} from "@zip.js/zip.js/lib/zip-core-native.js";
+import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
+import { foldersOf, isClutter, isRoster, isZip } from "./file-source.ts";
+import { ARCHIVE_LIMITS as LIMITS, MAX_DEPTH, MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
+import { languageOf } from "./submissions.ts";
+
+export interface Archive {
+	readonly bytes: Bytes;
+	/** Only those that grading may read, since an entry takes 8 KB of memory. */
+	readonly files: ReadonlyMap<string, FileEntry>;
+	readonly folders: ReturnType<typeof foldersOf>;
+	/** Where each entry begins, in ascending order. */
+	readonly offsets: readonly number[];
+	/** Where the data of the last entry ends, or a little earlier. The directory follows. */
+	readonly dataEnd: number;
+	readonly hasUnknownCodePage: boolean;
+	/** For an archive that had to be unpacked and was too large to keep: how much of it is in memory. */
+	readonly keptBytes?: number;
+}
+
+/** The message says why an archive, or a file in it, cannot be read. */
+export class ArchiveError extends Error {}
+
+/** No file system has longer paths. */
+const MAX_PATH_CHARACTERS = 4_096;
+/** The end of an archive that is kept to read its directory. A smaller archive is kept whole. */
+const TAIL_BYTES = 32e6;
+/** zip.js reads the first bytes of an archive, and searches this far for the end of its directory. */
+const EDGE_BYTES = 2 ** 17;
+/** The header before each file's data: its length without the name and extra field, and where their lengths are. */
+const LOCAL_HEADER = { signature: "PK\u0003\u0004", bytes: 30, nameLengthAt: 26, extraLengthAt: 28 };
+const METHODS = { stored: 0, deflate: 8, deflate64: 9 };
+
+const DAMAGED = "the archive is damaged";
+const ENCRYPTED = "the archive is encrypted";
+const UNKNOWN_METHOD = "the archive has a compression method other than Deflate";
+const CAUSES = new Map([
+	[ERR_ENCRYPTED, ENCRYPTED],
+	[ERR_UNSUPPORTED_COMPRESSION, UNKNOWN_METHOD],
+]);
+const READER_OPTIONS = {
+	useWebWorkers: false,
+	checkCrc32: true,
+	// No name can do harm, since nothing is written.
+	filenameValidation: "tolerant",
+	// Windows PowerShell writes backslashes.
+	normalizeFilename: (name: string) => name.replaceAll("\\", "/"),
+} as const;
+
+/** The paths of its files begin with `path`. */
+export async function openArchive(bytes: Bytes, path: string): Promise<Archive> {
+	const archive = await listFiles(bytes, path).catch(explain);
+	const files = [...archive.files.values()];
+	if (files.length > 0 && files.every(({ encrypted }) => encrypted)) throw new ArchiveError(ENCRYPTED);
+	if (files.length > 0 && !files.some(hasKnownMethod)) throw new ArchiveError(UNKNOWN_METHOD);
+	return archive;
+}
+
+/** Opens an archive that is a file of another one. */
+export async function openInnerArchive(outer: Archive, path: string): Promise<Archive> {
+	const entry = outer.files.get(path)!;
+	refuseLink(entry);
+	if (entry.compressionMethod === METHODS.stored && !entry.encrypted) {
+		return openArchive(await storedBytesOf(entry, outer.bytes).catch(explain), path);
+	}
+	const size = entry.uncompressedSize;
+	if (size <= TAIL_BYTES) return openArchive(await unpackRanges(entry, [{ start: 0, end: size }]), path);
+
+	const head = { start: 0, end: EDGE_BYTES };
+	const listed = await openArchive(await unpackRanges(entry, [head, { start: size - TAIL_BYTES, end: size }]), path);
+	const directory = { start: Math.max(size - TAIL_BYTES, Math.min(listed.dataEnd, size - EDGE_BYTES)), end: size };
+	const ranges = [head, directory, ...rangesOfFiles(listed)];
+	const keptBytes = ranges.reduce((sum, { start, end }) => sum + end - start, 0);
+	return { ...(await openArchive(await unpackRanges(entry, ranges), path)), keptBytes };
+}
+
+export async function readFile(entry: FileEntry): Promise<Uint8Array> {
+	refuseLink(entry);
+	const size = entry.uncompressedSize;
+	if (size > MAX_SOURCE_BYTES) throw new ArchiveError(TOO_LARGE);
+	const bytes = await unpackRanges(entry, [{ start: 0, end: size }]);
+	return size === 0 ? new Uint8Array() : bytes.read(0, size);
+}
+
+export function exceeds(limit: string): ArchiveError {
+	return new ArchiveError(`the archive exceeds the limit of ${limit}`);
+}
+
+export function inMb(bytes: number): string {
+	return `${bytes / 1e6} MB`;
+}
+
+/** Clutter is left out, but not its folder. */
+async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
+	const paths = new Set<string>();
+	const files = new Map<string, FileEntry>();
+	const offsets: number[] = [];
+	let dataEnd = 0;
+	let hasUnknownCodePage = false;
+	const reader = Object.assign(new Reader(bytes), { size: bytes.size, readUint8Array: bytes.read });
+	for await (const entry of new ZipReader(reader, READER_OPTIONS).getEntriesGenerator()) {
+		if (offsets.push(entry.offset) > LIMITS.entries) throw exceeds(`${LIMITS.entries} entries`);
+		dataEnd = Math.max(dataEnd, entry.offset + entry.compressedSize);
+		// Like unzip, this drops "." and "..".
+		const names = entry.filename.split("/").filter((name) => !/^\.{0,2}$/.test(name));
+		const end = names.findIndex((name, depth) => isClutter(name) || depth > MAX_DEPTH);
+		const kept = [path, ...(end === -1 ? names : names.slice(0, end))].join("/");
+		if (kept.length > MAX_PATH_CHARACTERS) continue;
+		const isFile = !entry.directory && end === -1;
+		paths.add(isFile ? kept : `${kept}/`);
+		if (isFile && (isZip(kept) || isRoster(kept) || languageOf(kept) !== null)) files.set(kept, entry);
+		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
+	}
+	offsets.sort((a, b) => a - b);
+	// A download that was cut off may end soon after a student's archive, whose directory is then found instead.
+	if (offsets[0] !== 0 && (await beginsWithFile(bytes))) throw new ArchiveError(DAMAGED);
+	return { bytes, files, folders: foldersOf(paths), offsets, dataEnd, hasUnknownCodePage };
+}
+
+async function beginsWithFile(bytes: Bytes): Promise<boolean> {
+	const { signature } = LOCAL_HEADER;
+	return String.fromCodePoint(...(await bytes.read(0, signature.length))) === signature;
+}
+
+async function storedBytesOf({ offset, compressedSize }: FileEntry, outer: Bytes): Promise<Bytes> {
+	const header = await outer.read(offset, LOCAL_HEADER.bytes);
+	const lengthAt = (at: number): number => new DataView(header.buffer, header.byteOffset).getUint16(at, true);
+	const headerBytes = LOCAL_HEADER.bytes + lengthAt(LOCAL_HEADER.nameLengthAt) + lengthAt(LOCAL_HEADER.extraLengthAt);
+	return sliceOf(outer, offset + headerBytes, compressedSize);
+}
+
+/** Where the files are that grading may read: the code, and then as many archives as the limit allows. */
+function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
+	const nextOffsets = new Map(offsets.map((offset, index) => [offset, offsets[index + 1] ?? bytes.size]));
+	const archives = [...files.values()].filter(({ filename }) => isZip(filename));
+	const code = [...files.values()].filter((file) => !isZip(file.filename) && file.uncompressedSize <= MAX_SOURCE_BYTES);
+	const ranges: Range[] = [];
+	let freeBytes = LIMITS.keptBytes;
+	for (const { offset: start } of [...code, ...archives]) {
+		const end = Math.min(nextOffsets.get(start)!, bytes.size);
+		if (end <= start || end - start > freeBytes) continue;
+		freeBytes -= end - start;
+		ranges.push({ start, end });
+	}
+	return ranges;
+}
+
+/** Fails as soon as the data exceeds the size that the archive has declared. */
+async function unpackRanges(entry: FileEntry, ranges: readonly Range[]): Promise<Bytes> {
+	const unpack = async (onChunk: (chunk: Uint8Array) => void): Promise<void> => {
+		let remaining = entry.uncompressedSize;
+		const write = (chunk: Uint8Array): void => {
+			remaining -= chunk.length;
+			if (remaining < 0) throw new ArchiveError(DAMAGED);
+			onChunk(chunk);
+		};
+		await entry.getData(new WritableStream({ write }));
+	};
+	return bytesOfPieces(await keepRanges(unpack, ranges).catch(explain), entry.uncompressedSize);
+}
+
+/** The data of a link is the path to which it leads. */
+function refuseLink({ symlink }: FileEntry): void {
+	if (symlink) throw new ArchiveError("it is a link, and not a file");
+}
+
+function hasKnownMethod({ compressionMethod }: FileEntry): boolean {
+	return Object.values(METHODS).includes(compressionMethod);
+}
+
+function explain(error: Error): never {
+	if (error instanceof ArchiveError) throw error;
+	if (error instanceof NotKeptError) throw exceeds(`${inMb(LIMITS.keptBytes)} in memory`);
+	throw new ArchiveError(CAUSES.get(error.message) ?? DAMAGED, { cause: error });
+}
