@@ -35,6 +35,7 @@ export function coreOptions(
 			staleAfterMs: config["stale-after"],
 		},
 		links: config.links,
+		join: config.join,
 		dhtLinks: config.quiet ? QUIET_DHT_LINKS : DHT_LINKS,
 		primeTtl: config["prime-ttl"],
 		firstMessageId: Date.now(),

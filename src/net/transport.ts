@@ -96,11 +96,12 @@ export class Transport {
 	 * Connects to HOST:PORT, [IPV6]:PORT or a DHT address, and reports opened() or dialFailed(),
 	 * except after stop(). See Tcp.dial() for learnedFrom.
 	 */
-	dial(address: string, learnedFrom: Reach | null = null): void {
+	dial(address: string, learnedFrom: Reach | null = null, udpAddress?: string): void {
 		if (this.#stopping !== undefined) return;
 		const isFull = this.#connectionCount >= this.#limits.linkLimit;
-		if (this.#swarm !== undefined && keyOfAddress(address) !== undefined && !isFull) this.#swarm.dial(address);
-		else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
+		if (this.#swarm !== undefined && keyOfAddress(address) !== undefined && !isFull) {
+			this.#swarm.dial(address, udpAddress);
+		} else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
 	}
 
 	get lineLimitBytes(): number {

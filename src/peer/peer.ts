@@ -106,7 +106,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 		connections: {
 			send: ({ to, message }) => conditioner.send(to, message),
 			"close-link": ({ link, reason }) => conditioner.hangUp(link, reason),
-			dial: ({ address, learnedFrom }) => transport.dial(address, learnedFrom),
+			dial: ({ address, learnedFrom, udpAddress }) => transport.dial(address, learnedFrom, udpAddress),
 			trust: ({ link }) => transport.trust(link),
 			credit: ({ link, credit }) => transport.credit(link, credit),
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),

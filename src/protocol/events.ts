@@ -25,6 +25,8 @@ export interface NodeOptions extends Omit<Base.Options, "assumedAlive"> {
 	 * default: DIALLED_LINKS.
 	 */
 	readonly links?: number;
+	/** The name of the network that the node joins in the DHT, if any. */
+	readonly join?: string | null;
 	/** The minimum and maximum number of links over the DHT; default: DHT_LINKS. */
 	readonly dhtLinks?: { readonly min: number; readonly max: number };
 }
@@ -60,9 +62,25 @@ export type LinkPath = "tcp" | "punched" | "relayed";
 
 export type LinkOpened = LinkInfo;
 
+/** What a node stores about another node. */
+export interface StoredPeer {
+	/** HOST:PORT for TCP, or dht:KEY. */
+	readonly address: string;
+	readonly id: number;
+	/** Whether the node wants the link back even if it has enough others. */
+	readonly isLost?: boolean;
+	/**
+	 * Absent if a node has answered at the address. "indirect": the peer was linked, but not through a
+	 * dial to this address. "none": it was only heard of.
+	 */
+	readonly contact?: "none" | "indirect";
+	/** For a peer in the DHT: the name of the network, and the HOST:PORT of its last direct link. */
+	readonly dht?: { readonly join: string; readonly udpAddress: string | null };
+}
+
 export interface RestoredNode {
 	readonly primes: readonly Base.AcceptedPrime[];
-	readonly peers: readonly { readonly address: string; readonly id: number }[];
+	readonly peers: readonly StoredPeer[];
 }
 
 export type NodeInput =
@@ -130,9 +148,14 @@ export type NodeOutput =
 	| { readonly type: "send"; readonly to: readonly Recipient[]; readonly message: AnyMessage }
 	/**
 	 * Connect to HOST:PORT or dht:KEY. Answered by "opened" or "dial-failed". learnedFrom: where the
-	 * address came from; null if it is configured.
+	 * address came from; null if it is configured. udpAddress: where a node in the DHT was last seen.
 	 */
-	| { readonly type: "dial"; readonly address: string; readonly learnedFrom: Reach | null }
+	| {
+			readonly type: "dial";
+			readonly address: string;
+			readonly learnedFrom: Reach | null;
+			readonly udpAddress?: string;
+	  }
 	/**
 	 * The peer has sent a valid message: allow long lines on the link, and stop waiting for its first
 	 * message.

@@ -31,6 +31,9 @@ export const CONTENDER_TIMEOUT_MS = 2_000;
 /** How many other peers a new peer is introduced to at once, at most. */
 export const MAX_INTRODUCTIONS = 16;
 
+/** How many of its peers a node lists when it tries a lost one. The PING then fits into a first line. */
+export const MAX_LISTED_PEERS = 64;
+
 /** A peer with a key has normally proved it this long after its link opened. */
 export const KEY_PROOF_WAIT_MS = 2_000;
 /**
@@ -44,7 +47,7 @@ export const MAX_HELD_MESSAGES = 2 * MAX_INTRODUCTIONS;
  * average, so three hops reach most of 1,000 nodes.
  */
 export const DIALLED_LINKS = 8;
-/** A node that has lost a peer dials it again at least this often. */
+/** A node that has recently lost a peer, and needs it, dials it again at least this often. */
 export const MAX_REDIAL_DELAY_MS = 30_000;
 /**
  * So a node that starts meets such a peer within this time. The margin is for a dial that still has to

@@ -35,11 +35,16 @@ export class Clock {
 		this.now = time;
 	}
 
+	/** Moves the time on without running anything, as when a computer sleeps. Overdue events run late. */
+	skip(ms: number): void {
+		this.now += ms;
+	}
+
 	/** Runs only the next event. Returns false if there is none. */
 	step(): boolean {
 		if (this.#heap.length === 0) return false;
 		const next = this.#popEarliest();
-		this.now = next.at;
+		this.now = Math.max(this.now, next.at);
 		next.run();
 		return true;
 	}

@@ -7,7 +7,7 @@ import { type CoreDriver, createDriver } from "../search/core/create-driver.ts";
 import type { Input } from "../search/core/events.ts";
 import type { Respond } from "../protocol/respond.ts";
 import { TIMING } from "../protocol/base/routines.ts";
-import type { LinkOpened, NodeOptions } from "../protocol/events.ts";
+import type { LinkOpened, NodeOptions, StoredPeer } from "../protocol/events.ts";
 import type { PeerLink } from "../protocol/links/peer-link.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
@@ -157,8 +157,13 @@ export class SimulatedNode implements Host {
 		});
 	}
 
-	start(): void {
-		this.feed({ type: "start", restored: { node: { primes: [], peers: [] }, search: null } });
+	/** peers: what an earlier node on this port has stored. */
+	start(peers: readonly StoredPeer[] = []): void {
+		this.feed({ type: "start", restored: { node: { primes: [], peers }, search: null } });
+	}
+
+	get peersToStore(): StoredPeer[] {
+		return this.#node.links.addressBook.addressesToStore();
 	}
 
 	/** Ends the node as a crash would: its links close, and its port refuses new ones. */

@@ -2,8 +2,10 @@
 // read. docs/reference/files.md describes them for users. Each key publishes its results in a journal, an
 // append-only chain of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
+import { keyOfAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
-import { fieldsOf, isCount } from "../common/json-values.ts";
+import { fieldsOf, isCount, isKey } from "../common/json-values.ts";
+import type { StoredPeer } from "../protocol/events.ts";
 import { isWireRecord } from "../protocol/messages/shared.ts";
 import type { WireRecord } from "../search/record.ts";
 import { CHECK_REASONS } from "../search/shared/checks/checks.ts";
@@ -49,7 +51,7 @@ const MIGRATIONS = [
 
 export const SCHEMA_VERSION = MIGRATIONS.length;
 
-/** The name under which each of these fields of StoredState is stored in the table "notes". */
+/** The name under which each of these parts of StoredState is stored in the table "notes". */
 export const NOTES = {
 	lostKey: "lost-ledger",
 	givenUpKey: "given-up-key",
@@ -59,6 +61,7 @@ export const NOTES = {
 	unwrittenTimes: "unwritten-times",
 	delivered: "delivered",
 	agenda: "agenda",
+	peerDetails: "peer-details",
 } as const;
 
 /**
@@ -127,6 +130,16 @@ const withFields =
 	(value) =>
 		Object.entries(checks).every(([name, check]) => check(fieldsOf(value)[name]));
 
+function isStoredPeer(value: unknown): boolean {
+	const { address, id, contact, dht } = fieldsOf(value);
+	if (typeof address !== "string" || !isCount(id)) return false;
+	if (contact !== undefined && contact !== "none" && contact !== "indirect") return false;
+	const { join, udpAddress } = fieldsOf(dht);
+	return (
+		dht === undefined || (isKey(keyOfAddress(address)) && isText(join) && (udpAddress === null || isText(udpAddress)))
+	);
+}
+
 /**
  * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the
  * parts without which the node would crash at every start, or sign a malformed batch.
@@ -146,6 +159,7 @@ const SHAPES = {
 		finalChecks: optional(listOf(isCount)),
 		repeated: optional(listOf(withFields({ exponent: isCount, res64: isText }))),
 	}),
+	peerDetails: listOf(isStoredPeer),
 	lease: withFields({ number: isCount, cells: listOf(isCount) }),
 	prime: withFields({}),
 	fork: listOf(withFields({ key: isText })),
@@ -195,12 +209,26 @@ export function readSmallTables(
 				{}) as Partial<StoredPrime>;
 			return typeof exponent === "number" && typeof finder === "number" ? { exponent, finder, message, isTested } : [];
 		}),
-		peers: readRows("peers").flatMap(([address, id]) =>
-			typeof address === "string" && typeof id === "number" ? { address, id } : [],
+		peers: withDetails(
+			readRows("peers"),
+			(parseJson("notes", notes.get(NOTES.peerDetails), SHAPES.peerDetails) ?? []) as readonly StoredPeer[],
 		),
 		forks: readRows("forks").flatMap(([, text]) => {
 			const batches = parseJson("forks", text, SHAPES.fork) as Fork["batches"] | undefined;
 			return batches === undefined ? [] : { key: batches[0].key, batches };
 		}),
 	};
+}
+
+/** Joins the rows of the table "peers" with the note that has their details and the other nodes. */
+function withDetails(rows: readonly Row[], details: readonly StoredPeer[]): StoredPeer[] {
+	const overTcp = rows.flatMap(([address, id]) => {
+		if (typeof address !== "string" || typeof id !== "number") return [];
+		return details.find((peer) => peer.address === address && peer.id === id) ?? { address, id };
+	});
+	return [...overTcp, ...details.filter((peer) => !belongsInPeersTable(peer))];
+}
+
+export function belongsInPeersTable({ contact, dht }: StoredPeer): boolean {
+	return dht === undefined && contact !== "none";
 }

@@ -3,6 +3,7 @@
 // one key: a chain of signed batches of results (records), numbered by `seq` from 1. Each batch is
 // a row of the table "pages". It is stored as the exact text that was signed, with a checksum,
 // because SQLite does not notice a flipped bit in a text.
+import type { StoredPeer } from "../protocol/events.ts";
 import type { DatabaseSync } from "node:sqlite";
 import { isCount } from "../common/json-values.ts";
 import { type Batch, batchText, type HashedBatch, MAX_BATCH_BYTES, recordsOf } from "../search/batch.ts";
@@ -13,7 +14,7 @@ import { isNotice, type Notice } from "../search/notices.ts";
 import type { Want } from "../search/payloads.ts";
 import { findersIn, lastExponentOf, packRecord, PACKED_NUMBERS, type WireRecord } from "../search/record.ts";
 import { type Change, StorageError, type StoredState } from "./types.ts";
-import { NOTES, REJECTED_PREFIX, SCHEMA_VERSION } from "./schema.ts";
+import { belongsInPeersTable, NOTES, REJECTED_PREFIX, SCHEMA_VERSION } from "./schema.ts";
 import { hashText } from "./signatures.ts";
 import { query, rowByRow } from "./sqlite.ts";
 
@@ -196,10 +197,7 @@ export class Store {
 		for (const { exponent, finder, message, isTested } of change.primes ?? []) {
 			this.#query(addPrime, exponent, finder, JSON.stringify({ message, isTested }));
 		}
-		if (change.peers !== undefined) this.#query("DELETE FROM peers");
-		for (const { address, id } of change.peers ?? []) {
-			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
-		}
+		if (change.peers !== undefined) this.#setPeers(change.peers);
 		if (change.standing !== undefined) this.#setNote(NOTES.standing, JSON.stringify(change.standing));
 		if (change.trustsAllKeys !== undefined) this.#setNote(NOTES.trustsAllKeys, String(change.trustsAllKeys));
 		if (change.rejectedKey !== undefined) this.#setNote(REJECTED_PREFIX + change.rejectedKey, "");
@@ -211,6 +209,18 @@ export class Store {
 			for (const name of [NOTES.lostKey, NOTES.givenUpKey]) this.#setNote(name, "");
 		}
 		if (change.givenUpKey !== undefined) this.#setNote(NOTES.givenUpKey, change.givenUpKey);
+	}
+
+	/** As in earlier releases, the table has the TCP addresses of former peers. All else is in a note. */
+	#setPeers(peers: readonly StoredPeer[]): void {
+		this.#query("DELETE FROM peers");
+		for (const { address, id } of peers.filter(belongsInPeersTable)) {
+			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
+		}
+		const detailed = peers.filter(
+			({ isLost, contact, dht }) => isLost === true || contact !== undefined || dht !== undefined,
+		);
+		this.#setNote(NOTES.peerDetails, JSON.stringify(detailed));
 	}
 
 	#setNote(name: string, text: string): void {

@@ -1,6 +1,7 @@
 // The types of the node's database: what can be written to it, what a node reads from it at its
 // next start, and the errors of this folder. Its main content is journals. A journal is the
 // append-only log in which one key publishes its results, as a chain of signed batches.
+import type { StoredPeer } from "../protocol/events.ts";
 import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 
 /**
@@ -10,7 +11,7 @@ import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 export interface Change extends SearchChange {
 	/** Replaces any stored prime with the same exponent. */
 	readonly primes?: readonly StoredPrime[];
-	/** Addresses at which nodes have answered, with their ids. Replaces the whole list. */
+	/** The other nodes that this one knows. Replaces the whole list. */
 	readonly peers?: StoredState["peers"];
 	readonly delivered?: StoredState["delivered"];
 }
@@ -21,7 +22,7 @@ export interface StoredState extends Pick<
 	"journals" | "forks" | "unwritten" | "unwrittenTimes" | "lease" | "agenda"
 > {
 	readonly primes: readonly StoredPrime[];
-	readonly peers: readonly { readonly address: string; readonly id: number }[];
+	readonly peers: readonly StoredPeer[];
 	/** The last batch of the node's own journal that a peer has confirmed as stored. */
 	readonly delivered?: { readonly key: string; readonly seq: number } | undefined;
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */

@@ -40,7 +40,7 @@ it("there is always room for the peers that connect, and for the links that this
 });
 
 it("the limits for redials and bans are consistent with each other", () => {
-	expectAscending(protocol.REDIAL_CAP.minMs, protocol.REDIAL_CAP.maxMs, protocol.GIVE_UP_MS);
+	expectAscending(protocol.REDIAL_CAP.minMs, protocol.REDIAL_CAP.maxMs, protocol.RECENT_MS);
 	expectAscending(0, protocol.REDIAL_CAP.fractionOfAbsence, 1);
 	// A dial ends before the next one to the same address is due.
 	expectAscending(transport.DEFAULT_LIMITS.dialTimeoutMs, protocol.REDIAL_CAP.maxMs);
@@ -65,6 +65,10 @@ it("the longest first message fits into the line limit for unidentified peers", 
 		data: max,
 		msg_originator_addr: "a".repeat(protocol.MAX_ADDRESS_LENGTH),
 	};
+	const msg_peers = Array.from({ length: protocol.MAX_LISTED_PEERS }, () => max);
+	const ping = JSON.stringify({ ...longest, msg_type: "PING", data: null, msg_peers });
+	expect(parseMessage(ping)).toMatchObject({ message: { msg_peers } });
+	expect(Buffer.byteLength(ping)).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.untrustedLineLimitBytes);
 	const line = JSON.stringify(longest);
 	expect(parseMessage(line)).toMatchObject({ kind: "message", message: longest });
 	expect(Buffer.byteLength(line)).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.untrustedLineLimitBytes);

@@ -92,7 +92,9 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 		];
 		const peers = [
 			{ address: "127.0.0.1:5002", id: 5002 },
-			{ address: "127.0.0.1:5003", id: 5003 },
+			{ address: "127.0.0.1:5003", id: 5003, isLost: true },
+			{ address: "127.0.0.1:5004", id: 5004, contact: "none" as const },
+			{ address: `dht:${"A".repeat(43)}`, id: 7, dht: { join: "club", udpAddress: "10.0.0.2:49741" } },
 		];
 		const values = {
 			lease,

@@ -61,6 +61,8 @@ declare module "hyperdht" {
 		 * Called before hole punching, but not if both routers map each connection to a different port.
 		 */
 		readonly holepunch: () => boolean;
+		/** Nodes of the DHT that get the handshake before any search. The other node itself may be one. */
+		readonly relayAddresses?: readonly DhtAddress[];
 		/** Keys of relays, of which it uses one. */
 		readonly relayThrough?: readonly Buffer[];
 		/** False: do not try an address in the same local network. */

@@ -141,13 +141,15 @@ export class Rendezvous {
 
 	/**
 	 * Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the
-	 * node exists, but seems to need a relay.
+	 * node exists, but seems to need a relay. lastSeen: the node is also asked there, without the DHT.
 	 */
-	connect(key: string, isRelayed: boolean, onUnpunchable: () => void): SecretStream | undefined {
+	connect(key: string, isRelayed: boolean, onUnpunchable: () => void, lastSeen?: DhtAddress): SecretStream | undefined {
 		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the
 		// usual cause is a symmetric NAT at both ends.
 		let isPunching = false;
-		const direct = { holepunch: () => (isPunching = true) };
+		// A node that has restarted has kept only its fixed port.
+		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
+		const direct = { holepunch: () => (isPunching = true), relayAddresses };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
 		const stream = this.#dht?.connect(Buffer.from(key, "base64url"), isRelayed ? relayed : direct);
 		stream?.on("error", ({ code }: NodeJS.ErrnoException) => {

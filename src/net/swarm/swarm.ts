@@ -5,7 +5,7 @@
 // the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
-import { addressOfKey, formatAddress, keyOfAddress, parseHost } from "../../common/address.ts";
+import { addressOfKey, formatAddress, keyOfAddress, parseAddress, parseHost } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { PendingConnections } from "../admission.ts";
 import { READ_AHEAD_BYTES } from "../limits.ts";
@@ -166,8 +166,11 @@ export class Swarm {
 		return this.#linkCount < this.#options.links.min;
 	}
 
-	/** Connects to an address that was found. Ends in a link or in dialFailed(). */
-	dial(address: string): void {
+	/**
+	 * Connects to an address that was found. Ends in a link or in dialFailed(). udpAddress: where the
+	 * node was last seen, which is used unless the DHT is known to answer.
+	 */
+	dial(address: string, udpAddress?: string): void {
 		const key = keyOfAddress(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links
 		// are missing.
@@ -178,7 +181,8 @@ export class Swarm {
 			this.#unpunchable.add(key);
 			dropOldest(this.#unpunchable, MAX_UNPUNCHABLE_KEYS);
 		};
-		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable);
+		const lastSeen = udpAddress === undefined || this.#doesDhtAnswer === true ? undefined : parseAddress(udpAddress);
+		const stream = this.#rendezvous.connect(key, isRelayed, rememberUnpunchable, lastSeen);
 		if (stream === undefined) {
 			return process.nextTick(() => this.#dependencies.dialFailed(address, "the DHT is being joined"));
 		}

@@ -2,9 +2,12 @@
 // links (connections), and calls takeDueAddresses() at nextDueAt. This class works out addresses
 // from links and messages. The two lists that schedule the dials are tcp-addresses.ts, and
 // dht-addresses.ts for nodes that were found in the distributed hash table (DHT).
+//
+// After a partition each part of a network may have enough links of its own. So, as in serf
+// (https://github.com/hashicorp/serf), a node tries one of the peers that it has lost at a steady
+// rate, however many links it has. links.ts keeps the new link only if it may join two parts.
 import {
 	formatAddress,
-	isName,
 	keyOfAddress,
 	LOOPBACK,
 	isAllowedFrom,
@@ -13,37 +16,53 @@ import {
 	reachOf,
 } from "../../common/address.ts";
 import type { Prime } from "../base/messages.ts";
-import type { NodeOptions } from "../events.ts";
+import type { NodeOptions, StoredPeer } from "../events.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../limits.ts";
 import { DhtAddresses } from "./dht-addresses.ts";
 import type { PeerLink } from "./peer-link.ts";
-import { TcpAddresses } from "./tcp-addresses.ts";
+import { byLastDial, TcpAddresses } from "./tcp-addresses.ts";
 
 /** Whether there is a link to the node with this id, or to the DHT node with this address. */
 type IsLinked = (id: number | null, address: string) => boolean;
 
 /** With links to this many peers, a node leaves those alone that are full. */
 const ENOUGH_PEERS = 3;
-/** A restart dials stored addresses without the limit for unproven ones, so few of those are stored. */
-const MAX_STORED_UNPROVEN = 16;
+/** The pause after an unanswered try of a lost peer. Such a try costs about as much as one PING. */
+export const TRY_INTERVAL_MS = 10_000;
+/**
+ * A node that has lost a peer dials at least this many. If each dialled only one, the former
+ * neighbours of a retired node would often form separate groups.
+ */
+const MIN_LINKS_AFTER_LOSS = 2;
 
 export class AddressBook {
 	readonly tcp: TcpAddresses;
 	readonly dht: DhtAddresses;
 	readonly #targetTcpLinks: number;
+	readonly #join: string | null;
+	#tries = 0;
+	#lastTry: { readonly address: string; readonly at: number } | null = null;
 
-	constructor(options: Pick<NodeOptions, "links" | "dhtLinks">, { random }: { readonly random: () => number }) {
+	constructor(
+		options: Pick<NodeOptions, "links" | "dhtLinks" | "join">,
+		{ random }: { readonly random: () => number },
+	) {
 		this.tcp = new TcpAddresses(random);
 		this.dht = new DhtAddresses(options.dhtLinks ?? DHT_LINKS, random);
 		this.#targetTcpLinks = options.links ?? DIALLED_LINKS;
+		this.#join = options.join ?? null;
 	}
 
 	get nextDueAt(): number {
 		return Math.min(this.tcp.nextDueAt, this.dht.nextDueAt);
 	}
 
-	/** Returns the addresses to dial now, and marks them as being dialled. */
+	/** Returns the addresses to dial now, and marks them as being dialled. Call this every few seconds, too. */
 	takeDueAddresses(now: number, isLinked: IsLinked, linkedPeers = 0): string[] {
+		return [...this.#takeNeeded(now, isLinked, linkedPeers), ...this.#takeLost(now, isLinked)];
+	}
+
+	#takeNeeded(now: number, isLinked: IsLinked, linkedPeers: number): string[] {
 		if (now < this.nextDueAt) return [];
 		// Addresses that are passed over are all reconsidered at the next full second, instead of at
 		// hundreds of different times.
@@ -54,11 +73,60 @@ export class AddressBook {
 	}
 
 	/**
+	 * If a try is due, chooses the lost address that was dialled longest ago. Anybody can supply
+	 * addresses, so those at which a node has answered come first in every other try.
+	 */
+	#takeLost(now: number, isLinked: IsLinked): string[] {
+		if (this.#lastTry !== null && now < this.#lastTry.at + TRY_INTERVAL_MS) return [];
+		if (this.#targetTcpLinks === 0) return [];
+		const lost = [...this.tcp.lost(now), ...this.dht.lost(now)].sort(byLastDial);
+		const proven = this.#tries % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
+		for (const { address } of [...proven, ...lost]) {
+			const list = this.#listOf(address);
+			if (isLinked(this.tcp.entries.get(address)?.id ?? null, address) || !list.take(now, address)) continue;
+			this.#tries++;
+			this.#lastTry = { address, at: now };
+			return [address];
+		}
+		return [];
+	}
+
+	#listOf(address: string): TcpAddresses | DhtAddresses {
+		return keyOfAddress(address) === undefined ? this.tcp : this.dht;
+	}
+
+	/** Whether the dial under way tries a lost peer although this node has enough links. */
+	isExtraDial(address: string): boolean {
+		return this.#listOf(address).isExtraDial(address);
+	}
+
+	/** Whether the last link to this node ended because one of the two had too many. */
+	hasPartedFrom(id: number): boolean {
+		return this.tcp.hasPartedFrom(id) || this.dht.hasPartedFrom(id);
+	}
+
+	/** A lost peer has answered that no link is needed. Call this before onLost(). */
+	onRedundant(address: string, id: number): void {
+		this.#onReached(address);
+		this.#listOf(address).onRedundant(address, id);
+	}
+
+	/** This node closes a link on purpose. Call this before onLost(). */
+	onDropped(address: string): void {
+		this.#listOf(address).onDropped(address);
+	}
+
+	/** Lost peers tend to return together, so an answered try is followed by the next without a pause. */
+	#onReached(address: string): void {
+		if (address === this.#lastTry?.address) this.#lastTry = null;
+	}
+
+	/**
 	 * With --links 0 a node waits for others to dial it, but still looks for one peer while it has
 	 * none.
 	 */
 	#wantedTcpLinks(isLinked: IsLinked): number {
-		if (this.#targetTcpLinks > 0) return this.#targetTcpLinks;
+		if (this.#targetTcpLinks > 0) return Math.max(this.#targetTcpLinks, this.tcp.hasLostAny ? MIN_LINKS_AFTER_LOSS : 1);
 		const hasTcpPeer = [...this.tcp.entries.values()].some(({ id, address }) => isLinked(id, address));
 		return hasTcpPeer || [...this.dht.entries.keys()].some((address) => isLinked(null, address)) ? 0 : 1;
 	}
@@ -99,7 +167,10 @@ export class AddressBook {
 		const address = link.redialAddress;
 		if (address !== null) {
 			this.#addOtherHosts(now, link);
-			return link.path === "tcp" ? this.tcp.onAnswered(address, id) : this.onDhtLinkOpened(now, address);
+			this.#onReached(address);
+			return link.path === "tcp"
+				? this.tcp.onAnswered(address, id)
+				: this.onDhtLinkOpened(now, address, link.udpAddress);
 		}
 		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if
 		// it restarts without its data.
@@ -136,8 +207,8 @@ export class AddressBook {
 	 * A dial has failed or a link has closed. Returns true if this is a configured peer's first
 	 * failure since it last answered.
 	 */
-	onLost(now: number, address: string): boolean {
-		if (keyOfAddress(address) === undefined) return this.tcp.onLost(now, address);
+	onLost(now: number, address: string, isFull = false): boolean {
+		if (keyOfAddress(address) === undefined) return this.tcp.onLost(now, address, isFull);
 		this.dht.onLost(now, address);
 		return false;
 	}
@@ -146,24 +217,22 @@ export class AddressBook {
 		this.dht.onFound(now, addresses, wasOffline);
 	}
 
-	onDhtLinkOpened(now: number, address: string): string | null {
-		return this.dht.onLinked(now, address);
+	onDhtLinkOpened(now: number, address: string, udpAddress: string | null = null): string | null {
+		return this.dht.onLinked(now, address, udpAddress);
 	}
 
-	/**
-	 * The TCP addresses to store for a restart: those that answered in this run, and those of the latest
-	 * peers that dialled this node. If there are none, as without a network, those of the earlier run
-	 * remain. Host names from internet peers are left out, because they may soon point elsewhere.
-	 */
-	addressesToStore(): { readonly address: string; readonly id: number }[] {
-		const entries = [...this.tcp.entries.values()];
-		const answered = entries.filter(({ contact }) => contact === "answered");
-		const answeredIds = new Set(answered.map(({ id }) => id));
-		const inbound = entries.filter(({ id, linkedAt }) => linkedAt > -Infinity && !answeredIds.has(id));
-		const met = [...answered, ...inbound.sort((a, b) => b.linkedAt - a.linkedAt).slice(0, MAX_STORED_UNPROVEN)];
-		const wanted = met.length > 0 ? met : entries.filter(({ contact }) => contact === "outdated");
-		return wanted
-			.filter(({ address }) => this.learnedFrom(address) !== "public" || !isName(parseAddress(address)?.host ?? ""))
-			.flatMap(({ address, id }) => (id === null ? [] : { address, id }));
+	/** The peers to remember across a restart. */
+	addressesToStore(): StoredPeer[] {
+		return [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))];
+	}
+
+	/** A node with --links 0 dials no remembered peer, and none is dialled in another network of the DHT. */
+	restore(now: number, peers: readonly StoredPeer[]): void {
+		for (const peer of peers) {
+			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);
+			if (peer.dht === undefined ? isWanted : peer.dht.join === this.#join) {
+				this.#listOf(peer.address).addRestored(now, peer);
+			}
+		}
 	}
 }

@@ -4,7 +4,12 @@
 // As in HyParView, a node stays connected to a few random nodes (the active view), and remembers
 // more as candidates (the passive view). Once it has enough links, it still replaces one with a
 // candidate every ten minutes or so ("rotation"), which keeps the network well mixed.
-import type { NodeOptions } from "../events.ts";
+// It also stores the nodes that it was linked to, and where each was last seen, so that it finds them
+// again while the DHT does not answer.
+import { keyOfAddress, parseAddress, reachOf } from "../../common/address.ts";
+import type { NodeOptions, StoredPeer } from "../events.ts";
+import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
+import { idOfKey } from "./key-proof.ts";
 import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 
 /** Enough to choose from, and to reconnect if the DHT stops answering. */
@@ -30,8 +35,16 @@ interface Entry {
 	 */
 	state: "idle" | "dialling" | "inbound" | "outbound";
 	/**
-	 * False if the node has connected to this one, but no search has found it. Then it cannot be
-	 * dialled.
+	 * "none": it was never linked. "wanted": it is linked, or was lost. "spare": it has answered that
+	 * no link is needed. "dropped": this node has closed the link on purpose.
+	 */
+	lastLink: "none" | "wanted" | "spare" | "dropped";
+	/** The HOST:PORT of its last link that did not go through a relay. */
+	udpAddress: string | null;
+	dialledAt: number;
+	/**
+	 * False if the node has connected to this one, but no search has found it. Then it can be
+	 * dialled only within a LAN.
 	 */
 	wasFound: boolean;
 	/** When an idle node may be dialled next. */
@@ -67,10 +80,76 @@ export class DhtAddresses {
 			this.entries.delete(address);
 			this.entries.set(address, { ...entry, wasFound: true, dueAt: Math.min(entry.dueAt, now + REDIAL_CAP.minMs) });
 		}
-		const candidates = this.#inState("idle");
-		for (const { address } of candidates.slice(0, -MAX_DHT_CANDIDATES)) this.entries.delete(address);
-		if (wasOffline) for (const entry of candidates) Object.assign(entry, { absentSince: now, dueAt: now });
+		this.#dropOldest();
+		if (wasOffline) for (const entry of this.#inState("idle")) Object.assign(entry, { absentSince: now, dueAt: now });
 		this.#updateNextDue();
+	}
+
+	/** Lost peers in the LAN have room of their own, because a search does not find those beyond a partition. */
+	#dropOldest(): void {
+		for (const candidates of Map.groupBy(this.#inState("idle"), isLostInLan).values()) {
+			for (const { address } of candidates.slice(0, -MAX_DHT_CANDIDATES)) this.entries.delete(address);
+		}
+	}
+
+	addRestored(now: number, { address, isLost, dht }: StoredPeer): void {
+		const lastLink = isLost === true ? "wanted" : "spare";
+		this.entries.set(address, {
+			...newEntry(now, address),
+			wasFound: true,
+			lastLink,
+			udpAddress: dht?.udpAddress ?? null,
+		});
+		this.#dropOldest();
+		this.#updateNextDue();
+	}
+
+	/** The nodes that were ever linked and can be dialled. join: the name of the network. */
+	toStore(join: string): StoredPeer[] {
+		return [...this.entries.values()]
+			.filter((entry) => entry.lastLink !== "none" && canBeDialled(entry))
+			.map(({ address, lastLink, udpAddress }) => ({
+				address,
+				id: idOf(address),
+				...(lastLink === "wanted" && { isLost: true }),
+				dht: { join, udpAddress },
+			}));
+	}
+
+	/**
+	 * The lost peers that address-book.ts may try now. Those on the internet are left to the
+	 * rotation, since each dial there needs a search of the DHT, and many never return.
+	 */
+	lost(now: number): Entry[] {
+		return this.#inState("idle").filter((entry) => isLostInLan(entry) && now >= entry.dialledAt + MAX_REDIAL_DELAY_MS);
+	}
+
+	/** Marks a node as being dialled, or returns false if too many dials are under way. */
+	take(now: number, address: string): boolean {
+		if (this.#inState("dialling").length >= MAX_PARALLEL_DHT_DIALS) return false;
+		Object.assign(this.entries.get(address)!, { state: "dialling", dialledAt: now });
+		this.#updateNextDue();
+		return true;
+	}
+
+	isExtraDial(address: string): boolean {
+		const entry = this.entries.get(address);
+		const hasEnoughLinks = this.#inState("inbound", "outbound").length >= this.#linkLimits.min;
+		return entry?.state === "dialling" && isLostInLan(entry) && hasEnoughLinks;
+	}
+
+	hasPartedFrom(id: number): boolean {
+		return this.entries.values().some(({ address, lastLink }) => lastLink === "dropped" && idOf(address) === id);
+	}
+
+	onRedundant(address: string): void {
+		const entry = this.entries.get(address);
+		if (entry !== undefined) entry.lastLink = "spare";
+	}
+
+	onDropped(address: string): void {
+		const entry = this.entries.get(address);
+		if (entry !== undefined) entry.lastLink = "dropped";
 	}
 
 	/**
@@ -88,6 +167,7 @@ export class DhtAddresses {
 		while (unlinked.length > 0 && now >= this.#mayDialAt()) {
 			const entry = unlinked.splice(this.#randomIndex(unlinked), 1)[0]!;
 			entry.state = "dialling";
+			entry.dialledAt = now;
 			if (!entry.hasFailed) entry.absentSince = now;
 			addresses.push(entry.address);
 		}
@@ -110,7 +190,7 @@ export class DhtAddresses {
 	 * A link has opened, in either direction. In a rotation or at the maximum of links, returns the
 	 * address of a random link to close, if one qualifies.
 	 */
-	onLinked(now: number, address: string): string | null {
+	onLinked(now: number, address: string, udpAddress: string | null = null): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);
 		if (entry.state === "inbound" || entry.state === "outbound") return null;
 		const isInbound = entry.state === "idle";
@@ -120,7 +200,13 @@ export class DhtAddresses {
 		const replaceable = isInbound ? this.#inState("inbound") : links;
 		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);
-		this.entries.set(address, { ...entry, state: isInbound ? "inbound" : "outbound", openedAt: now });
+		this.entries.set(address, {
+			...entry,
+			state: isInbound ? "inbound" : "outbound",
+			openedAt: now,
+			lastLink: "wanted",
+			udpAddress,
+		});
 		this.#updateNextDue();
 		if (!isRotation && links.length < this.#linkLimits.max) return null;
 		return replaceable[this.#randomIndex(replaceable)]?.address ?? null;
@@ -137,7 +223,8 @@ export class DhtAddresses {
 		entry.hasFailed = !wasStable;
 		const capMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), REDIAL_CAP.maxMs);
 		entry.dueAt = now + (0.5 + this.#random() / 2) * capMs;
-		if (!entry.wasFound) this.entries.delete(address);
+		if (!canBeDialled(entry)) this.entries.delete(address);
+		this.#dropOldest();
 		this.#updateNextDue();
 	}
 
@@ -163,10 +250,30 @@ export class DhtAddresses {
 	}
 }
 
+function canBeDialled(entry: Entry): boolean {
+	return entry.wasFound || isInLan(entry);
+}
+
+function isLostInLan(entry: Entry): boolean {
+	return entry.lastLink === "wanted" && isInLan(entry);
+}
+
+function isInLan({ udpAddress }: Entry): boolean {
+	const host = udpAddress === null ? undefined : parseAddress(udpAddress)?.host;
+	return host !== undefined && reachOf(host) !== "public";
+}
+
+function idOf(address: string): number {
+	return idOfKey(keyOfAddress(address)!);
+}
+
 function newEntry(now: number, address: string): Entry {
 	return {
 		address,
 		state: "idle",
+		lastLink: "none",
+		udpAddress: null,
+		dialledAt: -Infinity,
 		wasFound: false,
 		dueAt: now,
 		openedAt: -Infinity,

@@ -2,7 +2,8 @@
 // network, and each valid message before anything else sees it. The life of a link, in the order of
 // this file:
 // 1. This node dials an address that address-book.ts has chosen, or accepts a connection. The end
-//    that dialled sends a PING.
+//    that dialled sends a PING. If it only tries a lost peer, the PING lists its other peers, and
+//    the link ends at once if the two nodes turn out to be in the same network.
 // 2. The first valid message "binds" the link to the sender's id. Later messages must carry the
 //    same id.
 // 3. The peer may prove that it has a key (key-proof.ts). While that link is open, no other link
@@ -22,7 +23,7 @@ import {
 	type RestoredNode,
 } from "../events.ts";
 import type { Keys } from "../keys.ts";
-import { BAN_MS, MAX_HELD_MESSAGES } from "../limits.ts";
+import { BAN_MS, MAX_HELD_MESSAGES, MAX_LISTED_PEERS } from "../limits.ts";
 import {
 	type AnyMessage,
 	type IdentityMessage,
@@ -100,7 +101,7 @@ export class Links extends Map<number, PeerLink> {
 		for (const address of peers.flatMap((text) => parseAddress(text) ?? [])) {
 			tcp.addConfigured(now, formatAddress(address));
 		}
-		for (const { address, id } of restoredPeers) tcp.addRestored(now, address, id);
+		this.addressBook.restore(now, restoredPeers);
 		this.dialDue(now);
 	}
 
@@ -117,7 +118,9 @@ export class Links extends Map<number, PeerLink> {
 			this.#isLinked(id, address) ||
 			(this.#isRespondInCharge && !this.#base.peers.has(id ?? parseAddress(address)?.port ?? 0));
 		for (const address of this.addressBook.takeDueAddresses(now, isUnwanted, this.#duplicates.active.size)) {
-			this.#emit({ type: "dial", address, learnedFrom: this.addressBook.learnedFrom(address) });
+			const learnedFrom = this.addressBook.learnedFrom(address);
+			const udpAddress = this.addressBook.dht.entries.get(address)?.udpAddress ?? null;
+			this.#emit({ type: "dial", address, learnedFrom, ...(udpAddress !== null && { udpAddress }) });
 		}
 	}
 
@@ -138,10 +141,13 @@ export class Links extends Map<number, PeerLink> {
 	onOpened(now: number, opened: LinkOpened): void {
 		const link = new PeerLink(now, opened, this.#prover);
 		this.set(opened.link, link);
-		if (opened.direction === "accepted") return;
-		this.addressBook.tcp.onOpened(now, opened.address);
 		// A node that its user has put to sleep sends nothing.
-		if (this.#base.awake) this.#ping(now, link);
+		if (opened.direction === "accepted" || !this.#base.awake) return;
+		link.isOptional = this.addressBook.isExtraDial(link.redialAddress!);
+		if (!link.isOptional) return this.#ping(now, link);
+		link.pingedAt = now;
+		const msg_peers = [...this.#duplicates.active.keys()].slice(0, MAX_LISTED_PEERS);
+		this.#send(link, { ...this.#base.createMessage("PING", null), msg_peers });
 	}
 
 	// 2. Received messages
@@ -203,6 +209,12 @@ export class Links extends Map<number, PeerLink> {
 			this.#emit(event("own-id-met", { address, direction }));
 			this.close(now, link, "own id");
 			if (direction === "dialled") this.addressBook.tcp.onOwnIdMet(now, address);
+		} else if (message?.msg_type === "PING" && this.#isRedundant(id, message.msg_peers)) {
+			this.#send(link, { ...this.#base.createMessage("PONG", null), msg_redundant: true });
+			this.close(now, link, "same network");
+		} else if (message?.msg_type === "PONG" && message.msg_redundant === true && link.isOptional) {
+			this.addressBook.onRedundant(link.redialAddress!, id);
+			this.close(now, link, "same network");
 		} else if (this.#duplicates.isIdTaken(id, link)) {
 			// Another link has proved a key for this id. Until this link proves the same key, it stays
 			// unbound and only its KEY and PROOF are handled.
@@ -214,6 +226,15 @@ export class Links extends Map<number, PeerLink> {
 				if (this.withinRate(now, link, message.msg_type)) this.onIdentityMessage(link, message);
 			} else if (message !== null && link.heldMessages.length < MAX_HELD_MESSAGES) link.heldMessages.push(message);
 		} else this.#bind(now, link, id);
+	}
+
+	/**
+	 * Whether the sender of a PING needs no link to this node: the two have a peer in common, or have
+	 * parted because one had too many. itsPeers is undefined if the sender wants a link in any case.
+	 */
+	#isRedundant(id: number, itsPeers: readonly number[] | undefined): boolean {
+		if (itsPeers === undefined) return false;
+		return itsPeers.some((peer) => this.linkTo(peer) !== undefined) || this.addressBook.hasPartedFrom(id);
 	}
 
 	/** Assigns the link to the node with this id, or closes it if all listed peers have links. */
@@ -242,7 +263,7 @@ export class Links extends Map<number, PeerLink> {
 		// The address book replaces links now and then, to keep the network well mixed.
 		const replacedAddress = this.addressBook.onIdentified(now, link, id);
 		const reason = link.path === "tcp" ? "moved on" : "exchanged for another";
-		if (replacedAddress !== null) for (const other of this.#linksAt(replacedAddress)) this.close(now, other, reason);
+		if (replacedAddress !== null) for (const other of this.#linksAt(replacedAddress)) this.#drop(now, other, reason);
 
 		const overDht = swarmKey === undefined ? {} : { way: link.path, key: swarmKey };
 		this.#emit(event("link-opened", { peer: id, address, direction, ...overDht }));
@@ -312,7 +333,7 @@ export class Links extends Map<number, PeerLink> {
 		if (link.faults++ === 0) this.#emit(event("first-fault", { peer: link.peer, address, ...fault }));
 		const offender = this.#offenderFor(link);
 		const hasTooManyPoints = this.#penalties.add(now, offender, fault.code);
-		if (hasTooManyPoints) this.close(now, link, "too many faults");
+		if (hasTooManyPoints) this.#drop(now, link, "too many faults");
 		if (!hasTooManyPoints || offender !== host) return;
 		this.#emit({ type: "ban", host, forMs: BAN_MS });
 		this.#emit(event("banned", { host, minutes: BAN_MS / 60_000 }));
@@ -347,6 +368,12 @@ export class Links extends Map<number, PeerLink> {
 		}
 	}
 
+	/** Closes a link that this node does not want back. */
+	#drop(now: number, link: PeerLink, reason: string): void {
+		if (link.redialAddress !== null) this.addressBook.onDropped(link.redialAddress);
+		this.close(now, link, reason);
+	}
+
 	/** Closes a link. Messages that still arrive on it are not read. */
 	close(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link?.isOpen !== true) return;
@@ -359,8 +386,8 @@ export class Links extends Map<number, PeerLink> {
 		const { link: linkNumber, address } = link.opened;
 		this.delete(linkNumber);
 		link.isOpen = false;
-		if (reason === PEER_IS_FULL && link.redialAddress !== null) this.addressBook.tcp.onFull(now, link.redialAddress);
-		const isFirstFailure = link.redialAddress !== null && this.#reportLost(now, link.redialAddress);
+		const isFirstFailure =
+			link.redialAddress !== null && this.#reportLost(now, link.redialAddress, reason === PEER_IS_FULL);
 		if (link.peer === null) {
 			// A configured peer that accepts the connection but sends no valid message is reported like
 			// one that cannot be reached, unless it has another link.
@@ -388,9 +415,9 @@ export class Links extends Map<number, PeerLink> {
 	 * Tells the address book that a dial or link has ended, unless a second DHT link to the node is
 	 * open. True for a configured peer's first failure.
 	 */
-	#reportLost(now: number, address: string): boolean {
+	#reportLost(now: number, address: string, isFull = false): boolean {
 		const isStillLinked = keyOfAddress(address) !== undefined && this.#linksAt(address).length > 0;
-		return !isStillLinked && this.addressBook.onLost(now, address);
+		return !isStillLinked && this.addressBook.onLost(now, address, isFull);
 	}
 
 	#linksAt(address: string): PeerLink[] {

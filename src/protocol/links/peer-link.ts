@@ -20,6 +20,8 @@ export class PeerLink extends Liveness {
 	 */
 	peer: number | null = null;
 	isOpen = true;
+	/** Whether this node has enough links, and so has let the peer decide whether this one is needed. */
+	isOptional = false;
 	/**
 	 * The peer's version of the messages for sharing the search; null until its first HAVE message
 	 * arrives.
@@ -104,6 +106,11 @@ export class PeerLink extends Liveness {
 		const { address, direction, swarmKey } = this.opened;
 		if (swarmKey !== undefined) return addressOfKey(swarmKey);
 		return direction === "dialled" ? address : null;
+	}
+
+	/** The peer's HOST:PORT if this is a direct link over the DHT. */
+	get udpAddress(): string | null {
+		return this.path === "punched" ? this.opened.address.replace(/^udp:/, "") : null;
 	}
 
 	/**

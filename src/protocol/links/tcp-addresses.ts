@@ -1,14 +1,15 @@
-// The TCP addresses of other nodes, and when to dial each. address-book.ts adds addresses, reports
-// how each dial and link (connection) went, and asks takeDue() what to dial next. There are two
-// kinds of address:
-// - Configured with --peers: dialled however many links there are, and redialled forever with a
-//   randomised backoff.
-// - Learned from peers: dialled only until there are enough links, and given up for a while if no
-//   node answers.
-// The first nodes that a node learns of are its neighbours' neighbours, among which messages do not
-// spread far. So a node with enough links still replaces its oldest learned link with a random new
-// one a few times after its start. This is called "rotation".
+// The TCP addresses of other nodes, the state of each, and which to dial. address-book.ts adds
+// addresses and reports how each dial and link (connection) went. This is the whole schedule:
+// - A configured address (--peers) is dialled whenever it has no link.
+// - While links are missing, spare addresses are dialled, and so are peers that were lost recently.
+// - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s.
+// - Nothing is given up: address-book.ts slowly tries all lost addresses, also with enough links.
+// - A node that is full is left alone for 10 to 20 minutes, unless this node has too few peers.
+// - A new node dials a few spare addresses too many, because the first nodes that it learns of are
+//   its neighbours' neighbours, among which messages do not spread far. This is called "rotation".
+// - When a new link is one too many, the oldest is dropped.
 import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
+import type { StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
@@ -27,27 +28,34 @@ export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_R
  * link does not reset the backoff.
  */
 export const STABLE_LINK_MS = 15_000;
-/** A learned address is given up after this many failures, if its node was never connected. */
-export const MAX_FAILURES = 4;
-/**
- * Any other learned address is given up once its node has been absent for this long. It is retried
- * after a pause of the same length.
- */
-export const GIVE_UP_MS = 600_000;
-/** The interval between rotations starts here and doubles each time. */
-const FIRST_ROTATION_INTERVAL_MS = 2_000;
-/** Rotations end this long after the first one, so that the links of a network come to rest. */
-const ROTATION_PERIOD_MS = 45_000;
-const BEFORE_ROTATIONS = { nextAt: 0, intervalMs: FIRST_ROTATION_INTERVAL_MS, endsAt: Infinity };
+/** A peer counts as recently lost for this long, which is enough to restart a computer. */
+export const RECENT_MS = 600_000;
 /** A node with enough peers asks a full one again after one to two times this long. */
 export const FULL_PAUSE_MS = 600_000;
+/** The pause before each rotation. There are only five, so that the links of a network come to rest. */
+const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
+/** A rotation that has found no address to dial within this time after the first one is omitted. */
+const ROTATION_PERIOD_MS = 45_000;
+/** A node with fewer learned links drops none for a peer that returns: each may hold the network together. */
+const MIN_LINKS_TO_DROP_ONE = 4;
 
-/**
- * What is going on at an address. A failed dial and a closed link both lead back to "idle":
- *
- *     idle --takeDue()--> dialling --onOpened()--> open
- */
-type State = "idle" | "dialling" | "open";
+type State =
+	/** It is not needed at present. */
+	| "spare"
+	/** Like "spare", but this node has closed the link on purpose, and does not want it back. */
+	| "dropped"
+	/** The first dial is under way. It counts as a link. */
+	| "dialling"
+	/** A dial after a loss is under way. It does not count as a link, so that others are dialled too. */
+	| "redialling"
+	/** A node has answered the dial. */
+	| "linked"
+	/** Its node has another link to this one, normally one that it has dialled itself. */
+	| "inbound"
+	/** The link has ended or the dial has failed, so its node may be in another part of the network. */
+	| "lost"
+	/** Its node has no room for this one. */
+	| "full";
 
 /** The best evidence that a node is at an address. */
 type Contact =
@@ -60,7 +68,10 @@ type Contact =
 	/** A node has answered a dial here, and `id` is what it sent. */
 	| "answered";
 
-/** What a peer or a guess says about an address. wasLinked: its node is or was connected. */
+/** When the list is full, addresses with the lowest rank give way. */
+const CONTACT_RANK: Readonly<Record<Contact, number>> = { none: 0, indirect: 1, outdated: 2, answered: 2 };
+
+/** What a peer or a guess says about an address. wasLinked: its node is connected to this one. */
 type Learned = Pick<Entry, "id" | "learnedFrom"> & { readonly wasLinked: boolean };
 
 class Entry {
@@ -74,23 +85,11 @@ class Entry {
 	 */
 	learnedFrom: Reach = "public";
 	contact: Contact = "none";
-	state: State = "idle";
-	/** When an idle address may be dialled next. */
+	state: State = "spare";
+	/** The address is not dialled before this time. */
 	dueAt: number;
 	absentSince: number;
 	dialledAt = -Infinity;
-	openedAt = -Infinity;
-	/** When a connected peer last gave this as its own address, or was guessed to be here. */
-	linkedAt = -Infinity;
-	/** Until then the node at this address is taken to have no room. */
-	fullUntil = -Infinity;
-	/**
-	 * Failed dials and closed links since a node last answered here, or since the address was last
-	 * given up.
-	 */
-	failures = 0;
-	/** During a rotation: the address whose link is closed once a node answers here. */
-	replaces: string | null = null;
 
 	constructor(now: number, address: string, kind: Entry["kind"]) {
 		this.address = address;
@@ -98,42 +97,49 @@ class Entry {
 		this.dueAt = now;
 		this.absentSince = now;
 	}
+
+	/** Whether a dial to this address is under way or has led to a link that is still open. */
+	get isInUse(): boolean {
+		return this.state === "dialling" || this.state === "redialling" || this.state === "linked";
+	}
+
+	get isUnproven(): boolean {
+		return this.contact === "none" || this.contact === "indirect";
+	}
 }
 
 export class TcpAddresses {
 	readonly entries = new Map<string, Entry>();
-	/** When the next address may be dialled. It is cached because it is read after every message. */
+	/** When takeDue() must be called next. It is cached because it is read after every message. */
 	nextDueAt = Infinity;
 	readonly #random: () => number;
 	/** As given to takeDue(). */
 	#wantedLinks = Infinity;
 	#unprovenDials: readonly number[] = [];
-	#rotation = BEFORE_ROTATIONS;
+	/** The times of the rotations so far. */
+	#rotations: number[] = [];
 
 	constructor(random: () => number) {
 		this.#random = random;
 	}
 
+	// Adding and removing addresses
+
 	addConfigured(now: number, address: string): void {
 		if (!this.entries.has(address)) this.entries.set(address, new Entry(now, address, "configured"));
-		this.#updateNextDue();
+		this.#wakeAt(now);
 	}
 
-	/**
-	 * Adds an address at which a node answered before a restart. A host name may point elsewhere by
-	 * now, so it must not resolve to this machine.
-	 */
-	addRestored(now: number, address: string, id: number): void {
+	/** A host name may point elsewhere since it was stored, so it must not resolve to this machine. */
+	addRestored(now: number, { address, id, isLost, contact }: StoredPeer): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
 		this.addLearned(now, address, { id, wasLinked: false, learnedFrom: "private" });
 		const entry = this.entries.get(address)!;
-		if (entry.contact !== "answered") entry.contact = "outdated";
+		entry.contact = contact ?? "outdated";
+		if (isLost === true && entry.kind === "learned") entry.state = "lost";
 	}
 
-	/**
-	 * Adds an address that a peer supplied or that was guessed. If the address is known and was given
-	 * up, it is tried again soon.
-	 */
+	/** Adds an address that a peer supplied or that was guessed. */
 	addLearned(now: number, address: string, { id, learnedFrom, wasLinked }: Learned): void {
 		if (!this.entries.has(address)) {
 			if (!this.#makeRoom()) return;
@@ -141,77 +147,41 @@ export class TcpAddresses {
 		}
 		const entry = this.entries.get(address)!;
 		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
-		if (wasLinked) entry.linkedAt = now;
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
 		// A configured address is not dialled while its node is linked. So what peers say about that
 		// node counts only if its id is the port, as usual.
 		const isCredible = entry.kind === "learned" || address.endsWith(`:${id}`);
 		if (isCredible && entry.contact !== "answered") entry.id = id;
-		if (entry.state !== "idle") return;
+		if (entry.isInUse || entry.kind === "configured") return;
+		if (wasLinked) entry.state = "inbound";
+		else if (entry.state === "lost" && entry.contact === "none") entry.state = "spare";
 		entry.dueAt = Math.min(entry.dueAt, Math.max(now, entry.dialledAt + REDIAL_CAP.maxMs));
-		this.nextDueAt = Math.min(this.nextDueAt, entry.dueAt);
+		this.#wakeAt(Math.max(now, entry.dueAt));
 	}
 
 	/**
-	 * If the list is full, drops an idle address: preferably one that has not answered, and then the
-	 * one that is due last. False if none is idle.
+	 * If the list is full, removes the address with the least evidence, and of several the one whose
+	 * node has been absent longest. False if all are in use.
 	 */
 	#makeRoom(): boolean {
 		const learned = this.#where(({ kind }) => kind === "learned");
 		if (learned.length < MAX_LEARNED_ADDRESSES) return true;
-		const idle = learned.filter(({ state }) => state === "idle");
-		const [leastUseful] = idle.sort(
-			(a, b) => Number(a.contact === "answered") - Number(b.contact === "answered") || b.dueAt - a.dueAt,
-		);
+		const [leastUseful] = learned
+			.filter(({ isInUse }) => !isInUse)
+			.sort((a, b) => CONTACT_RANK[a.contact] - CONTACT_RANK[b.contact] || a.absentSince - b.absentSince);
 		return leastUseful !== undefined && this.entries.delete(leastUseful.address);
 	}
 
 	/**
 	 * A node has advertised its address, so its other learned addresses (mostly guesses of
-	 * address-book.ts) are dropped if they are idle and never answered.
+	 * address-book.ts) are removed unless they are in use or have answered in this run.
 	 */
 	dropGuesses(id: number, advertised: string): void {
 		for (const entry of this.#where((other) => other.id === id && other.kind === "learned")) {
-			if (entry.address !== advertised && entry.contact !== "answered" && entry.state === "idle") {
+			if (entry.address !== advertised && entry.contact !== "answered" && !entry.isInUse) {
 				this.entries.delete(entry.address);
 			}
 		}
-		this.#updateNextDue();
-	}
-
-	/**
-	 * The node at a dialled address has sent an id that another link holds. The address is not
-	 * dialled again while that link is open.
-	 */
-	onIdTaken(address: string, id: number): void {
-		const entry = this.entries.get(address);
-		if (entry !== undefined) this.#setId(entry, id);
-	}
-
-	/**
-	 * If the node has answered at another configured address before, that may lead to a different
-	 * one by now, as when two machines have swapped their addresses.
-	 */
-	#setId(entry: Entry, id: number): void {
-		for (const other of this.#where((each) => each.id === id && each.kind === "configured" && each.state !== "open")) {
-			if (other.contact === "answered") other.contact = "outdated";
-		}
-		entry.id = id;
-	}
-
-	/**
-	 * The address leads to this node's own id. A configured one is tried again much later, and a
-	 * learned one is dropped. A name may lead elsewhere next time, as that of a load balancer does, so
-	 * its pause starts short and doubles.
-	 */
-	onOwnIdMet(now: number, address: string): void {
-		const entry = this.entries.get(address);
-		if (entry?.kind === "configured") {
-			const { host } = parseAddress(address)!;
-			const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), GIVE_UP_MS);
-			entry.dueAt = now + (isName(host) && host !== "localhost" ? doubledMs : GIVE_UP_MS);
-		} else this.entries.delete(address);
-		this.#updateNextDue();
 	}
 
 	/**
@@ -219,11 +189,31 @@ export class TcpAddresses {
 	 * those dials are still to come.
 	 */
 	clear(): void {
-		for (const { address, kind, state } of this.entries.values()) {
-			if (kind === "learned" || state !== "dialling") this.entries.delete(address);
+		for (const { address, kind, isInUse } of this.entries.values()) {
+			if (kind === "learned" || !isInUse) this.entries.delete(address);
 		}
-		this.#rotation = BEFORE_ROTATIONS;
-		this.#updateNextDue();
+		this.#rotations = [];
+	}
+
+	/**
+	 * The addresses that have an id, those of the latest peers first. Nodes that were only heard of
+	 * are needed when the only peer has gone. Host names from internet peers are left out, because they
+	 * may soon point elsewhere.
+	 */
+	toStore(): StoredPeer[] {
+		const isDoubtfulName = ({ kind, learnedFrom, address }: Entry): boolean =>
+			kind === "learned" && learnedFrom === "public" && isName(parseAddress(address)?.host ?? "");
+		const lastSeenAt = ({ state, absentSince }: Entry): number =>
+			state === "linked" || state === "inbound" ? Number.MAX_VALUE : absentSince;
+		return this.#where((entry) => entry.id !== null && !isDoubtfulName(entry))
+			.sort((a, b) => CONTACT_RANK[b.contact] - CONTACT_RANK[a.contact] || lastSeenAt(b) - lastSeenAt(a))
+			.map(({ address, id, state, contact }) => ({
+				address,
+				id: id!,
+				// A restart ends all links, so the linked peers are lost by then.
+				...(["linked", "inbound", "lost", "redialling"].includes(state) && { isLost: true }),
+				...((contact === "none" || contact === "indirect") && { contact }),
+			}));
 	}
 
 	// Choosing what to dial
@@ -240,77 +230,84 @@ export class TcpAddresses {
 		hasEnoughPeers = false,
 	): string[] {
 		this.#wantedLinks = wantedLinks;
-		const due = this.#where(({ state, dueAt }) => state === "idle" && dueAt <= now);
-		// What others say about the node at a configured address may be false, so it expires.
-		for (const entry of due) {
-			if (entry.kind === "configured" && entry.contact !== "answered" && now - entry.dialledAt >= GIVE_UP_MS) {
-				entry.id = null;
+		const candidates: Entry[] = [];
+		for (const entry of this.entries.values()) {
+			if (entry.state === "full" && !hasEnoughPeers) {
+				entry.state = "lost";
+				entry.dueAt = now + this.#redialDelayMs(now, entry);
 			}
+			if (entry.isInUse || now < entry.dueAt) continue;
+			if (entry.state === "full") entry.state = "spare";
+			// What others say about the node at a configured address may be false, so it expires.
+			const isIdDoubtful = entry.kind === "configured" && entry.contact !== "answered";
+			if (isIdDoubtful && now - entry.dialledAt >= RECENT_MS) entry.id = null;
+			if (isLinked(entry.id, entry.address)) {
+				entry.absentSince = now;
+				if (entry.state === "lost") entry.state = "inbound";
+				continue;
+			}
+			if (entry.state === "inbound") entry.state = "lost";
+			if (entry.kind === "configured" || entry.state !== "lost" || isRecentPeer(now, entry)) candidates.push(entry);
 		}
-		const { linked = [], unlinked = [] } = Object.groupBy(due, ({ id, address }) =>
-			isLinked(id, address) ? "linked" : "unlinked",
-		);
-		// These nodes are connected over another link, so they are not absent.
-		for (const entry of linked) entry.absentSince = now;
-		const candidates = hasEnoughPeers ? unlinked.filter(({ fullUntil }) => now >= fullUntil) : unlinked;
-		const addresses = this.#choose(now, candidates, wantedLinks);
-		for (const entry of due) if (entry.state === "idle") entry.dueAt = retryAt;
-		this.#updateNextDue();
+		const addresses = this.#choose(now, candidates);
+		this.nextDueAt = Infinity;
+		for (const { isInUse, state, dueAt } of this.entries.values()) {
+			if (!isInUse) this.#wakeAt(dueAt <= now || state === "full" ? retryAt : dueAt);
+		}
 		return addresses;
 	}
 
 	/**
-	 * Chooses all configured candidates, then learned ones until there are enough links. A known id
-	 * is dialled at only one address at a time, but a learned address never holds up a configured
-	 * one.
+	 * Chooses all configured candidates, then learned ones until there are enough links, and then one
+	 * for a rotation. Those that were dialled longest ago come first.
 	 */
-	#choose(now: number, candidates: readonly Entry[], wantedLinks: number): string[] {
+	#choose(now: number, candidates: readonly Entry[]): string[] {
 		const addresses: string[] = [];
-		const active = this.#where(({ state }) => state !== "idle");
-		const activeIds = new Set(active.map(({ id }) => id));
-		const configuredIds = new Set(active.filter(({ kind }) => kind === "configured").map(({ id }) => id));
-		// A redial after a failure does not count as a link, so that a node whose own peers are
-		// unreachable looks for others.
-		const linkCount = active.filter(({ failures }) => failures === 0).length;
-		const rotation = active.length === wantedLinks ? this.#planRotation(now, candidates, active) : null;
-		const { configured = [], learned = [] } = Object.groupBy(
-			candidates.toSorted((a, b) => a.dueAt - b.dueAt),
-			({ kind }) => kind,
-		);
-		for (const entry of [...configured, ...learned]) {
-			if (entry.id !== null && (entry.kind === "configured" ? configuredIds : activeIds).has(entry.id)) continue;
-			const isRotation = entry === rotation?.to;
-			if (entry.kind === "learned") {
-				if (!isRotation && linkCount + addresses.length >= wantedLinks) continue;
-				const isUnproven = entry.contact === "none" || entry.contact === "indirect";
-				if (isUnproven && !this.#allowUnprovenDial(now)) continue;
-			}
-			entry.replaces = isRotation ? rotation.from.address : null;
-			entry.state = "dialling";
-			entry.dialledAt = now;
-			activeIds.add(entry.id);
-			if (entry.kind === "configured") configuredIds.add(entry.id);
-			addresses.push(entry.address);
+		const missingLinks = this.#missingLinks;
+		const { configured = [], learned = [] } = Object.groupBy(candidates, ({ kind }) => kind);
+		for (const { address } of configured) if (this.take(now, address)) addresses.push(address);
+		for (const { address } of missingLinks > 0 ? learned.toSorted(byLastDial) : []) {
+			if (addresses.length < missingLinks && this.take(now, address)) addresses.push(address);
 		}
-		return addresses;
+		if (missingLinks !== 0 || addresses.length > 0 || !this.#isRotationDue(now)) return addresses;
+		const spares = learned.filter(({ state }) => state !== "lost");
+		if (spares.length === 0) return [];
+		this.#rotations.push(now);
+		const { address } = spares[Math.floor(this.#random() * spares.length)]!;
+		return this.take(now, address) ? [address] : [];
 	}
 
-	/** If a rotation is due, returns the link to replace and the address to dial in its place. */
-	#planRotation(
-		now: number,
-		candidates: readonly Entry[],
-		active: readonly Entry[],
-	): { readonly from: Entry; readonly to: Entry } | null {
-		const oldest = oldestLearned(active);
-		const learned = candidates.filter(({ kind }) => kind === "learned");
-		const { nextAt, intervalMs, endsAt } = this.#rotation;
-		if (now < nextAt || now > endsAt || oldest === undefined || learned.length === 0) return null;
-		this.#rotation = {
-			nextAt: now + intervalMs,
-			intervalMs: 2 * intervalMs,
-			endsAt: Math.min(endsAt, now + ROTATION_PERIOD_MS),
-		};
-		return { from: oldest, to: learned[Math.floor(this.#random() * learned.length)]! };
+	get #missingLinks(): number {
+		return this.#wantedLinks - this.#where(({ state }) => state === "dialling" || state === "linked").length;
+	}
+
+	#isRotationDue(now: number): boolean {
+		const rotations = this.#rotations;
+		const [first = now] = rotations;
+		const dueAt = (rotations.at(-1) ?? now) + (ROTATION_PAUSES_MS[rotations.length] ?? Infinity);
+		if (now < dueAt || now > first + ROTATION_PERIOD_MS) return false;
+		return this.#learnedLinks.length > 0;
+	}
+
+	/** The oldest first. */
+	get #learnedLinks(): Entry[] {
+		return this.#where(({ kind, state }) => kind === "learned" && state === "linked").sort(byLastDial);
+	}
+
+	/**
+	 * Marks an address as being dialled, or returns false if it has to wait. A known id is dialled at
+	 * only one address at a time, but a learned address never holds up a configured one.
+	 */
+	take(now: number, address: string): boolean {
+		const entry = this.entries.get(address)!;
+		const isLearned = entry.kind === "learned";
+		const holdsUp = ({ isInUse, id, kind }: Entry): boolean =>
+			isInUse && id === entry.id && (isLearned || kind === "configured");
+		if (entry.id !== null && this.entries.values().some(holdsUp)) return false;
+		if (isLearned && entry.isUnproven && !this.#allowUnprovenDial(now)) return false;
+		entry.state = entry.state === "lost" ? "redialling" : "dialling";
+		entry.dialledAt = now;
+		return true;
 	}
 
 	/** A token bucket would allow twice the limit in its first minute. */
@@ -321,84 +318,146 @@ export class TcpAddresses {
 		return isAllowed;
 	}
 
-	// The results of dials
-
-	onOpened(now: number, address: string): void {
-		const entry = this.entries.get(address);
-		if (entry === undefined) return;
-		entry.state = "open";
-		entry.openedAt = now;
-		this.#updateNextDue();
+	/** The lost learned addresses whose pause is over. Call this after takeDue(). */
+	lost(now: number): Entry[] {
+		return this.#where(({ kind, state, dueAt }) => kind === "learned" && state === "lost" && dueAt <= now);
 	}
 
+	get hasLostAny(): boolean {
+		return this.entries.values().some(({ state }) => state === "lost" || state === "redialling");
+	}
+
+	/** Whether the dial under way is one to a lost address that this node does not need for its own links. */
+	isExtraDial(address: string): boolean {
+		const entry = this.entries.get(address);
+		return entry?.kind === "learned" && entry.state === "redialling" && this.#missingLinks <= 0;
+	}
+
+	/** Whether the last link to this node ended because one of the two had too many. */
+	hasPartedFrom(id: number): boolean {
+		return this.entries.values().some((entry) => entry.id === id && ["dropped", "full"].includes(entry.state));
+	}
+
+	// The results of dials
+
 	/**
-	 * The node at a dialled address has sent its id. If there are too many links now, as after a
-	 * rotation or an outage, returns the address whose link must be closed.
+	 * The node at a dialled address has sent its id. If there are too many links now, returns the
+	 * address whose link must be closed.
 	 */
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return null;
-		this.#setId(entry, id);
+		const wasLost = entry.state === "redialling";
+		const others = this.#learnedLinks;
+		this.#onReached(entry, id);
 		entry.contact = "answered";
-		entry.fullUntil = -Infinity;
-		entry.failures = 0;
-		if (entry.replaces !== null) return entry.replaces;
-		const answered = this.#where(({ state, failures }) => state === "open" && failures === 0);
-		if (entry.kind === "configured" || answered.length <= this.#wantedLinks) return null;
-		return oldestLearned(answered.filter((other) => other !== entry))?.address ?? null;
+		entry.state = "linked";
+		const isTooMany = this.#where(({ state }) => state === "linked").length > this.#wantedLinks;
+		if (!isTooMany || entry.kind === "configured") return null;
+		if (wasLost && others.length + 1 < MIN_LINKS_TO_DROP_ONE) return null;
+		return others[0]?.address ?? null;
 	}
 
-	/** The node at this address has no room. Call this before onLost(). */
-	onFull(now: number, address: string): void {
+	/** The node at a dialled address has answered that no link is needed. Call this before onLost(). */
+	onRedundant(address: string, id: number): void {
 		const entry = this.entries.get(address);
-		if (entry !== undefined) entry.fullUntil = now + (1 + this.#random()) * FULL_PAUSE_MS;
+		if (entry === undefined) return;
+		this.#onReached(entry, id);
+		this.#setStateOfNode(entry, "spare");
 	}
 
 	/**
-	 * A dial has failed or a link has closed: schedules the redial. Returns true if this is a
-	 * configured peer's first failure since it last answered.
+	 * Nodes that were never linked count as lost only in case no former peer leads back to them. An
+	 * answer from one shows that this part of the network can be reached again.
 	 */
-	onLost(now: number, address: string): boolean {
+	#onReached(entry: Entry, id: number): void {
+		this.#setId(entry, id);
+		if (entry.state !== "redialling" || entry.contact !== "none" || entry.kind === "configured") return;
+		for (const other of this.lost(Infinity)) if (other.contact === "none") other.state = "spare";
+	}
+
+	/**
+	 * The node at a dialled address has sent an id that another link holds. The address is not
+	 * dialled again while that link is open.
+	 */
+	onIdTaken(address: string, id: number): void {
+		const entry = this.entries.get(address);
+		if (entry !== undefined) this.#setId(entry, id);
+	}
+
+	/**
+	 * If the node has answered at another configured address before, that may lead to a different
+	 * one by now, as when two machines have swapped their addresses.
+	 */
+	#setId(entry: Entry, id: number): void {
+		for (const other of this.#where((each) => each.id === id && each.kind === "configured")) {
+			if (other.contact === "answered" && other.state !== "linked") other.contact = "outdated";
+		}
+		entry.id = id;
+	}
+
+	/** This node closes the link on purpose. Call this before onLost(). */
+	onDropped(address: string): void {
+		const entry = this.entries.get(address);
+		if (entry?.kind === "learned") this.#setStateOfNode(entry, "dropped");
+	}
+
+	/** Applies to the node's other learned addresses too, or it would still count as lost there. */
+	#setStateOfNode(entry: Entry, state: "spare" | "dropped"): void {
+		const others = this.#where(({ id, kind, isInUse }) => id === entry.id && kind === "learned" && !isInUse);
+		for (const each of [entry, ...others]) each.state = state;
+	}
+
+	/**
+	 * A dial has failed or a link has closed: schedules the redial. isFull: the node has said that it
+	 * has no room. Returns true if this is a configured peer's first failure since it last answered.
+	 */
+	onLost(now: number, address: string, isFull = false): boolean {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return false;
-		const wasStable = entry.state === "open" && now - entry.openedAt >= STABLE_LINK_MS;
-		if (wasStable && now >= entry.fullUntil) entry.absentSince = now;
-		entry.state = "idle";
-		entry.failures++;
-		const isHopeless =
-			entry.contact === "none" ? entry.failures >= MAX_FAILURES : now - entry.absentSince >= GIVE_UP_MS;
-		if (isHopeless && entry.kind === "learned") {
-			entry.dueAt = now + GIVE_UP_MS;
-			entry.failures = 0;
-		} else entry.dueAt = now + this.#random() * redialCapMs(now, entry);
-		this.#updateNextDue();
-		return entry.kind === "configured" && entry.failures === 1;
+		const { state, kind, dialledAt } = entry;
+		if (!isFull && now - dialledAt >= STABLE_LINK_MS) entry.absentSince = now;
+		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
+		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
+		this.#wakeAt(isFull ? now : entry.dueAt);
+		return kind === "configured" && (state === "dialling" || state === "linked");
+	}
+
+	/** See REDIAL_CAP. An address that only the slow tries will dial gets the longest pause. */
+	#redialDelayMs(now: number, entry: Entry): number {
+		const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
+		if (entry.kind === "learned" && !isRecentPeer(now, entry)) return maxMs;
+		return this.#random() * Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
+	}
+
+	/**
+	 * The address leads to this node's own id. A configured one is tried again much later, and a
+	 * learned one is removed. A name may lead elsewhere next time, as that of a load balancer does, so
+	 * its pause starts short and doubles.
+	 */
+	onOwnIdMet(now: number, address: string): void {
+		const entry = this.entries.get(address);
+		if (entry?.kind !== "configured") return void this.entries.delete(address);
+		const { host } = parseAddress(address)!;
+		const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), RECENT_MS);
+		entry.state = "spare";
+		entry.dueAt = now + (isName(host) && host !== "localhost" ? doubledMs : RECENT_MS);
+		this.#wakeAt(entry.dueAt);
 	}
 
 	#where(predicate: (entry: Entry) => boolean): Entry[] {
 		return [...this.entries.values()].filter(predicate);
 	}
 
-	#updateNextDue(): void {
-		this.nextDueAt = Infinity;
-		for (const { state, dueAt } of this.entries.values()) {
-			if (state === "idle") this.nextDueAt = Math.min(this.nextDueAt, dueAt);
-		}
+	#wakeAt(time: number): void {
+		this.nextDueAt = Math.min(this.nextDueAt, time);
 	}
 }
 
-function oldestLearned(entries: readonly Entry[]): Entry | undefined {
-	const learned = entries.filter(({ kind, state }) => kind === "learned" && state === "open");
-	return learned.sort((a, b) => a.openedAt - b.openedAt)[0];
+function isRecentPeer(now: number, { contact, absentSince }: Entry): boolean {
+	return contact !== "none" && now - absentSince < RECENT_MS;
 }
 
-/**
- * See REDIAL_CAP. The cap of a learned address whose node was never connected grows faster,
- * fourfold with each failure.
- */
-function redialCapMs(now: number, { kind, contact, absentSince, failures }: Entry): number {
-	const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
-	const isDoubtful = kind === "learned" && contact === "none";
-	const capMs = isDoubtful ? minMs * 4 ** failures : (now - absentSince) * fractionOfAbsence;
-	return Math.min(Math.max(capMs, minMs), maxMs);
+export function byLastDial(a: Pick<Entry, "dialledAt">, b: Pick<Entry, "dialledAt">): number {
+	return a.dialledAt === b.dialledAt ? 0 : a.dialledAt - b.dialledAt;
 }

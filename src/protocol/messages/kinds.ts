@@ -4,10 +4,10 @@
 // isSharedType().
 import type { SharedPayload } from "./shared.ts";
 import type { Rate } from "../../common/token-bucket.ts";
-import type { Envelope, Prime, Probe } from "../base/messages.ts";
+import type { Envelope, Enveloped, Prime } from "../base/messages.ts";
 import { HAVE_RATE, IDENTITY_RATE, LEASE_RATE, PIECE_RATE, PRIME_RATE, WANT_RATE } from "../limits.ts";
 
-export type AnyMessage = Probe | PrimeMessage | IdentityMessage | SharedMessage;
+export type AnyMessage = PingMessage | PongMessage | PrimeMessage | IdentityMessage | SharedMessage;
 export type MessageType = AnyMessage["msg_type"];
 export type MessageOf<Type extends MessageType> = Extract<AnyMessage, { readonly msg_type: Type }>;
 
@@ -35,6 +35,18 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	// that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },
 };
+
+// The first PING and PONG on a link by which a node tries a lost peer, although it has enough links.
+
+export interface PingMessage extends Enveloped<"PING", null> {
+	/** The ids of the sender's peers. */
+	readonly msg_peers?: readonly number[];
+}
+
+export interface PongMessage extends Enveloped<"PONG", null> {
+	/** The two nodes are in the same network already, and the sender closes the link. */
+	readonly msg_redundant?: true;
+}
 
 // Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never
 // receives it.

@@ -1,7 +1,8 @@
 // One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and
 // ttl) is valid, and the reader validates the rest. Only known fields are copied, so unknown fields
 // are not forwarded.
-import { fieldsOf, isKey, isSignature } from "../../common/json-values.ts";
+import { fieldsOf, isCount, isKey, isSignature } from "../../common/json-values.ts";
+import { MAX_LISTED_PEERS } from "../limits.ts";
 import { readBatches, readHave, readLeases, readProofPiece, readWants } from "./shared.ts";
 import {
 	type BadField,
@@ -12,12 +13,12 @@ import {
 	readProbe,
 	type Wire,
 } from "../base/messages.ts";
-import type { AnyMessage, MessageOf, MessageType, PrimeMessage } from "./kinds.ts";
+import type { AnyMessage, MessageOf, MessageType, PingMessage, PongMessage, PrimeMessage } from "./kinds.ts";
 
 /** Each reader returns the message, or the name of an invalid field. */
 const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
-	PING: readProbe("PING"),
-	PONG: readProbe("PONG"),
+	PING: readPing,
+	PONG: readPong,
 	PRIME: readPrimeMessage,
 	KEY: readerOf("KEY", readKey),
 	PROOF: readerOf("PROOF", readProof),
@@ -40,6 +41,22 @@ function readerOf<Type extends string, Data>(
 		const data = read(wire["data"]);
 		return data === undefined ? "data" : { msg_type, ...envelopeOf(wire), data };
 	};
+}
+
+const readPlainPing = readProbe("PING");
+const readPlainPong = readProbe("PONG");
+
+/** Another program may use the name of the optional field for something else, so an invalid one is ignored. */
+function readPing(wire: Wire): PingMessage | BadField {
+	const message = readPlainPing(wire);
+	const { msg_peers } = wire;
+	const isList = Array.isArray(msg_peers) && msg_peers.length <= MAX_LISTED_PEERS && msg_peers.every(isCount);
+	return typeof message !== "string" && isList ? { ...message, msg_peers } : message;
+}
+
+function readPong(wire: Wire): PongMessage | BadField {
+	const message = readPlainPong(wire);
+	return typeof message !== "string" && wire["msg_redundant"] === true ? { ...message, msg_redundant: true } : message;
 }
 
 function readPrimeMessage(wire: Wire): PrimeMessage | BadField {

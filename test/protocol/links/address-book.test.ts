@@ -2,17 +2,16 @@ import * as fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../../../src/protocol/limits.ts";
-import { AddressBook } from "../../../src/protocol/links/address-book.ts";
+import { AddressBook, TRY_INTERVAL_MS } from "../../../src/protocol/links/address-book.ts";
 import {
 	DHT_ROTATION_INTERVAL_MS,
 	MAX_DHT_CANDIDATES,
 	MAX_PARALLEL_DHT_DIALS,
 } from "../../../src/protocol/links/dht-addresses.ts";
 import {
-	GIVE_UP_MS,
-	MAX_FAILURES,
 	MAX_LEARNED_ADDRESSES,
 	MAX_UNPROVEN_DIALS_PER_MINUTE,
+	RECENT_MS,
 	REDIAL_CAP,
 } from "../../../src/protocol/links/tcp-addresses.ts";
 import { SeededRandom } from "../../../src/simulation/random.ts";
@@ -30,9 +29,10 @@ function createBook(random = 0.999, links = DIALLED_LINKS): AddressBook {
 function failUntil(book: AddressBook, address: string, from: number, until: number): number[] {
 	const dials: number[] = [];
 	for (let now = from; now <= until; now = Math.max(now + 1, Math.ceil(book.nextDueAt))) {
-		if (!book.takeDueAddresses(now, noneLinked).includes(address)) continue;
-		dials.push(now);
-		book.onLost(now + 1, address);
+		for (const dialled of book.takeDueAddresses(now, noneLinked)) {
+			if (dialled === address) dials.push(now);
+			book.onLost(now + 1, dialled);
+		}
 	}
 	return dials;
 }
@@ -40,9 +40,9 @@ function failUntil(book: AddressBook, address: string, from: number, until: numb
 describe("the address book", () => {
 	it("keeps the addresses of an earlier run while no node answers, so that a start without a network does not lose them", () => {
 		const book = createBook();
-		book.tcp.addRestored(0, "a:1", 7);
+		book.restore(0, [{ address: "a:1", id: 7 }]);
 		failUntil(book, "a:1", 0, 60 * MINUTE_MS);
-		expect(book.addressesToStore()).toEqual([{ address: "a:1", id: 7 }]);
+		expect(book.addressesToStore()).toEqual([{ address: "a:1", id: 7, isLost: true }]);
 	});
 
 	it("dials a configured address forever, at least every 30 s", () => {
@@ -66,12 +66,12 @@ describe("the address book", () => {
 		}
 		for (let now = 0; now < 600_000; now = Math.max(now + 1, book.nextDueAt)) {
 			for (const address of book.takeDueAddresses(now, (id) => linked.has(`node:${id}`))) {
-				book.tcp.onOpened(now, address);
 				linked.add(address);
 				const replacedAddress = book.tcp.onAnswered(address, Number(address.slice(5)));
 				if (replacedAddress === null) continue;
 				rotations.push(now);
 				linked.delete(replacedAddress);
+				book.onDropped(replacedAddress);
 				book.onLost(now, replacedAddress);
 			}
 			expect(linked.size).toBe(2);
@@ -81,43 +81,68 @@ describe("the address book", () => {
 		expect(rotations.at(-1)).toBeLessThan(60_000);
 	});
 
-	it("gives up a learned address for ten minutes after repeated failures, unless a peer supplies it again", () => {
+	it("dials an address at which nobody has answered at most every 30 s, however often a peer supplies it", () => {
 		const book = createBook();
-		book.tcp.addLearned(0, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
-		expect(failUntil(book, "a:1", 0, GIVE_UP_MS - 1)).toHaveLength(MAX_FAILURES);
-		expect(book.nextDueAt).toBeLessThan(2 * GIVE_UP_MS);
-		const now = 300_000;
-		book.tcp.addLearned(now, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
-		expect(book.nextDueAt).toBe(now);
-		expect(book.takeDueAddresses(now, noneLinked)).toEqual(["a:1"]);
-		book.onLost(now, "a:1");
-		for (let failure = 1; failure < MAX_FAILURES; failure++) book.onLost(now, "a:1");
-		// Learning the address a hundred times has the same effect as learning it once.
-		for (let repeat = 0; repeat < 100; repeat++) {
-			book.tcp.addLearned(now + repeat, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+		const dials: number[] = [];
+		for (let now = 0; now <= 2 * MINUTE_MS; now += 1_000) {
+			book.tcp.addLearned(now, "a:1", { id: 7, wasLinked: false, learnedFrom: "public" });
+			if (book.takeDueAddresses(now, noneLinked).length === 0) continue;
+			dials.push(now);
+			book.onLost(now, "a:1");
 		}
-		expect(book.nextDueAt).toBe(now + REDIAL_CAP.maxMs);
+		expect(dials).toEqual([0, 30_000, 60_000, 90_000, 120_000]);
 	});
 
-	it("keeps redialling a previously connected node for ten minutes, and after that only rarely", () => {
+	it("redials lost peers quickly for ten minutes, and then one at a time and in turn, for days", () => {
 		const book = createBook();
-		book.tcp.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
-		const dials = failUntil(book, "a:1", 0, 3 * GIVE_UP_MS);
-		const early = dials.filter((at) => at < GIVE_UP_MS);
-		expect(early.length).toBeGreaterThan(30);
-		expect(dials.length - early.length).toBeLessThanOrEqual(3);
+		const addresses = Array.from({ length: 6 }, (_, id) => `a:${id + 1}`);
+		book.restore(
+			0,
+			addresses.map((address, id) => ({ address, id, isLost: true })),
+		);
+		const dialsInMinuteAt = (start: number): string[] => {
+			const dialled: string[] = [];
+			for (let now = start; now < start + MINUTE_MS; now += 1_000) {
+				for (const address of book.takeDueAddresses(now, noneLinked)) {
+					dialled.push(address);
+					book.onLost(now, address);
+				}
+			}
+			return dialled;
+		};
+		expect(dialsInMinuteAt(0).length).toBeGreaterThan(100);
+		expect(addresses).toHaveLength(MINUTE_MS / TRY_INTERVAL_MS);
+		for (const start of [RECENT_MS, 3 * 24 * 60 * MINUTE_MS]) {
+			expect(dialsInMinuteAt(start).toSorted()).toEqual(addresses);
+		}
+	});
+
+	it("gives a former peer every other try, however many addresses strangers have supplied", () => {
+		const book = createBook();
+		const supplied = Array.from({ length: 100 }, (_, id) => ({
+			address: `bad:${id + 1}`,
+			id,
+			isLost: true,
+			contact: "none" as const,
+		}));
+		book.restore(0, [...supplied, { address: "good:1", id: 7_000, isLost: true }]);
+		expect(failUntil(book, "good:1", RECENT_MS, RECENT_MS + 5 * MINUTE_MS).length).toBeGreaterThanOrEqual(7);
+	});
+
+	it("dials no remembered peer with a target of 0 links", () => {
+		const book = createBook(0.5, 0);
+		book.restore(0, [{ address: "a:1", id: 7, isLost: true }]);
+		expect(book.takeDueAddresses(0, noneLinked)).toEqual([]);
 	});
 
 	it("counts the absence of a node from the end of a stable link", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
 		book.takeDueAddresses(0, noneLinked);
-		book.tcp.onOpened(10, "a:1");
 		book.tcp.onAnswered("a:1", 7);
 		book.onLost(1_000_000, "a:1");
 		expect(book.nextDueAt).toBeLessThanOrEqual(1_001_000);
 		book.takeDueAddresses(1_001_000, noneLinked);
-		book.tcp.onOpened(1_001_000, "a:1");
 		book.onLost(1_001_001, "a:1");
 		expect(book.nextDueAt).toBeLessThanOrEqual(1_002_001);
 	});
@@ -200,8 +225,7 @@ describe("the address book", () => {
 		book.tcp.addLearned(1, "127.0.0.1:2", { id: 2, wasLinked: false, learnedFrom: "loopback" });
 		expect(book.takeDueAddresses(1, () => false)).toEqual([]);
 		book.onLost(2, "127.0.0.1:1");
-		expect(book.takeDueAddresses(2_000, () => false)).toEqual(["127.0.0.1:1"]);
-		expect(book.takeDueAddresses(3_000, () => false)).toEqual(["127.0.0.1:2"]);
+		expect(book.takeDueAddresses(2_000, () => false)).toEqual(["127.0.0.1:1", "127.0.0.1:2"]);
 	});
 
 	it("dials a learned address even with a target of 0 links, if the node has no link at all", () => {
@@ -217,24 +241,21 @@ describe("the address book", () => {
 		const book = createBook();
 		book.tcp.addLearned(0, "good:1", { id: 1, wasLinked: false, learnedFrom: "public" });
 		book.takeDueAddresses(0, noneLinked);
-		book.tcp.onOpened(0, "good:1");
 		book.tcp.onAnswered("good:1", 1);
 		book.onLost(1, "good:1");
 		for (let port = 1; port <= MAX_LEARNED_ADDRESSES + 50; port++) {
 			book.tcp.addLearned(2, `bad:${port}`, { id: 1_000 + port, wasLinked: false, learnedFrom: "public" });
 		}
 		expect(book.tcp.entries.size).toBe(MAX_LEARNED_ADDRESSES);
-		book.tcp.onAnswered("good:1", 2);
-		expect(book.takeDueAddresses(100_000, (id) => id !== 2)).toEqual(["good:1"]);
+		expect(book.takeDueAddresses(100_000, (id) => id !== 1)).toEqual(["good:1"]);
 		const busy = createBook();
 		for (let port = 1; port <= MAX_LEARNED_ADDRESSES; port++) {
-			busy.tcp.addLearned(port * 60_000, `a:${port}`, { id: port, wasLinked: true, learnedFrom: "public" });
-			for (const address of busy.takeDueAddresses(port * 60_000, noneLinked)) busy.tcp.onOpened(0, address);
+			busy.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: true, learnedFrom: "public" });
+			busy.tcp.onAnswered(`a:${port}`, port);
 		}
-		for (let port = 1; port <= MAX_LEARNED_ADDRESSES; port++) busy.tcp.onOpened(0, `a:${port}`);
 		busy.tcp.addLearned(1e9, "late:1", { id: 9_999, wasLinked: false, learnedFrom: "public" });
 		expect(busy.tcp.entries.size).toBe(MAX_LEARNED_ADDRESSES);
-		expect(busy.nextDueAt).toBe(Number.POSITIVE_INFINITY);
+		expect(busy.tcp.entries.has("late:1")).toBe(false);
 	});
 
 	it("believes the id with which a node answered, not the id that another node reports for its address", () => {
@@ -248,7 +269,6 @@ describe("the address book", () => {
 
 	it("ignores unknown addresses, and can forget known ones", () => {
 		const book = createBook();
-		book.tcp.onOpened(0, "a:1");
 		book.tcp.onAnswered("a:1", 7);
 		book.onLost(0, "a:1");
 		expect(book.tcp.entries.size).toBe(0);
@@ -267,7 +287,7 @@ describe("the address book", () => {
 	it("never returns a due time that has already passed", async () => {
 		const step = fc.record({
 			port: fc.nat(5),
-			kind: fc.constantFrom("learn", "opened", "answered", "lost", "found", "linked", "due"),
+			kind: fc.constantFrom("learn", "full", "answered", "lost", "found", "linked", "due"),
 			elapsedMs: fc.nat(5_000),
 		});
 		await fc.assert(
@@ -280,7 +300,7 @@ describe("the address book", () => {
 					const address = `a:${port}`;
 					if (kind === "learn") {
 						book.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
-					} else if (kind === "opened") book.tcp.onOpened(now, address);
+					} else if (kind === "full") book.onLost(now, address, true);
 					else if (kind === "answered") book.tcp.onAnswered(address, port);
 					else if (kind === "lost") book.onLost(now, elapsedMs % 2 === 0 ? address : dhtAddress(port));
 					else if (kind === "found") book.addDhtNodes(now, [dhtAddress(port)], elapsedMs % 2 === 0);
@@ -413,6 +433,33 @@ describe("the address book of a node on the DHT", () => {
 		book.addDhtNodes(0, [found], false);
 		for (const address of [found, hidden]) book.onLost(MINUTE_MS, address);
 		expect(book.takeDueAddresses(2 * MINUTE_MS, noneLinked)).toEqual([found]);
+	});
+
+	it("stores where a peer was last seen, and dials it after a restart into the same network only", () => {
+		const joining = (join: string | null) => new AddressBook({ join }, { random: () => 0.5 });
+		const book = joining("club");
+		book.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
+		const stored = book.addressesToStore();
+		expect(stored).toMatchObject([{ address: dhtAddress(1), dht: { udpAddress: "10.0.0.2:49741" } }]);
+		const dialled = ["club", "other", null].map((join) => {
+			const restarted = joining(join);
+			restarted.restore(0, stored);
+			return restarted.takeDueAddresses(0, noneLinked);
+		});
+		expect(dialled).toEqual([[dhtAddress(1)], [], []]);
+	});
+
+	it.for([
+		["10.0.0.2:49741", 1],
+		["203.0.113.2:49741", 0],
+	] as const)("with enough links, tries a peer that was lost at %s %i times", ([udpAddress, tries]) => {
+		const book = createBook();
+		const [lost, ...others] = dhtAddresses(DHT_LINKS.min + 1) as [string, ...string[]];
+		book.addDhtNodes(0, [lost], false);
+		for (const address of [lost, ...others]) book.onDhtLinkOpened(0, address, udpAddress);
+		book.onLost(MINUTE_MS, lost);
+		expect(book.takeDueAddresses(2 * MINUTE_MS, noneLinked)).toHaveLength(tries);
+		expect(book.isExtraDial(lost)).toBe(tries > 0);
 	});
 
 	it("remembers only the nodes that were found last", () => {

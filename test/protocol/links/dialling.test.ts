@@ -46,7 +46,7 @@ describe("a node guesses", () => {
 		expect(dials(node)).toEqual(addresses);
 	});
 
-	it("both loopback addresses for a node on this machine, one at a time, and gives up after 4 failures", () => {
+	it("both loopback addresses for a node on this machine, one at a time", () => {
 		const node = plain();
 		node.random = () => 0;
 		tell(informer(node, { host: "::1", loopback: true }), 7000);
@@ -57,7 +57,7 @@ describe("a node guesses", () => {
 				node.feed({ type: "dial-failed", address, reason: "refused" });
 			}
 		}
-		expect(tried.toSorted()).toEqual([...times(4, () => "127.0.0.1:7000"), ...times(4, () => "[::1]:7000")]);
+		expect(tried.toSorted()).toEqual(["127.0.0.1:7000", "[::1]:7000"]);
 	});
 
 	it("no longer once the peer itself has advertised an address, whatever others say", () => {
@@ -71,7 +71,7 @@ describe("a node guesses", () => {
 	});
 });
 
-describe("a node stores the addresses at which nodes have answered", () => {
+describe("a node stores the addresses that it knows", () => {
 	it("except names from the internet, and dials them after a restart", () => {
 		const node = plain({ peers: ["configured.example:1"] });
 		const addresses = ["configured.example:1", "198.51.100.1:1", "learned.example:1", "198.51.100.2:1"];
@@ -81,14 +81,15 @@ describe("a node stores the addresses at which nodes have answered", () => {
 		for (const [index, address] of addresses.slice(0, 3).entries()) answer(node, address, 7000 + index);
 		const peers = node.core.addressesToStore();
 		expect(peers).toEqual([
-			{ address: addresses[0], id: 7000 },
-			{ address: addresses[1], id: 7001 },
+			{ address: addresses[0], id: 7000, isLost: true },
+			{ address: addresses[1], id: 7001, isLost: true },
+			{ address: addresses[3], id: 7003, contact: "none" },
 		]);
 
 		const next = plain({ restoredPeers: peers });
 		expect(next.of("dial")).toEqual(peers.map(({ address }) => ({ type: "dial", address, learnedFrom: "private" })));
 		answer(next, addresses[1]!, 7001);
-		expect(next.core.addressesToStore()).toEqual(peers.slice(1));
+		expect(next.core.addressesToStore()).toEqual([peers[1], peers[0], peers[2]]);
 	});
 
 	it("also if one node has answered at several", () => {
@@ -184,28 +185,20 @@ describe("the list of TCP addresses", () => {
 		return list.nextDueAt - now;
 	}
 
-	function link(list: TcpAddresses, now: number, address: string): string | null {
-		list.onOpened(now, address);
+	function link(list: TcpAddresses, address: string): string | null {
 		return list.onAnswered(address, Number(address));
 	}
 
-	it("pauses four times as long after each failure at a new address, and 10 minutes after every fourth", () => {
-		const list = listOf("1");
-		const pauses = [4 * SECOND, 16 * SECOND, 30 * SECOND, 10 * MINUTE];
-		expect(times(8, () => pauseAfterFailure(list))).toEqual([...pauses, ...pauses]);
-	});
-
-	it.for(["has answered", "has dialled this node", "was stored"])("tries a node that %s for 10 minutes", (reason) => {
+	it.for(["has answered", "has dialled this node", "was stored"])("redials a node that %s for 10 minutes", (reason) => {
 		const list = listOf();
 		const start = 5 * MINUTE;
-		if (reason === "was stored") list.addRestored(start, "1", 1);
+		if (reason === "was stored") list.addRestored(start, { address: "1", id: 1 });
 		else list.addLearned(start, "1", LEARNED);
-		if (reason === "has answered") list.onAnswered("1", 1);
+		if (reason === "has answered") list.entries.get("1")!.contact = "answered";
 		if (reason === "has dialled this node") list.addLearned(start, "1", { ...LEARNED, wasLinked: true });
-		const pauses = [0, 80 * SECOND, 10 * MINUTE - 31 * SECOND, 10 * MINUTE].map((ms) =>
-			pauseAfterFailure(list, start + ms),
-		);
-		expect(pauses).toEqual([SECOND, 10 * SECOND, 30 * SECOND, 10 * MINUTE]);
+		const pauses = [0, 80 * SECOND, 10 * MINUTE - 31 * SECOND].map((ms) => pauseAfterFailure(list, start + ms));
+		expect(pauses).toEqual([SECOND, 10 * SECOND, 30 * SECOND]);
+		expect(take(list, start + 10 * MINUTE)).toEqual([]);
 	});
 
 	it.for([
@@ -213,7 +206,7 @@ describe("the list of TCP addresses", () => {
 		[15_000, SECOND],
 	] as const)("after a link of %i ms to a node that was long absent, pauses %i ms", ([ms, pause]) => {
 		const list = listOf("1");
-		link(list, 5 * MINUTE, take(list, 5 * MINUTE)[0]!);
+		link(list, take(list, 5 * MINUTE)[0]!);
 		list.onLost(5 * MINUTE + ms, "1");
 		expect(list.nextDueAt - 5 * MINUTE - ms).toBe(pause);
 	});
@@ -227,9 +220,10 @@ describe("the list of TCP addresses", () => {
 
 	it("never puts a dial off because the address is supplied again", () => {
 		const list = listOf("1");
+		list.addLearned(0, "1", { ...LEARNED, wasLinked: true });
 		pauseAfterFailure(list);
 		list.addLearned(1, "1", LEARNED);
-		expect(list.nextDueAt).toBe(4 * SECOND);
+		expect(list.nextDueAt).toBe(SECOND);
 	});
 
 	it("remembers the nearest source of an address, and the latest id until a node has answered", () => {
@@ -253,33 +247,27 @@ describe("the list of TCP addresses", () => {
 		for (const address of ["guess", "answered", "advertised"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
 		list.addLearned(0, "other", LEARNED);
 		list.onAnswered("answered", 7);
+		list.onLost(0, "answered");
 		list.dropGuesses(7, "advertised");
 		expect([...list.entries.keys()]).toEqual(["configured:7", "dialling", "answered", "advertised", "other"]);
 	});
 
-	it("has 256 learned addresses, and drops an idle one: first without an answer, then the one that is due last", () => {
+	it("has 256 learned addresses, and removes an unused one: first one that was only heard of, then the longest absent", () => {
 		const list = listOf();
-		for (let index = 0; index < 257; index++) list.addRestored(index, String(index), index);
-		list.onAnswered("255", 255);
-		list.onOpened(0, "254");
-		list.addLearned(0, "new", LEARNED);
-		const has = (address: string): boolean => list.entries.has(address);
-		expect(list.entries.size).toBe(256);
-		expect(has("253")).toBe(false);
-		expect(has("254")).toBe(true);
-		expect(has("255")).toBe(true);
-		expect(has("256")).toBe(false);
-		expect(has("new")).toBe(true);
-		for (const address of list.entries.keys()) list.onOpened(0, address);
+		for (let id = 0; id < 257; id++) list.addRestored(id, { address: String(id), id });
+		link(list, "0");
+		for (const address of ["heard of", "new"]) list.addLearned(300, address, LEARNED);
+		const kept = ["0", "1", "2", "256", "heard of", "new"].filter((address) => list.entries.has(address));
+		expect(kept).toEqual(["0", "2", "new"]);
+		for (const address of list.entries.keys()) link(list, address);
 		list.addLearned(0, "too many", LEARNED);
 		expect(list.entries.size).toBe(256);
 	});
 
-	it("dials what has been due longest first, and where a node has once answered without a limit", () => {
-		const list = listOf();
-		for (let index = 0; index < 30; index++) list.addLearned(100 - index, String(index), LEARNED);
-		list.onAnswered("0", 0);
-		expect(take(list, 100, 30)).toEqual([...times(20, (index) => String(29 - index)), "0"]);
+	it("dials where a node has once answered without a limit", () => {
+		const list = listOf(...times(30, String));
+		list.addRestored(0, { address: "30", id: 30 });
+		expect(take(list, 0, 40)).toEqual([...times(20, String), "30"]);
 	});
 
 	it("redials a configured address although a peer names a linked node there, or its node is dialled elsewhere", () => {
@@ -292,24 +280,20 @@ describe("the list of TCP addresses", () => {
 		expect(dialled).toEqual([["elsewhere"], ["configured:7"]]);
 	});
 
-	it("with too many links closes the oldest other one, and counts only those on which a node has answered", () => {
-		const list = listOf("1", "2", "3", "4", "5");
-		take(list, 0, 2);
-		list.onLost(0, "5");
-		for (const [time, address] of ["5", "3", "2", "1"].entries()) list.onOpened(time, address);
-		list.onLost(0, "1");
-		expect(list.onAnswered("2", 2)).toBeNull();
-		list.onOpened(4, "1");
-		list.onAnswered("1", 1);
-		expect(list.onAnswered("3", 3)).toBe("2");
+	it("drops the oldest learned link for a peer that returns, but keeps three", () => {
+		const list = listOf();
+		for (const id of [1, 2, 3, 4]) list.addRestored(0, { address: String(id), id, isLost: true });
+		take(list, 0, 0);
+		const dropped = ["1", "2", "3", "4"].map((address, now) => list.take(now, address) && link(list, address));
+		expect(dropped).toEqual([null, null, null, "1"]);
 	});
 
 	it("neither rotates nor closes a link for a configured address, and loses no rotation to it", () => {
 		const list = new TcpAddresses(() => 0);
 		list.addLearned(0, "1", LEARNED);
-		link(list, 0, take(list, 0, 1)[0]!);
+		link(list, take(list, 0, 1)[0]!);
 		list.addConfigured(0, "2");
-		expect(link(list, 0, take(list, 0, 1)[0]!)).toBeNull();
+		expect(link(list, take(list, 0, 1)[0]!)).toBeNull();
 		list.addLearned(1, "3", LEARNED);
 		expect(take(list, 1, 2)).toEqual(["3"]);
 	});
@@ -319,12 +303,15 @@ describe("the list of TCP addresses", () => {
 		for (let round = 0; round < 2; round++, list.clear()) {
 			const start = round * 7_000;
 			list.addLearned(start, "1", LEARNED);
-			link(list, start, take(list, start, 1)[0]!);
+			link(list, take(list, start, 1)[0]!);
 			list.addLearned(start, "2", LEARNED);
 			expect(take(list, start, 0)).toEqual([]);
 			const rotated = [1, 2_000, 2_001, 6_000, 6_001].map((ms) => {
 				const [address] = take(list, start + ms, 1);
-				if (address !== undefined) list.onLost(start + ms, link(list, start + ms, address)!);
+				if (address === undefined) return undefined;
+				const dropped = link(list, address)!;
+				list.onDropped(dropped);
+				list.onLost(start + ms, dropped);
 				return address;
 			});
 			expect(rotated).toEqual(["2", undefined, "1", undefined, "2"]);
@@ -487,6 +474,48 @@ it("a configured address stays bound to its node when another node answers elsew
 	node.clear();
 	node.pass(11 * MINUTE);
 	expect(dialledSoFar(node)).toEqual([]);
+});
+
+describe("a node with enough links", () => {
+	const LOST = "198.51.100.1:1";
+	const FRIEND = 70_001;
+
+	/** Its two configured peers are linked, and it has just dialled a third that it had lost. */
+	function tryingNode(): { node: ScriptedNode; lost: Peer } {
+		const peers = ["a.example:1", "b.example:1"];
+		const node = plain({ links: 2, peers, restoredPeers: [{ address: LOST, id: 7_000, isLost: true }] });
+		expect(dials(node)).toEqual([...peers, LOST]);
+		for (const [index, address] of peers.entries()) node.connect({ direction: "dialled", address, id: FRIEND + index });
+		node.clear();
+		return { node, lost: node.open({ direction: "dialled", address: LOST, id: 7_000, answersPings: false }) };
+	}
+
+	it("tries a lost peer with a PING that lists its peers, and keeps the link after an ordinary answer", () => {
+		const { node, lost } = tryingNode();
+		expect(node.of("send")).toMatchObject([{ message: { msg_type: "PING", msg_peers: [FRIEND, FRIEND + 1] } }]);
+		lost.send("PONG", null);
+		expect(node.core.status().links).toHaveLength(3);
+	});
+
+	it("changes nothing, and stops trying, if the lost peer is in the same network", () => {
+		const { node, lost } = tryingNode();
+		lost.send("PONG", null, { msg_redundant: true });
+		node.pass(5 * MINUTE);
+		expect(node.of("close-link")).toEqual([{ type: "close-link", link: lost.link, reason: "same network" }]);
+		expect([...node.events("link-opened"), ...node.events("link-closed"), ...node.of("dial")]).toEqual([]);
+	});
+
+	it.for([
+		[[1, FRIEND], 1],
+		[[1, 2], 2],
+		[[FRIEND, "invalid"], 2],
+	] as const)("answers a try that lists the peers %j so that it has %i links", ([msg_peers, links]) => {
+		const node = plain();
+		node.connect({ id: FRIEND });
+		node.open({ id: 70_009 }).send("PING", null, { msg_peers });
+		expect(node.core.status().links).toHaveLength(links);
+		expect(node.of("send").some(({ message }) => "msg_redundant" in message)).toBe(links === 1);
+	});
 });
 
 describe("a configured peer that is full", () => {

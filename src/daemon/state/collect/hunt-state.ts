@@ -52,6 +52,7 @@ export function huntState(
 			recent,
 			isIsolated: expectsPeers && state.awake && state.links.length === 0,
 			join,
+			dhtBootstrap: config["dht-bootstrap"],
 			isStorageFailing: driver.isStorageFailing,
 			hasGivenUp: core.hasGivenUp,
 			paused,

@@ -25,6 +25,8 @@ export interface Observations {
 	/** Whether the node should have peers, and has none. */
 	readonly isIsolated: boolean;
 	readonly join: string | null;
+	/** The addresses in --dht-bootstrap; null for the public DHT. */
+	readonly dhtBootstrap: readonly string[] | null;
 	readonly isStorageFailing: boolean;
 	readonly hasGivenUp: boolean;
 	readonly paused: HuntState["paused"];
@@ -70,9 +72,10 @@ export function warningsOf(observed: Observations): string[] {
 	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
 }
 
-function whyIsolated({ join, recent }: Observations): string {
+function whyIsolated({ join, dhtBootstrap, recent }: Observations): string {
 	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
-		return "the DHT does not answer; check the internet connection";
+		if (dhtBootstrap === null) return "the DHT does not answer; check the internet connection";
+		return `the DHT does not answer; check that gimps-node dht runs at ${dhtBootstrap.join(" or ")}`;
 	}
 	// A failure from before the last connection is not the cause.
 	const event = recent.latest("peer-missed", "dial-failed", "outsider-refused", "link-closed");

@@ -12,6 +12,7 @@ function observe(usual: Partial<Observations> = {}) {
 		recent: new RecentEvents(events),
 		isIsolated: false,
 		join: null,
+		dhtBootstrap: null,
 		isStorageFailing: false,
 		hasGivenUp: false,
 		paused: null,
@@ -34,6 +35,7 @@ it.each([
 	[{ proofsOverLimit: 2 }, /^When the last proof was stored.*--export.*$/],
 	[{ listedTests: [11] }, /^An imported list has a result for M11.*$/],
 	[{ isIsolated: true }, /^No peer is connected: the DHT does not answer.*$/],
+	[{ isIsolated: true, dhtBootstrap: ["lab1:49737"] }, /answer; check that gimps-node dht runs at lab1:49737\./],
 ])("warns of %j only while it lasts", (problem, text) => {
 	const { write, warnings } = observe();
 	write("keeping-failed", { reason: "disk full" });
