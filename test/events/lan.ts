@@ -1,5 +1,5 @@
 // Many real daemons on one LAN, each of which names the first in --peers. Their links must come to
-// rest, they must not warn, and all must have a new prime after a partition. Times and traffic are
+// rest, they must not warn, and all must have a new prime soon after a partition. Traffic is
 // printed, not judged. The same runs with agents of serf (https://github.com/hashicorp/serf) for
 // comparison, where a user event stands for the prime.
 import { readFileSync } from "node:fs";
@@ -37,6 +37,7 @@ const SETTLE_SECONDS = 120;
 const REST_SECONDS = 60;
 /** Long enough for each side to give up the other. */
 const PARTITION_SECONDS = 30;
+const MAX_HEALING_SECONDS = 10;
 const NEWS_TIMEOUT_MS = 180_000;
 
 export function daemonOf(clone: string): Program {
@@ -81,7 +82,7 @@ export async function runLan(options: LanOptions): Promise<string[]> {
 		await lan.start();
 		const faults = await lan.watchRest();
 		await lan.spreadNews(PRIMES[0]!);
-		for (let round = 1; round <= options.partitions; round++) await lan.partition(round);
+		for (let round = 1; round <= options.partitions; round++) faults.push(...(await lan.partition(round)));
 		return faults;
 	} catch (error) {
 		return [String(error)];
@@ -139,8 +140,8 @@ class Lan {
 		print(`news: ${Math.round(Math.max(...times) - Math.min(...times))} ms from the first node to the last`);
 	}
 
-	/** The prime is found on the side of the seed in every other round. */
-	async partition(round: number): Promise<void> {
+	/** The prime is found on the side of the seed in every other round. Resolves with the faults. */
+	async partition(round: number): Promise<string[]> {
 		const half = [...this.#nodes.keys()].filter((index) => index % 2 === 1);
 		const moveTo = (bridge: string): void =>
 			this.#lab.run(`printf 'link set port%s master ${bridge}\\n' ${half.join(" ")} | ip -batch -`);
@@ -153,6 +154,8 @@ class Lan {
 		const seconds = (Math.max(...(await arrivals)) - endedAt) / 1_000;
 		print(`partition ${round}: all have the news ${seconds.toFixed(1)} s after its end`);
 		await sleep(1_000 * PARTITION_SECONDS);
+		const isLate = seconds > MAX_HEALING_SECONDS && this.#options.program !== SERF;
+		return isLate ? [`partition ${round} has not healed within ${MAX_HEALING_SECONDS} s`] : [];
 	}
 
 	/** Resolves with the time at which each node has reported the news. */

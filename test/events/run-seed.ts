@@ -19,6 +19,8 @@ export interface SeedOptions {
 	readonly events: number | readonly string[];
 	/** The built clone whose program is tested. */
 	readonly clone: string;
+	/** Whether slow healing is a fault. That needs a machine that is not overloaded. */
+	readonly checksTimes?: boolean;
 }
 
 const NAMESPACES = ["--net", "--mount", "--uts", "--pid", "--fork", "--kill-child", "--mount-proc"];

@@ -4,13 +4,16 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ResultLine } from "./arithmetic.ts";
 import { checkForwarding, checkNewcomer, checkPlainPeers, checkTieOfNodes } from "./gossip.ts";
+import { checkQuickHealing, checkRedialAfterRestart } from "./healing.ts";
 import { shell } from "./machine.ts";
 import { checkResults, checkWarnings, checkWork, disagreements } from "./promises.ts";
 import type { SeedOptions } from "./run-seed.ts";
 import { liveThrough, planEvents } from "./schedule.ts";
 import { Site } from "./site.ts";
 
-const { folder, seed, mode, events, clone }: SeedOptions & { folder: string } = JSON.parse(process.argv[2]!);
+const { folder, seed, mode, events, clone, checksTimes }: SeedOptions & { folder: string } = JSON.parse(
+	process.argv[2]!,
+);
 // The end of this process ends all others in its namespaces, so none outlives the test.
 process.stdin.on("end", () => process.exit(1)).resume();
 
@@ -50,6 +53,9 @@ const steps = [
 	() => checkNewcomer(site),
 	// A club lets no plain peer in.
 	...(site.isClub ? [] : [() => checkPlainPeers(site)]),
+	...(site.isClub || checksTimes !== true ? [] : [() => checkQuickHealing(site)]),
+	// The nodes of a chain have --links 0, and so dial no former peer.
+	...(mode === "chain" ? [] : [() => checkRedialAfterRestart(site)]),
 	() => Promise.all(site.machines.map((machine) => machine.stop())),
 ];
 for (const step of steps) {

@@ -142,6 +142,13 @@ export class Site {
 		return () => receivers.forEach((to) => to.shell(`nft delete table ip ${table}${to.name}`));
 	}
 
+	/** Lets nobody open a connection to this node, until the result is called. */
+	dropDialsTo(node: Machine): () => void {
+		const table = `dials${this.#firewallTables++}`;
+		node.shell(addTable(table, "input", [`tcp dport ${node.port} tcp flags syn / syn,ack drop`]));
+		return () => node.shell(`nft delete table ip ${table}`);
+	}
+
 	/** Separates these nodes from the others, until the result is called. */
 	cutOff(side: readonly Machine[]): () => void {
 		const rest = this.nodes.filter((node) => !side.includes(node));

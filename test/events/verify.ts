@@ -96,7 +96,7 @@ async function runWaitingSeeds(): Promise<void> {
 	for (let seed = waiting.shift(); seed !== undefined; seed = waiting.shift()) {
 		const mode = givenMode ?? MODES[seed % MODES.length]!;
 		const startedAt = performance.now();
-		const failure = await runSeed({ seed, mode, events, clone });
+		const failure = await runSeed({ seed, mode, events, clone, checksTimes: true });
 		const seconds = Math.round((performance.now() - startedAt) / 1_000);
 		counts[failure === "" ? "passed" : "failed"]++;
 		process.stdout.write(`seed ${seed} (${mode}, ${seconds} s) ${failure === "" ? "holds" : `fails:\n${failure}`}\n`);
