@@ -7,7 +7,7 @@
 // class runs the first and chooses the bounds for the second. It stores the progress of both, so
 // that a restart repeats little work.
 import type { FactoringDepth, Stage, TriedElsewhere } from "../engine.ts";
-import type { CostModel } from "../host/cost-model.ts";
+import { type CostModel, typicalTestSeconds } from "../host/cost-model.ts";
 import { now } from "../host/machine.ts";
 import { yieldToEventLoop } from "../host/thread-task.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
@@ -20,10 +20,20 @@ const SAVE_INTERVAL_MS = 60_000;
 /** When aborted, less work than this is repeated instead of saved. */
 const MIN_WORK_TO_SAVE_MS = 1_000;
 /**
- * The speed of trial factoring is measured before the first test that takes longer than this. Until
- * then, a typical machine is assumed.
+ * The speed of trial factoring is measured before the first test that takes longer than this. For
+ * shorter ones, the times of both the test and the factoring are those of a typical machine.
  */
 const MIN_TEST_SECONDS_TO_MEASURE = 60;
+/**
+ * The search before such a short test has short segments, which the sieve thins out less and whose
+ * set-up counts. Each k then takes about this many times as long as in a long search.
+ */
+const SHORT_SEARCH_SLOWNESS = 6;
+/**
+ * Machines differ by up to this factor in how tests compare with trial factoring. Anything beyond it
+ * comes from other programs, which delay a whole test but not the brief measurement of factoring.
+ */
+const MAX_TEST_SLOWNESS = 4;
 /**
  * If P-1 has already run with this share of the best B1, it is not repeated, because it would find
  * few new factors.
@@ -89,10 +99,16 @@ export class Factoring {
 
 	/** The k at which trial factoring stops being worthwhile. */
 	trialLimit(exponent: number): number {
-		const testSeconds = this.#secondsSaved(exponent);
-		if (testSeconds > MIN_TEST_SECONDS_TO_MEASURE) this.#slowness ??= measureSlowness(this.#kernel, exponent);
-		// The depth depends only on the ratio between the time of the test and the time per k.
-		return worthwhileK(this.#kernel, exponent, testSeconds / (this.#slowness ?? 1));
+		// The depth depends only on the ratio between the time of the test and the time per k. Both are
+		// expressed in the seconds of a typical machine.
+		const secondsSaved = this.#secondsSaved(exponent);
+		const typicalSecondsSaved = (typicalTestSeconds(exponent) * secondsSaved) / this.costs.testSeconds(exponent);
+		if (Math.min(secondsSaved, MAX_TEST_SLOWNESS * typicalSecondsSaved) <= MIN_TEST_SECONDS_TO_MEASURE) {
+			return worthwhileK(this.#kernel, exponent, typicalSecondsSaved, SHORT_SEARCH_SLOWNESS);
+		}
+		this.#slowness ??= measureSlowness(this.#kernel, exponent);
+		const seconds = Math.min(secondsSaved / this.#slowness, MAX_TEST_SLOWNESS * typicalSecondsSaved);
+		return worthwhileK(this.#kernel, exponent, seconds);
 	}
 
 	/**

@@ -179,14 +179,14 @@ const STEP_BITS = 1 / 16;
  * Returns the first k that is not worth trying before a primality test that takes testSeconds. A
  * factor makes the test unnecessary, and a given k yields one with a probability of about
  * 1 / (k ln q). So k is worthwhile while testSeconds / (k ln q) exceeds the time to try it. The search
- * ends at the square root of 2^p - 1 at the latest.
+ * ends at the square root of 2^p - 1 at the latest. slownessPerK multiplies the time of each k.
  */
-export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds: number): number {
+export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds: number, slownessPerK = 1): number {
 	const minBits = bitsForK(1, exponent);
 	let bits = minBits;
 	for (let next = bits + STEP_BITS; next <= exponent / 2; next += STEP_BITS) {
 		const savedSeconds = testSeconds / (kForBits(next, exponent) * next * Math.LN2);
-		if (savedSeconds * 1e9 <= nsPerK(kernel, exponent, next)) break;
+		if (savedSeconds * 1e9 <= slownessPerK * nsPerK(kernel, exponent, next)) break;
 		bits = next;
 	}
 	// The search as a whole must also repay its start.

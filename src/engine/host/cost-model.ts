@@ -81,6 +81,11 @@ export class CostModel {
 	}
 }
 
+/** The time of a test on one core of a typical machine, whatever this one has measured. */
+export function typicalTestSeconds(exponent: number): number {
+	return (exponent * DEFAULT_MS_AT_A_MILLION * squaringCost(exponent)) / squaringCost(1_000_000) / 1_000;
+}
+
 /** The cost of a squaring by fast Fourier transform, up to a constant factor. */
 function squaringCost(exponent: number): number {
 	return exponent * Math.log2(exponent);

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, it, onTestFinished, vi } from "vitest";
 import { loadFactorKernel } from "../../../src/engine/factoring/factor-kernel.ts";
 import { Factoring } from "../../../src/engine/factoring/factoring.ts";
+import { worthwhileK } from "../../../src/engine/factoring/trial-factoring.ts";
 import { CostModel } from "../../../src/engine/host/cost-model.ts";
 import { setClock } from "../host/clock.ts";
 
@@ -86,6 +87,28 @@ it("searches as far on a machine that needs four times as long for everything", 
 	};
 	expect(limitAt(4)).toBe(limitAt(1));
 });
+
+it.for([
+	[14_009, 1],
+	[10_000_019, 4],
+] as const)(
+	"searches for M%i at most %i times as far when other programs slow the tests down",
+	([exponent, factor]) => {
+		const limitAt = (slowness: number): number => {
+			const costs = new CostModel();
+			costs.recordResult({
+				...RESULT,
+				exponent,
+				iterations: exponent,
+				seconds: slowness * costs.testSeconds(exponent),
+			});
+			return new Factoring({ ...factoringOptions(), costs }).trialLimit(exponent);
+		};
+		const typical = worthwhileK(kernel, exponent, new CostModel().testSeconds(exponent));
+		expect(limitAt(100)).toBeLessThanOrEqual(factor * typical);
+		expect(limitAt(1_000)).toBe(limitAt(100));
+	},
+);
 
 describe("a range of factors", () => {
 	// 2 * 60000359 + 1 divides; nothing else does below 2^40.
