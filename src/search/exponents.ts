@@ -37,15 +37,23 @@ export function failsQuickCheck(exponent: number): boolean {
 	return !isPrime(exponent) || hasSmallFactor(exponent);
 }
 
+/** Smaller exponents are tested with lucasLehmerResidue(), which is faster than asking the engine. */
+export const MIN_ENGINE_EXPONENT = 1_300;
+
 /**
- * The Lucas-Lehmer test, for a prime exponent. It takes 2 ms at 1,300, and up to eight times as
- * long at twice that exponent.
+ * The Lucas-Lehmer test, for a prime exponent: 0 if 2^p - 1 is prime. It takes 2 ms at 1,300, and
+ * up to eight times as long at twice that exponent.
  */
-export function passesLucasLehmer(exponent: number): boolean {
+export function lucasLehmerResidue(exponent: number): bigint {
 	const number = (1n << BigInt(exponent)) - 1n;
 	let s = 4n;
 	for (let step = 2; step < exponent; step++) s = (s * s - 2n) % number;
-	return exponent === 2 || s === 0n;
+	// The test does not apply to 2^2 - 1, which is prime.
+	return exponent === 2 ? 0n : (s + number) % number;
+}
+
+export function passesLucasLehmer(exponent: number): boolean {
+	return lucasLehmerResidue(exponent) === 0n;
 }
 
 /** Whether 2^p - 1 has a proper factor 2kp + 1 with k up to MAX_K, for a prime p. */

@@ -4,6 +4,7 @@ import { createEngine } from "../../engine/create-engine.ts";
 import type { Emit } from "../logging/events.ts";
 import type { ProgramEngineOptions } from "./cards/program-engine.ts";
 import type { SearchEngine } from "./search-engine.ts";
+import { withTinyTests } from "./tiny-tests.ts";
 
 /** `signal` shortens the start of a node that has been asked to stop. That node gets an idle engine. */
 export async function createSearchEngine(
@@ -12,12 +13,12 @@ export async function createSearchEngine(
 	emit: Emit,
 	signal: AbortSignal = new AbortController().signal,
 ): Promise<SearchEngine> {
-	if (commands.length === 0) return createEngine(options);
+	if (commands.length === 0) return withTinyTests(await createEngine(options));
 	const { recognise } = await import("./cards/recognise.ts");
 	const { createProgramEngine } = await import("./cards/program-engine.ts");
 	try {
 		const programs = await Promise.all(commands.map((command) => recognise(command, signal)));
-		return await createProgramEngine(options, { programs, timeoutMs, emit, signal });
+		return withTinyTests(await createProgramEngine(options, { programs, timeoutMs, emit, signal }));
 	} catch (error) {
 		if (!signal.aborted) throw error;
 		return createEngine({ ...options, workers: 0 });

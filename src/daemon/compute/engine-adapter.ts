@@ -24,7 +24,7 @@ import type { Input } from "../../search/core/events.ts";
 import { VERSION } from "../../platform/version.ts";
 import type { Verdict } from "../../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../../protocol/limits.ts";
-import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT } from "../../search/exponents.ts";
+import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT, MIN_ENGINE_EXPONENT } from "../../search/exponents.ts";
 import { FailurePause } from "../../search/failure-pause.ts";
 import type { Provenance } from "../../search/provenance.ts";
 import type { Proof } from "../../search/payloads.ts";
@@ -32,10 +32,6 @@ import type { ResidueOutcome, TestOutcome } from "../../search/shared/events.ts"
 import type { ProofFiles } from "./proofs/proof-files.ts";
 import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
-/**
- * Claims of smaller exponents are tested in the daemon's own process, which takes up to about 2 ms.
- */
-const MIN_ENGINE_EXPONENT = 1_300;
 /**
  * The core requests only checks that should be short (secondsPerCheck), but the estimate may be
  * wrong, or the machine busy.
