@@ -8,6 +8,9 @@ export interface Timing {
 	readonly minIntervalMs: number;
 }
 
+/** Five times a second is the rate of HAVE messages that a partner accepts (protocol/limits.ts). */
+const HURRIED_INTERVAL_MS = 200;
+
 export class Throttle {
 	readonly #timing: Timing;
 	#lastRunAt = Number.NEGATIVE_INFINITY;
@@ -23,6 +26,12 @@ export class Throttle {
 			this.dueAt,
 			Math.max(now + this.#timing.delayMs, this.#lastRunAt + this.#timing.minIntervalMs),
 		);
+	}
+
+	/** A requested action becomes due without the delay, and after a much shorter interval. */
+	hurry(now: number): void {
+		if (this.dueAt === Number.POSITIVE_INFINITY) return;
+		this.dueAt = Math.min(this.dueAt, Math.max(now, this.#lastRunAt + HURRIED_INTERVAL_MS));
 	}
 
 	onRun(now: number): void {

@@ -82,6 +82,16 @@ export class Announcer {
 		this.#announcements.request(now);
 	}
 
+	/** Announces this node's own new batches as soon as possible. */
+	hurry(now: number): void {
+		const { partners, table } = this.#dependencies;
+		if (!this.#changed.has(table.own)) return;
+		// A checksum comes with the head of this node's journal.
+		if (partners.active().every(({ sentChecksum }) => sentChecksum === table.checksum)) return;
+		this.#announcements.hurry(now);
+		if (now >= this.#announcements.dueAt) this.#announceChanges(now);
+	}
+
 	forget(journal: Journal): void {
 		this.#changed.delete(journal);
 	}

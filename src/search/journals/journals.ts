@@ -210,6 +210,16 @@ export class Journals {
 		if (now >= this.writer.timerAt) this.writer.write(now);
 	}
 
+	/**
+	 * Announcements and requests normally wait, so that one message serves many batches. A node that
+	 * has run out of work calls this instead, because the end of the search waits for these batches.
+	 */
+	hurry(now: number): void {
+		this.announcer.hurry(now);
+		this.fetcher.rounds.hurry(now);
+		if (now >= this.fetcher.timerAt) this.fetcher.onTimer(now);
+	}
+
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		this.#forkedJournals.onResult(from, batches);
 		this.fetcher.onResult(now, from, batches);

@@ -212,9 +212,11 @@ export class SharedSearch {
 		if (!this.#isLoaded) return this.#outputs;
 		if (this.#mode !== "stopped" && this.options.workers > 0 && !this.mistakes.isFound) this.#startTests(now);
 		if (!this.takesNewTests) this.scheduler.own.releaseWaiting(now);
+		const isIdle = this.tests.size === 0 && this.scheduler.own.isEmpty;
 		// An idle node has no further results to wait for.
-		if (this.tests.size === 0 && this.scheduler.own.isEmpty) this.journals.writer.write(now);
+		if (isIdle) this.journals.writer.write(now);
 		this.#outputs.push(...this.#termination.update(now));
+		if (isIdle && this.isSearching && this.options.to !== null && this.options.workers > 0) this.journals.hurry(now);
 		return this.#outputs;
 	}
 
