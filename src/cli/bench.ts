@@ -24,13 +24,10 @@ const BENCH_OPTIONS = optionGroup("Bench:", {
 export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	command: "bench",
 	describe: "Measure how long this machine takes for squarings and tests of several sizes",
-	builder: (yargs) =>
-		yargs
-			.option("json", switchOption("print a JSON array instead of a table"))
-			.example(
-				"$0 bench --threads 2 --exponents 20996011,136279841",
-				"measure two large exponents, with two threads each",
-			),
+	builder: (yargs) => yargs.option("json", switchOption("print a JSON array instead of a table")),
+	examples: [
+		["$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"],
+	],
 	handler: async ({ exponents, threads, kernel }, { json }) => {
 		const runtime = `node ${process.versions.node}, V8 ${process.versions.v8}, ${BENCH_FLAGS.join(" ")}`;
 		const processor = `${cpus()[0]?.model.trim() ?? process.arch}, ${availableParallelism()} cores`;

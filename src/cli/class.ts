@@ -71,10 +71,10 @@ function parsePortOrOff(text: string): number | null {
 export const classCommand = defineCommand(CLASS_OPTIONS, {
 	command: "class",
 	describe: "Teach a class: the nodes of all students form one network, shown on one page",
-	builder: (yargs) =>
-		yargs
-			.example("$0 class", "start a class; prints the command that students type to join")
-			.example(`$0 class --join 10.0.0.1:7200 -- ${EXAMPLE_COMMAND}`, "join a class with a node of your own"),
+	examples: [
+		["$0 class", "start a class; prints the command that students type to join"],
+		[`$0 class --join 10.0.0.1:7200 -- ${EXAMPLE_COMMAND}`, "join a class with a node of your own"],
+	],
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
 		const isDefaultPort = argv["visitors"] === undefined && process.env[environmentName("visitors")] === undefined;

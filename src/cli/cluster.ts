@@ -55,19 +55,13 @@ interface ClassOptions {
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	command: "cluster",
 	describe: "Run several nodes on this machine, with a dashboard",
-	builder: (yargs) =>
-		yargs
-			.example("$0 cluster", "four nodes on the ports 5001 to 5004")
-			.example(
-				"$0 cluster --respond respond.py",
-				"the assignment: four nodes run your function, and load it at each save",
-			)
-			.example("$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message")
-			.example(`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language")
-			.example(
-				"$0 cluster --nodes 12 --searchers 4 --links 3",
-				"twelve nodes with about three links each; four nodes search",
-			),
+	examples: [
+		["$0 cluster", "four nodes on the ports 5001 to 5004"],
+		["$0 cluster --respond respond.py", "the assignment: four nodes run your function, and load it at each save"],
+		["$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message"],
+		[`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language"],
+		["$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with about three links each; four nodes search"],
+	],
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const listeners = searchers === null ? parsed.listeners : Math.max(0, nodes - searchers);

@@ -12,18 +12,26 @@ import {
 } from "../daemon/config/reading.ts";
 import { path } from "../daemon/config/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
-import { formatNotes } from "./notes/notes.ts";
 
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;
 	readonly options: Options;
 	/** What the command does, for the list in the help. */
 	readonly summary: string;
+	readonly examples: readonly Example[];
 }
 
+/** A command line, in which $0 stands for gimps-node, and what it does. */
+type Example = [line: string, meaning: string];
+
+/** The reference has all of them. */
+const EXAMPLES_IN_HELP = 2;
+
 interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
-	/** Adds examples, positional arguments, and options that exist only on the command line. */
-	readonly builder: (yargs: Argv) => Argv<Args>;
+	/** Adds positional arguments, and options that exist only on the command line. */
+	readonly builder?: (yargs: Argv) => Argv<Args>;
+	/** The most useful ones come first. */
+	readonly examples?: readonly Example[];
 	/**
 	 * Runs the command. config: the parsed options of the table. argv: the command line as yargs has
 	 * split it.
@@ -33,18 +41,21 @@ interface Definition<Table extends Options, Args> extends Pick<CommandModule, "c
 
 export const NO_OPTIONS = {};
 
-export function defineCommand<Table extends Options, Args>(
+export function defineCommand<Table extends Options, Args = object>(
 	options: Table,
 	definition: Definition<Table, Args>,
 ): Command {
-	const { builder, handler, ...help } = definition;
+	const { builder = (yargs) => yargs as Argv<Args>, handler, examples = [], ...help } = definition;
 	const run = async (argv: ArgumentsCamelCase<Args>): Promise<void> =>
 		handler(readConfig(options, argv, process.env), argv);
 	const [usage = ""] = [help.command].flat();
 	const [name = ""] = usage.split(" ");
-	const build = (yargs: Argv): Argv<Args> => addNotes(addOptions(builder(yargs), options), name);
+	const build = (yargs: Argv): Argv<Args> =>
+		addOptions(builder(yargs), options)
+			.example(examples.slice(0, EXAMPLES_IN_HELP))
+			.epilogue(`The manual has the details: docs/reference/commands.md#${name}`);
 	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });
-	return { addTo, options, summary: help.describe || "" };
+	return { addTo, options, summary: help.describe || "", examples };
 }
 
 function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
@@ -53,11 +64,6 @@ function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 	return first === undefined
 		? yargs
 		: yargs.epilogue(`Most options can also be set in the environment, as in ${environmentName(first)}.`);
-}
-
-function addNotes<T>(yargs: Argv<T>, command: string): Argv<T> {
-	for (const paragraph of formatNotes(command)) yargs.epilogue(`\n${paragraph}`);
-	return yargs;
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {

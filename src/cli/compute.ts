@@ -82,14 +82,12 @@ const TEST_OPTIONS = {
 export const testCommand = defineCommand(TEST_OPTIONS, {
 	command: "test <exponent>",
 	describe: "Test whether 2^EXPONENT - 1 is prime",
-	builder: (yargs) =>
-		withExponent(yargs)
-			.example("$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it, and the same command continues it")
-			.example("$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof")
-			.example(
-				"$0 test 57885161 --iterations 1000 --json",
-				"a residue of an unfinished test, to compare with other programs",
-			),
+	builder: (yargs) => withExponent(yargs),
+	examples: [
+		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it, and the same command continues it"],
+		["$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof"],
+		["$0 test 57885161 --iterations 1000 --json", "a residue of an unfinished test, to compare with other programs"],
+	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
 		const { type: kind, threads, nice, kernel, "data-dir": dataDir } = config;
@@ -186,14 +184,15 @@ const FACTOR_OPTIONS = {
 export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	command: "factor <exponent>",
 	describe: "Look for a factor of 2^EXPONENT - 1",
-	builder: (yargs) =>
-		withExponent(yargs)
-			.example("$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one")
-			.example("$0 factor 1000003", "search as long as it pays off: a factor makes the test unnecessary")
-			.example(
-				"$0 factor 1000003 --b1 20000 --b2 500000",
-				"both stages of P-1; Ctrl-C saves them, and the same command continues them",
-			),
+	builder: (yargs) => withExponent(yargs),
+	examples: [
+		["$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one"],
+		["$0 factor 1000003", "search as long as it pays off: a factor makes the test unnecessary"],
+		[
+			"$0 factor 1000003 --b1 20000 --b2 500000",
+			"both stages of P-1; Ctrl-C saves them, and the same command continues them",
+		],
+	],
 	handler: async (config, argv) => {
 		const exponent = config.b1 === null ? parseExponent(argv.exponent) : parseTestableExponent(argv.exponent);
 		const search = chooseSearch(exponent, config);
@@ -266,11 +265,8 @@ const CERTIFY_OPTIONS = {
 export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	command: "certify <exponent>",
 	describe: "Compute the squarings of a GIMPS certificate",
-	builder: (yargs) =>
-		withExponent(yargs).example(
-			"$0 certify 110503 --squarings 432 --start M110503.start",
-			"Ctrl-C saves, and the same command resumes",
-		),
+	builder: (yargs) => withExponent(yargs),
+	examples: [["$0 certify 110503 --squarings 432 --start M110503.start", "Ctrl-C saves, and the same command resumes"]],
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
 		if (squarings === null || start === null) {
@@ -303,11 +299,10 @@ const VERIFY_OPTIONS = {
 export const verifyCommand = defineCommand(VERIFY_OPTIONS, {
 	command: "verify <file>",
 	describe: "Check the proof of a PRP test",
-	builder: (yargs) =>
-		withFile(yargs.option("json", JSON_OPTION), "a proof file, made by this program or another one").example(
-			"$0 verify gimps-data/proof/M110527-5.proof",
-			"the exit code is 0 if the proof is valid, and 1 if it is not",
-		),
+	builder: (yargs) => withFile(yargs.option("json", JSON_OPTION), "a proof file, made by this program or another one"),
+	examples: [
+		["$0 verify gimps-data/proof/M110527-5.proof", "the exit code is 0 if the proof is valid, and 1 if it is not"],
+	],
 	handler: async ({ threads, nice, "data-dir": dataDir }, argv) => {
 		const verdict = await runTask(
 			{ json: argv.json, subject: argv.file, threads, nice, dataDir, needsNoLock: true },

@@ -22,8 +22,7 @@ function parseNodes(text: string): string[] {
 export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
 	describe: "Show nodes that run elsewhere on a web page",
-	builder: (yargs) =>
-		yargs.example("$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"),
+	examples: [["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"]],
 	handler: async (config) => {
 		const http = await startClusterHttp({
 			host: config["http-host"],

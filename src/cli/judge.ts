@@ -115,16 +115,15 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			)
 			.usage(
 				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked by the rules of the exercise. This is no sandbox: they run with your rights.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
-			)
-			.example("$0 judge respond.py", "the rules that hold, and advice on the next one")
-			.example("$0 judge --csv submissions", "a row for each submission in a folder")
-			.example(`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING")
-			.example(`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check")
-			.example(
-				`$0 judge --network -- ${EXAMPLE_COMMAND}`,
-				"measure the reach, speed and traffic of a message among 25 copies",
-			)
-			.example('$0 judge -- ./node --port "{port}" --peers "{peers}"', "test levels 1 to 6"),
+			),
+	examples: [
+		["$0 judge respond.py", "the rules that hold, and advice on the next one"],
+		["$0 judge --csv submissions", "a row for each submission in a folder"],
+		[`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING"],
+		[`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check"],
+		[`$0 judge --network -- ${EXAMPLE_COMMAND}`, "measure the reach, speed and traffic of a message among 25 copies"],
+		['$0 judge -- ./node --port "{port}" --peers "{peers}"', "test levels 1 to 6"],
+	],
 	handler: async (config, argv) => {
 		const command = nodeCommand(argv);
 		const { files = [] } = argv;

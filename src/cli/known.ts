@@ -22,18 +22,16 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	command: "known <file..>",
 	describe: "Import lists of factors, bounds and tests that GIMPS publishes",
 	builder: (yargs) =>
-		yargs
-			.positional("file", {
-				type: "string",
-				array: true,
-				coerce: (files: string[]) => files.map(parseFileArgument),
-				demandOption: true,
-				describe: "lists to import; they can be compressed as .xz, .gz or .zip; - reads the standard input",
-			})
-			.example(
-				"$0 known mersenneca_known_factors_0G.txt.xz --from 140000000",
-				"import the known factors of large exponents",
-			),
+		yargs.positional("file", {
+			type: "string",
+			array: true,
+			coerce: (files: string[]) => files.map(parseFileArgument),
+			demandOption: true,
+			describe: "lists to import; they can be compressed as .xz, .gz or .zip; - reads the standard input",
+		}),
+	examples: [
+		["$0 known mersenneca_known_factors_0G.txt.xz --from 140000000", "import the known factors of large exponents"],
+	],
 	handler: async (config, { file }) => {
 		checkRange(config);
 		makeFolder(config["data-dir"]);

@@ -22,10 +22,8 @@ import {
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
 	describe: "Let a node finish its begun tests, and exit",
-	builder: (yargs) =>
-		yargs
-			.option("undo", switchOption("stay, and take new tests again"))
-			.example("$0 leave", "for the node that was started in this folder"),
+	builder: (yargs) => yargs.option("undo", switchOption("stay, and take new tests again")),
+	examples: [["$0 leave", "for the node that was started in this folder"]],
 	handler: async (config, { undo }) => {
 		const selection = await select(config);
 		report(selection, await deliver(selection, { command: "leave", undo }));
@@ -48,9 +46,11 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 				switchOption(
 					"drop the reservation of a member who has gone, and test the exponent here: from its save, if its folder is in the data folder",
 				),
-			)
-			.example("$0 drop 160000103", "leave this exponent to other nodes")
-			.example("$0 drop Sophie --take-over", "test all exponents that Sophie had begun"),
+			),
+	examples: [
+		["$0 drop 160000103", "leave this exponent to other nodes"],
+		["$0 drop Sophie --take-over", "test all exponents that Sophie had begun"],
+	],
 	handler: async (config, { exponent: text, undo, "take-over": takesOver }) => {
 		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT ends such a test");
 		const selection = await select(config);

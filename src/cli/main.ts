@@ -48,6 +48,8 @@ const optionNames = options.map(([name]) => name);
 // An interactive zsh, and cmd.exe, pass on the comment at the end of a pasted line.
 const commentStart = args.findIndex((arg, index) => arg === "#" && !takesValue(args[index - 1]));
 if (commentStart !== -1) args.length = commentStart;
+// `help run` means `run --help`.
+if (args[0] === "help" && ALL_COMMANDS.includes(args[1] ?? "")) args.splice(0, 2, args[1]!, "--help");
 // The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the
 // value of --json.
 const commandArg = extractCommand();

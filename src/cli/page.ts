@@ -27,11 +27,8 @@ const PYTHON: BuiltFile = {
 export const pageCommand = defineCommand(NO_OPTIONS, {
 	command: "page <file>",
 	describe: "Write an HTML file that shows how gossip works, without a server",
-	builder: (yargs) =>
-		withFile(yargs, "HTML file to write").example(
-			"$0 page gossip.html",
-			"write the file, then open it in a browser or send it to others",
-		),
+	builder: (yargs) => withFile(yargs, "HTML file to write"),
+	examples: [["$0 page gossip.html", "write the file, then open it in a browser or send it to others"]],
 	handler: (_, { file }) => {
 		if (!existsSync(PAGE.source)) {
 			throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");

@@ -20,11 +20,11 @@ function define(command: "pause" | "resume", describe: string): Command {
 	return defineCommand(options, {
 		command,
 		describe,
-		builder: (yargs) =>
-			yargs
-				.example(`$0 ${command}`, "for the node or the work that was started in this folder")
-				.example(`$0 ${command} --node 5002`, "only for the node that was started with --port 5002")
-				.example(`$0 ${command} --dir ~/gimps`, "for gimps-node work --dir ~/gimps"),
+		examples: [
+			[`$0 ${command}`, "for the node or the work that was started in this folder"],
+			[`$0 ${command} --node 5002`, "only for the node that was started with --port 5002"],
+			[`$0 ${command} --dir ~/gimps`, "for gimps-node work --dir ~/gimps"],
+		],
 		handler: async (config, argv) => {
 			const { dir } = config;
 			checkFolder(dir);

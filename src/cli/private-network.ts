@@ -23,11 +23,8 @@ const OWNER_ONLY = 0o600;
 export const keyCommand = defineCommand(NO_OPTIONS, {
 	command: "key <file>",
 	describe: "Create a key for a private network",
-	builder: (yargs) =>
-		withFile(yargs, "file to write; it must not exist yet").example(
-			"$0 key club.key",
-			"create a key for --network-key club.key",
-		),
+	builder: (yargs) => withFile(yargs, "file to write; it must not exist yet"),
+	examples: [["$0 key club.key", "create a key for --network-key club.key"]],
 	handler: (_, { file }) => {
 		try {
 			writeFileSync(file, formatNetworkKey(randomBytes(KEY_BYTES)), { mode: OWNER_ONLY, flag: "wx", flush: true });
@@ -64,11 +61,8 @@ const DHT_OPTIONS = optionGroup("Network:", {
 export const dhtCommand = defineCommand(DHT_OPTIONS, {
 	command: "dht",
 	describe: "Run a DHT bootstrap node for a private network",
-	builder: (yargs) =>
-		withServiceOption(yargs).example(
-			"$0 dht",
-			"run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737",
-		),
+	builder: (yargs) => withServiceOption(yargs),
+	examples: [["$0 dht", "run it, then start each node with --join NAME --dht-bootstrap THIS_MACHINE:49737"]],
 	handler: (config, argv) =>
 		runOrInstall({ kind: "dht", command: ["dht"], options: DHT_OPTIONS }, argv, (onState) => runDht(config, onState)),
 });

@@ -47,15 +47,12 @@ export const resultsCommand = defineCommand(
 	{
 		command: "results",
 		describe: "Print the results that a node has stored, as GIMPS JSON lines",
-		builder: (yargs) =>
-			yargs
-				.example("$0 results --node 5001", "print the results of the whole network that this node has stored")
-				.example("$0 results --mine --from 20000 --to 40000", "print the node's own results in a range")
-				.example(
-					"$0 results --export for-gimps --primenet --user NAME",
-					"send the node's own results and proofs to GIMPS",
-				)
-				.example("$0 results --export for-gimps --all", "verify and collect the results of a whole club"),
+		examples: [
+			["$0 results --node 5001", "print the results of the whole network that this node has stored"],
+			["$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"],
+			["$0 results --export for-gimps --primenet --user NAME", "send the node's own results and proofs to GIMPS"],
+			["$0 results --export for-gimps --all", "verify and collect the results of a whole club"],
+		],
 		handler: async (config, argv) => {
 			checkRange(config);
 			// The port has a default, so `config` does not show whether the user gave one.

@@ -19,15 +19,16 @@ import type { OnState, Service } from "./service/types.ts";
 export const runCommand = defineCommand(NODE_OPTIONS, {
 	command: ["run", "$0"],
 	describe: "Run a node in the foreground",
-	builder: (yargs) =>
-		withServiceOption(yargs)
-			.example("$0 --port 5001", "the first node")
-			.example("$0 --port 5002 --peers 5001", "a second node on the same machine")
-			.example(
-				"$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7",
-				"a node on a LAN, where each needs its own id",
-			)
-			.example("$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"),
+	builder: (yargs) => withServiceOption(yargs),
+	examples: [
+		["$0 --port 5001", "the first node"],
+		["$0 --port 5002 --peers 5001", "a second node on the same machine"],
+		[
+			"$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7",
+			"a node on a LAN, where each needs its own id",
+		],
+		["$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"],
+	],
 	handler: (config, argv) => {
 		checkNode(config);
 		return runOrInstall(nodeService(["run"], config), argv, (onState) => run(config, onState));

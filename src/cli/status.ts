@@ -63,12 +63,14 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 					"show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
 			})
 			.option("json", switchOption("print JSON, one line for each node"))
-			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C"))
-			.example("$0 status", "show the node that was started in this folder, or the nodes of `npm start`")
-			.example("$0 status --node 5002", "show only the node that was started with --port 5002")
-			.example("$0 status --http 8081 --json", "show a node that was started with --http 8081")
-			.example("$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder")
-			.example("$0 status lab7:8080", "show a node on another computer"),
+			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C")),
+	examples: [
+		["$0 status", "show the node that was started in this folder, or the nodes of `npm start`"],
+		["$0 status --node 5002", "show only the node that was started with --port 5002"],
+		["$0 status --http 8081 --json", "show a node that was started with --http 8081"],
+		["$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder"],
+		["$0 status lab7:8080", "show a node on another computer"],
+	],
 	handler: async (config, argv) => {
 		const { exponent } = config;
 		if (exponent !== null && (argv["http"] !== undefined || argv.json)) {

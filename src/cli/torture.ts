@@ -25,11 +25,11 @@ const TORTURE_OPTIONS = optionGroup("Torture:", {
 export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 	command: "torture",
 	describe: "Test whether this machine computes reliably",
-	builder: (yargs) =>
-		yargs
-			.option("json", switchOption("print a JSON object instead of a table"))
-			.example("$0 torture", "test all cores for an hour")
-			.example("$0 torture --minutes 5 --workers 1", "test one core for five minutes"),
+	builder: (yargs) => yargs.option("json", switchOption("print a JSON object instead of a table")),
+	examples: [
+		["$0 torture", "test all cores for an hour"],
+		["$0 torture --minutes 5 --workers 1", "test one core for five minutes"],
+	],
 	handler: async ({ minutes, workers, nice }, argv) => {
 		const totals = new TortureTotals();
 		const started = performance.now();

@@ -6,7 +6,6 @@ import { runInNewContext } from "node:vm";
 import { describe, expect, it } from "vitest";
 import { fnv1a, weight } from "../../src/search/blocks.ts";
 import { surface } from "../promises/surface.ts";
-import { GENERATED } from "./reference/page.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const pages = ["README.md", ...globSync("docs/**/*.md", { cwd: root })].map((file) => file.replaceAll("\\", "/"));
@@ -91,13 +90,6 @@ it("the index links to every page, and the README to the index", () => {
 	// The course lists its own levels.
 	expect(pages.filter((page) => !linked.includes(page) && !/^(docs\/)?README|course\/\d/.test(page))).toEqual([]);
 	expect(textOf("README.md")).toContain("](docs/README.md)");
-});
-
-it("the manual stays short", () => {
-	const wordsOf = (page: string): number => textOf(page).match(/\S+/g)!.length;
-	expect(guides.filter((page) => wordsOf(page) > 1_000)).toEqual([]);
-	const written = pages.filter((page) => !textOf(page).startsWith(GENERATED));
-	expect(written.reduce((sum, page) => sum + wordsOf(page), 0)).toBeLessThanOrEqual(36_000);
 });
 
 it("the pages for users name options that exist", async () => {

@@ -37,7 +37,7 @@ beforeAll(async () => {
 test("it loads code from these folders only", () => {
 	const folders = sources.filter((file) => file.startsWith("src/")).map((file) => dirname(file).slice("src/".length));
 	expect([...new Set(folders)].toSorted().join(" ")).toMatchInlineSnapshot(
-		`"cli cli/notes cli/service cli/terminal common daemon daemon/compute daemon/compute/proofs daemon/config daemon/control daemon/control/handlers daemon/http daemon/logging daemon/state daemon/state/collect daemon/state/describe engine engine/host engine/integers engine/kernel engine/process engine/saves engine/sequence gimps gimps/known net peer platform protocol protocol/base protocol/links protocol/messages search search/core search/journals search/knowledge search/shared search/shared/checks search/shared/credit search/shared/proofs search/shared/work storage"`,
+		`"cli cli/service cli/terminal common daemon daemon/compute daemon/compute/proofs daemon/config daemon/control daemon/control/handlers daemon/http daemon/logging daemon/state daemon/state/collect daemon/state/describe engine engine/host engine/integers engine/kernel engine/process engine/saves engine/sequence gimps gimps/known net peer platform protocol protocol/base protocol/links protocol/messages search search/core search/journals search/knowledge search/shared search/shared/checks search/shared/credit search/shared/proofs search/shared/work storage"`,
 	);
 });
 

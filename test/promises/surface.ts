@@ -46,7 +46,7 @@ const TEXTS = [
 export async function surface(): Promise<Surface> {
 	const commands = await loadCommands(undefined);
 	const [options, words]: [Record<string, Record<string, Option>>, Record<string, string[]>] = [{}, {}];
-	for (const { addTo, options: table } of commands) {
+	for (const { addTo, options: table, examples } of commands) {
 		const parser = addTo(yargs()).scriptName("gimps-node").exitProcess(false).wrap(null);
 		const name = String(
 			(parser as unknown as { getInternalMethods(): Internals })
@@ -66,9 +66,8 @@ export async function surface(): Promise<Surface> {
 				},
 			]),
 		);
-		// The notes also name options of other commands.
-		const withoutNotes = help.replaceAll(/^- .*/gm, "");
-		words[name] = [...new Set([...withoutNotes.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
+		const text = [help, ...examples.flat()].join("\n");
+		words[name] = [...new Set([...text.matchAll(/--[a-z][\w-]*|[<[][a-z]\w*[>\]]/g)].map(([word]) => word))]
 			.filter((word) => !/^\[(string|boolean|number|default|required)\]$/.test(word))
 			.toSorted();
 	}

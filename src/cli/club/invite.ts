@@ -38,13 +38,14 @@ const INVITE_OPTIONS = optionGroup("Club:", {
 export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 	command: "invite <file>",
 	describe: "Write an invitation to search together",
-	builder: (yargs) =>
-		withFile(yargs, "file to write; it must not exist yet")
-			.example("$0 invite club.txt --from 160000000 --to 161000000", "found a club")
-			.example(
-				"$0 invite next.txt --from 161000000 --to 162000000 --network-key gimps-data/invitation.key",
-				"give your club another range",
-			),
+	builder: (yargs) => withFile(yargs, "file to write; it must not exist yet"),
+	examples: [
+		["$0 invite club.txt --from 160000000 --to 161000000", "found a club"],
+		[
+			"$0 invite next.txt --from 161000000 --to 162000000 --network-key gimps-data/invitation.key",
+			"give your club another range",
+		],
+	],
 	handler: (config, { file, "network-key": keyFile }) => {
 		const { from, to, peers, given, "data-dir": dataDir } = config;
 		if (from === null) throw new UsageError("an invitation needs a range: give --from");

@@ -29,22 +29,21 @@ const JOIN_OPTIONS = {
 	...NODE_OPTIONS,
 	...optionGroup("Advanced:", {
 		job: {
-			help: "number of a job on a cluster, which keeps the folder node-N and the name job-N on any host, and takes a free port",
+			help: "number of a cluster's job; it gets the folder node-N, the name job-N and a free port",
 			read: integer(0, Number.MAX_SAFE_INTEGER),
 		},
-		"stay-after-leave": flagOption(
-			"after leave, idle instead of exiting, also after a restart: for a pod, which would be started again",
-		),
+		"stay-after-leave": flagOption("after leave, idle instead of exiting, also after a restart; for pods"),
 	}),
 };
 
 export const joinCommand = defineCommand(JOIN_OPTIONS, {
 	command: "join <file>",
 	describe: "Run a node with an invitation",
-	builder: (yargs) =>
-		withServiceOption(withFile(yargs, "the invitation"))
-			.example("$0 join club.txt --name Sophie --cores all", "search with a club")
-			.example("$0 join club.txt --name Sophie --cores all --service", "the same, now and after every boot"),
+	builder: (yargs) => withServiceOption(withFile(yargs, "the invitation")),
+	examples: [
+		["$0 join club.txt --name Sophie --cores all", "search with a club"],
+		["$0 join club.txt --name Sophie --cores all --service", "the same, now and after every boot"],
+	],
 	handler: async (_, argv) => {
 		const invitation = await readInvitationFile(argv.file);
 		const config = configOf(invitation, argv);

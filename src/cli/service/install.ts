@@ -99,9 +99,11 @@ export const removeServiceCommand = defineCommand(NO_OPTIONS, {
 	command: "remove-service [kind]",
 	describe: "Stop and remove what --service has installed",
 	builder: (yargs) =>
-		yargs
-			.positional("kind", { type: "string", describe: "node, work or dht; needed only if you have several services" })
-			.example("$0 remove-service", "remove the service, and keep its data"),
+		yargs.positional("kind", {
+			type: "string",
+			describe: "node, work or dht; needed only if you have several services",
+		}),
+	examples: [["$0 remove-service", "remove the service, and keep its data"]],
 	handler: async (_, { kind: text }) => {
 		const kinds = text === undefined ? SERVICE_KINDS : [parseOption(oneOf(SERVICE_KINDS), { source: "kind", text })];
 		const installed = kinds.filter((kind) => existsSync(managerOf(kind).definitionFile));

@@ -49,13 +49,14 @@ type Log = (line: string) => void;
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
 	describe: "Do the GIMPS assignments in worktodo.txt",
-	builder: (yargs) =>
-		withServiceOption(yargs)
-			.example("$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes")
-			.example("$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results")
-			.example("$0 work --cores all", "use the whole machine")
-			.example("$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left")
-			.example("$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"),
+	builder: (yargs) => withServiceOption(yargs),
+	examples: [
+		["$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes"],
+		["$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results"],
+		["$0 work --cores all", "use the whole machine"],
+		["$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left"],
+		["$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"],
+	],
 	handler: (given, argv) => {
 		checkFolder(given.dir);
 		if (given.primenet && given.user === null) {

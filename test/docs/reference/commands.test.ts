@@ -3,10 +3,29 @@ import { expect, it } from "vitest";
 import yargs, { type Argv, type Options as YargsOption } from "yargs";
 import type { Command } from "../../../src/cli/command.ts";
 import { COMMAND_GROUPS } from "../../../src/cli/commands.ts";
-import { notesOf } from "../../../src/cli/notes/notes.ts";
 import { environmentName } from "../../../src/daemon/config/reading.ts";
 import { portableDefault, surface } from "../../promises/surface.ts";
 import { code, expectPage, table } from "./page.ts";
+
+/** The written sections with the limits and special cases of each command, by their page. */
+const DETAILS: Record<string, Record<string, string[]>> = {
+	run: { nodes: ["Addresses and relays", "Workers and threads", "Proofs and primes", "Other programs", "Services"] },
+	cluster: { nodes: ["The nodes of a cluster"], teaching: ["The assignment", "Visitors"] },
+	status: { status: ["The lines of a node", "The overview", "The lines of work", "JSON"] },
+	results: { hunting: ["Result lines", "Exports"] },
+	pause: { nodes: ["While a node is paused"] },
+	dht: { nodes: ["The bootstrap node"] },
+	judge: { teaching: ["The columns of a report"] },
+	class: { teaching: ["During a lesson"] },
+	invite: { hunting: ["Invitations"] },
+	join: { hunting: ["Joining"] },
+	leave: { hunting: ["Leaving"] },
+	drop: { hunting: ["Dropping and taking over"] },
+	known: { hunting: ["Imported lists"] },
+	work: { hunting: ["AutoPrimeNet", "Assignments"], status: ["The status file of work"] },
+	verify: { hunting: ["Verifying"] },
+	torture: { hunting: ["After an error of torture"] },
+};
 
 it("the reference has every command, option and variable", async () => {
 	const { words } = await surface();
@@ -32,23 +51,16 @@ it("the reference has every command, option and variable", async () => {
 	]);
 });
 
-it("the reference explains the output of status", async () => {
-	await expectPage("status", [
-		"# Status",
-		"What [`gimps-node status`](../running/control.md) prints. See also [the glossary](glossary.md), and [the fields of a node's state](http.md).",
-		...noteSections("status", "##"),
-	]);
-});
-
-function noteSections(command: string, level: string): string[] {
-	return notesOf(command).flatMap(([heading, section]) => {
-		const items = Object.entries(section).map(([topic, text]) => `- **${topic}:** ${text}`);
-		return [`${level} ${heading}`, items.join("\n")];
-	});
+function detailsOf(command: string): string[] {
+	const links = Object.entries(DETAILS[command] ?? {}).flatMap(([page, headings]) =>
+		headings.map((heading) => `[${heading}](${page}.md#${heading.toLowerCase().replaceAll(" ", "-")})`),
+	);
+	return links.length === 0 ? [] : [`Limits and special cases: ${links.join(", ")}.`];
 }
 
 function sectionOf(name: string, command: Command): string[] {
-	const { usage, positionals, options, examples } = declarationsOf(command);
+	const { usage, positionals, options } = declarationsOf(command);
+	const examples = command.examples.map(([line, meaning]) => [code(line.replaceAll("$0", "gimps-node")), meaning]);
 	const rowOf = ([option, { describe = "", default: value, choices }]: [string, YargsOption]): string[] => {
 		const row = command.options[option];
 		const allowed = choices === undefined ? "" : `: ${choices.join(", ")}`;
@@ -66,7 +78,7 @@ function sectionOf(name: string, command: Command): string[] {
 		table(["Examples", "meaning"], examples),
 		table(["Arguments", "meaning"], positionals),
 		...[...groups].map(([group, rows]) => table([group, "meaning", "default", "variable"], rows.map(rowOf))),
-		...(name === "status" ? ["See [what each line means](status.md)."] : noteSections(name, "###")),
+		...detailsOf(name),
 	];
 }
 
@@ -76,7 +88,6 @@ function declarationsOf({ addTo }: Command) {
 		usage: "",
 		positionals: [] as string[][],
 		options: new Map<string, YargsOption>(),
-		examples: [] as string[][],
 	};
 	const recorders = {
 		command({ command, builder }) {
@@ -86,7 +97,6 @@ function declarationsOf({ addTo }: Command) {
 		positional: (name, { describe }) => declared.positionals.push([code(name), describe]),
 		option: (name, option) => declared.options.set(name, option),
 		options: (options) => Object.entries(options).forEach(([name, option]) => recorders.option(name, option)),
-		example: (line, meaning) => declared.examples.push([code(line.replaceAll("$0", "gimps-node")), meaning]),
 	};
 	const recorder: Argv = new Proxy(yargs(), {
 		get:

@@ -123,11 +123,19 @@ test("--help opens with the daemon's command, and names every command within 60 
 	expect(help.stderr).toBe("");
 });
 
-test.for(["run --help", "--port 5001 -h"])("%s has every option of a node, and examples", async (line) => {
+test.for(["run --help", "help run", "--port 5001 -h"])("%s has every option of a node, and examples", async (line) => {
 	const help = bed.run(line.split(" "));
 	expect((await help.ended).code).toBe(0);
 	expect(Object.keys(NODE_OPTIONS).filter((name) => !help.stdout.includes(`--${name} `))).toEqual([]);
 	expect(help.stdout).toContain("gimps-node --port 5002 --peers 5001");
+});
+
+test.for(COMMAND_NAMES)("the help of %s is a summary that points to the manual", async (name) => {
+	const help = bed.run(["help", name]);
+	expect((await help.ended).code).toBe(0);
+	expect(help.stdout).toContain(`docs/reference/commands.md#${name}`);
+	const takesNodeOptions = ["run", "join", "cluster"].includes(name);
+	expect(help.stdout.trimEnd().split("\n").length).toBeLessThanOrEqual(takesNodeOptions ? 150 : 80);
 });
 
 test("--version prints the version of this package", async () => {
