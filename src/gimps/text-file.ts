@@ -16,14 +16,8 @@ import { dirname, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { EngineError } from "../engine/engine.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
-import {
-	openSync,
-	readLimitedSync,
-	rmSync,
-	syncFolderSync,
-	truncateSync,
-	writeFileSync,
-} from "../platform/retrying-files.ts";
+import { openSync, readLimitedSync, rmSync, truncateSync, writeFileSync } from "../platform/retrying-files.ts";
+import { syncFolderSync } from "../platform/fsync.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
 /**

@@ -8,18 +8,8 @@ import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isSystemError } from "./file-error.ts";
-import {
-	ensureFolder,
-	isUnsyncable,
-	open,
-	readFile,
-	rename,
-	renameSync,
-	rm,
-	rmSync,
-	syncFolderSync,
-	writeFileSync,
-} from "./retrying-files.ts";
+import { ensureFolder, open, readFile, rename, renameSync, rm, rmSync, writeFileSync } from "./retrying-files.ts";
+import { isUnsyncable, syncFolderSync } from "./fsync.ts";
 
 /**
  * writeAtomically() leaves its temporary file behind if its process is killed. Given the name of

@@ -6,7 +6,8 @@ import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { dirname } from "node:path";
 import { IS_WINDOWS, withRetries, withRetriesSync } from "./locked-files.ts";
-import { checkFences, fencesAround } from "./write-fence.ts";
+import { readUpTo } from "./read-up-to.ts";
+import { checkFences, fenced, fencedSync, fencesAround } from "./write-fence.ts";
 
 const never = (): boolean => false;
 const readBytesSync = (path: string) => fs.readFileSync(path);
@@ -56,54 +57,6 @@ function isOpenedToWrite(_path: fs.PathLike, flags: fs.OpenMode = "r", _mode?: f
 	return flags !== "r";
 }
 
-/** Checks the fences around the action's first argument: before a write, and after any failure. */
-function fencedSync<Args extends unknown[], Result>(
-	action: (...args: Args) => Result,
-	isWrite: (...args: NoInfer<Args>) => boolean = () => true,
-) {
-	return (...args: Args): Result => {
-		if (typeof args[0] === "string" && isWrite(...args)) checkFences(args[0]);
-		try {
-			return action(...args);
-		} catch (error) {
-			return rethrow(error, args[0]);
-		}
-	};
-}
-
-function fenced<Args extends unknown[], Result>(
-	action: (...args: Args) => Promise<Result>,
-	isWrite?: (...args: NoInfer<Args>) => boolean,
-) {
-	const checked = fencedSync(action, isWrite);
-	return async (...args: Args): Promise<Result> => checked(...args).catch((error: unknown) => rethrow(error, args[0]));
-}
-
-function rethrow(error: unknown, path: unknown): never {
-	if (typeof path === "string") checkFences(path);
-	throw error;
-}
-
-function readUpTo(path: string, maxMib: number): Buffer {
-	const file = fs.openSync(path, "r");
-	try {
-		const chunks: Buffer[] = [];
-		// Pipes and devices have no size, so their bytes are counted as they come.
-		const { size } = fs.fstatSync(file);
-		for (let total = 0; Math.max(size, total) <= maxMib * 1_048_576;) {
-			const chunk = Buffer.allocUnsafe(Math.max(size - total, 65_536));
-			const count = fs.readSync(file, chunk);
-			if (count === 0) return Buffer.concat(chunks);
-			chunks.push(chunk.subarray(0, count));
-			total += count;
-		}
-		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
-		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read" });
-	} finally {
-		fs.closeSync(file);
-	}
-}
-
 /**
  * Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the
  * action's first argument to them as `path`.
@@ -120,36 +73,4 @@ function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args
 			throw error;
 		}
 	};
-}
-
-export function syncFileSync(path: string): void {
-	const file = fs.openSync(path, "r+");
-	try {
-		fs.fsyncSync(file);
-	} finally {
-		fs.closeSync(file);
-	}
-}
-
-/** Makes renames in this folder survive a power cut, on systems that can sync folders. */
-export function syncFolderSync(path: string): void {
-	let folder: number | undefined;
-	try {
-		folder = fs.openSync(path, "r");
-		fs.fsyncSync(folder);
-	} catch (error) {
-		if (!isUnsyncable(error)) throw error;
-	} finally {
-		if (folder !== undefined) fs.closeSync(folder);
-	}
-}
-
-/**
- * Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared
- * folders, on old CIFS mounts, or without read permission.
- */
-export function isUnsyncable(error: unknown): boolean {
-	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test(
-		(error as NodeJS.ErrnoException).code ?? "",
-	);
 }

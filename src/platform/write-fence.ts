@@ -111,3 +111,35 @@ function refusalAt(path: string): FenceError | undefined {
 	}
 	return undefined;
 }
+
+/**
+ * Wraps a function whose first argument is a path. The fences around that path are checked before a
+ * write, and after any failure.
+ */
+export function fencedSync<Args extends unknown[], Result>(
+	action: (...args: Args) => Result,
+	isWrite: (...args: NoInfer<Args>) => boolean = () => true,
+) {
+	return (...args: Args): Result => {
+		if (typeof args[0] === "string" && isWrite(...args)) checkFences(args[0]);
+		try {
+			return action(...args);
+		} catch (error) {
+			return rethrow(error, args[0]);
+		}
+	};
+}
+
+/** The same for an asynchronous function. */
+export function fenced<Args extends unknown[], Result>(
+	action: (...args: Args) => Promise<Result>,
+	isWrite?: (...args: NoInfer<Args>) => boolean,
+) {
+	const checked = fencedSync(action, isWrite);
+	return async (...args: Args): Promise<Result> => checked(...args).catch((error: unknown) => rethrow(error, args[0]));
+}
+
+function rethrow(error: unknown, path: unknown): never {
+	if (typeof path === "string") checkFences(path);
+	throw error;
+}

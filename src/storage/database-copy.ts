@@ -4,7 +4,8 @@ import { closeSync, copyFileSync, existsSync, openSync, readSync } from "node:fs
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
-import { renameSync, rmSync, syncFileSync, syncFolderSync } from "../platform/retrying-files.ts";
+import { renameSync, rmSync } from "../platform/retrying-files.ts";
+import { syncFileSync, syncFolderSync } from "../platform/fsync.ts";
 import { StorageError } from "./types.ts";
 
 /** The header changes whenever the log starts again: https://sqlite.org/fileformat.html#walformat */

@@ -2,7 +2,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
-import { rmSync, syncFolderSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { syncFolderSync } from "../../platform/fsync.ts";
 import { isOutOfReach } from "../../platform/write-fence.ts";
 import { makeFolder } from "../../storage/data-folder.ts";
 import { StorageError } from "../../storage/types.ts";

@@ -1,0 +1,23 @@
+// Reads a file of bounded size. Others use it through readLimitedSync() of retrying-files.ts.
+import * as fs from "node:fs";
+
+/** Fails with EFBIG beyond `maxMib`, also on a device that never ends. */
+export function readUpTo(path: string, maxMib: number): Buffer {
+	const file = fs.openSync(path, "r");
+	try {
+		const chunks: Buffer[] = [];
+		// Pipes and devices have no size, so their bytes are counted as they come.
+		const { size } = fs.fstatSync(file);
+		for (let total = 0; Math.max(size, total) <= maxMib * 1_048_576;) {
+			const chunk = Buffer.allocUnsafe(Math.max(size - total, 65_536));
+			const count = fs.readSync(file, chunk);
+			if (count === 0) return Buffer.concat(chunks);
+			chunks.push(chunk.subarray(0, count));
+			total += count;
+		}
+		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
+		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read" });
+	} finally {
+		fs.closeSync(file);
+	}
+}
