@@ -283,7 +283,9 @@ it("no files import each other in a circle, not even for types", () => {
 
 describe("the protocol and the search are pure", () => {
 	it.each(
-		files.filter((file) => PURE.includes(folderOf(file)) || /^(peer\/driver|daemon\/respond\/python)/.test(file)),
+		files.filter(
+			(file) => PURE.includes(folderOf(file)) || /^(peer\/(driver|write-queue)|daemon\/respond\/python)/.test(file),
+		),
 	)("%s has no clock, randomness, timer or process", (file) => {
 		const code = read(file).replaceAll(/\/\*[\s\S]*?\*\/|\/\/.*$/gm, "");
 		expect(code).not.toMatch(
@@ -316,7 +318,7 @@ describe("the peer", () => {
 
 	it("lends pure folders only its driver", () => {
 		const lent = imports.filter(({ file, target }) => PURE.includes(folderOf(file)) && folderOf(target) === "peer");
-		expect([...new Set(lent.map(({ target }) => target))]).toEqual(["peer/driver.ts"]);
+		expect([...new Set(lent.map(({ target }) => target))]).toEqual(["peer/driver.ts", "peer/write-queue.ts"]);
 	});
 });
 

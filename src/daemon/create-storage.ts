@@ -1,6 +1,6 @@
 // Connects the driver's writes and reads to the node's database.
 import type { CoreStorage, Input, Records } from "../search/core/events.ts";
-import type { Done } from "../peer/driver.ts";
+import type { Done } from "../peer/write-queue.ts";
 import type { Emit } from "./logging/events.ts";
 import type { Batch } from "../search/batch.ts";
 import type { Want } from "../search/payloads.ts";

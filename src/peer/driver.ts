@@ -3,12 +3,10 @@
 //	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
 //
 // What differs between these environments is passed in: the clock, and the functions that perform
-// the outputs. The driver also enforces write-ahead order. Writes run one at a time. A message that
-// may refer to data still being written waits in a queue until all earlier writes have finished, so
-// that peers do not learn of a result that a crash could make this node forget.
-import type { AcceptedPrime } from "../protocol/base/events.ts";
+// the outputs. Writes, and the messages that must wait for them, go through write-queue.ts.
 import type { NodeOutput } from "../protocol/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
+import { type Read, type Records, type Send, type Storage, WriteQueue } from "./write-queue.ts";
 
 export interface AnyOutput {
 	readonly type: string;
@@ -36,22 +34,6 @@ export interface Clock {
 export type Handlers<Group extends AnyOutput> = {
 	readonly [Member in Group as Member["type"]]: (output: Member) => void;
 };
-
-export interface Storage {
-	/**
-	 * Calls back once: with an error, or with null when the records would survive a crash. If
-	 * isDurable is set, they must also survive a power cut.
-	 */
-	write(records: Records, isDurable: boolean, done: Done): void;
-	"read-batches"(output: Read): void;
-}
-
-/** What one write stores: accepted primes, or the `change` of an output "store" of the search. */
-interface Records {
-	readonly primes?: readonly AcceptedPrime[];
-}
-
-export type Done = (error: Error | null) => void;
 
 export interface Observer<Output> {
 	/** Called with the outputs for one input, before they are performed. */
@@ -88,19 +70,6 @@ interface Dependencies<Output extends AnyOutput> {
 	readonly afterInput?: (() => void) | undefined;
 }
 
-/** A write usually fails because the disk is full, and nobody frees space faster than this. */
-const WRITE_RETRY_INTERVAL_MS = 5_000;
-/** Enough for minutes of gossip in a busy network. */
-const MAX_QUEUE_LENGTH = 10_000;
-
-interface Write {
-	readonly type: "write";
-	records: Records;
-	readonly isDurable: boolean;
-}
-type Send = Extract<NodeOutput, { readonly type: "send" }>;
-type Read = { readonly type: "read-batches" };
-type Queued = Write | Send | Read;
 /** The outputs whose order the driver must guard. Only a search emits "store" and "read-batches". */
 type Ordered =
 	| Extract<NodeOutput, { readonly type: "send" | "record" }>
@@ -114,36 +83,28 @@ export class Driver<Input, Output extends AnyOutput> {
 	readonly #core: StateMachine<Input | OwnInput, Output>;
 	readonly #dependencies: Omit<Dependencies<AnyOutput>, "handlers">;
 	readonly #handlers: AnyHandlers;
-	/**
-	 * The writes, reads and messages that wait for the current write, in the order in which the core
-	 * emitted them.
-	 */
-	#queue: Queued[] = [];
-	#currentWrite: Write | null = null;
-	#isWaitingForRetry = false;
-	/** Guards #workOffQueue() against storage that answers at once. */
-	#isWorking = false;
-	#isFailing = false;
-	#droppedMessages = 0;
-	#writesRequested = 0;
-	#writesDone = 0;
+	readonly #writes: WriteQueue;
 	#isStopped = false;
 	readonly #onTimer = (): void => this.feed({ type: "timer" });
 
 	constructor(core: StateMachine<Input, Output>, dependencies: Dependencies<Output>) {
+		const { clock, observer, storage } = dependencies;
 		this.#core = core;
 		this.#dependencies = dependencies;
 		this.#handlers = { ...dependencies.connections, ...dependencies.handlers } as AnyHandlers;
-	}
-
-	get isStorageFailing(): boolean {
-		return this.#isFailing;
-	}
-
-	/** Returns a function that says whether everything that the core has stored so far is written. */
-	checkpoint(): () => boolean {
-		const requested = this.#dependencies.storage === undefined ? 0 : this.#writesRequested;
-		return () => this.#writesDone >= requested;
+		this.#writes = new WriteQueue({
+			storage,
+			after: (delayMs, callback) => clock.after(delayMs, callback),
+			send: (output) => this.#send(output, clock.now()),
+			onFailing: (reason) => {
+				observer.write("keeping-failed", { reason });
+				this.feed({ type: "storage", works: false });
+			},
+			onRecovered: (lost) => {
+				observer.write("keeping-recovered", { lost });
+				this.feed({ type: "storage", works: true });
+			},
+		});
 	}
 
 	feed(input: Input | OwnInput): void {
@@ -157,44 +118,25 @@ export class Driver<Input, Output extends AnyOutput> {
 		afterInput?.();
 	}
 
-	/**
-	 * From here on inputs are ignored and no message is sent. The remaining writes are handed to the
-	 * storage, which gets one last chance for each.
-	 */
-	stop(): void {
-		if (this.#isStopped) return;
-		this.#isStopped = true;
-		const failed = this.#isWaitingForRetry ? this.#currentWrite : null;
-		for (const item of [failed, ...this.#queue.splice(0)]) {
-			if (item?.type === "write") this.#dependencies.storage?.write(item.records, item.isDurable, () => {});
-		}
-	}
-
 	#perform(any: AnyOutput, now: number): void {
 		const output = any as Ordered;
-		if (output.type === "send") {
-			return KINDS[output.message.msg_type].waitsForRecords ? this.#sendAfterRecords(output) : this.#send(output, now);
+		switch (output.type) {
+			case "send":
+				if (KINDS[output.message.msg_type].waitsForRecords) return this.#writes.sendAfterWrites(output);
+				return this.#send(output, now);
+			case "record":
+				this.#writes.storePrime(output);
+				break;
+			case "store":
+				this.#writes.store(output.change, output.isDurable);
+				break;
+			case "read-batches":
+				this.#writes.read(output);
+				break;
+			default:
+				this.#handlers[any.type]?.(any);
 		}
-		if (output.type === "record") this.#storePrime(output);
-		else if (output.type === "store") {
-			this.#enqueue({ type: "write", records: output.change, isDurable: output.isDurable });
-		}
-		// A read must see the earlier writes. But a full disk does not keep peers from fetching what is
-		// on it.
-		else if (output.type === "read-batches" && !this.#isFailing) this.#enqueue(output);
-		else if (output.type === "read-batches") this.#dependencies.storage?.["read-batches"](output);
-		else this.#handlers[any.type]?.(any);
 		this.#dependencies.observer.performed(output, now);
-	}
-
-	/** Peers can move the credit for a prime faster than a disk writes, so only its latest waits. */
-	#storePrime(prime: AcceptedPrime): void {
-		const records = { primes: [prime] };
-		const waiting = this.#queue.find(
-			(item) => item.type === "write" && item.records.primes?.[0]?.exponent === prime.exponent,
-		);
-		if (waiting?.type === "write") waiting.records = records;
-		else this.#enqueue({ type: "write", records, isDurable: true });
 	}
 
 	#send(output: Send, now: number): void {
@@ -203,69 +145,18 @@ export class Driver<Input, Output extends AnyOutput> {
 		this.#dependencies.observer.performed(output, now);
 	}
 
-	/**
-	 * Sends once all earlier writes have finished. If the queue is full, the message is dropped;
-	 * after a failure, "keeping-recovered" reports how many were.
-	 */
-	#sendAfterRecords(output: Send): void {
-		if (this.#queue.length < MAX_QUEUE_LENGTH) this.#enqueue(output);
-		else this.#droppedMessages++;
+	get isStorageFailing(): boolean {
+		return this.#writes.isFailing;
 	}
 
-	#enqueue(item: Queued): void {
-		if (item.type === "write") this.#writesRequested++;
-		this.#queue.push(item);
-		this.#workOffQueue();
+	/** Returns a function that says whether everything that the core has stored so far is written. */
+	checkpoint(): () => boolean {
+		return this.#writes.checkpoint();
 	}
 
-	/**
-	 * Performs what is queued, in order, until a write has to be waited for. Reports that storage has
-	 * recovered once nothing is left.
-	 */
-	#workOffQueue(): void {
-		if (this.#isWorking) return;
-		const { clock, observer, storage } = this.#dependencies;
-		this.#isWorking = true;
-		while (this.#currentWrite === null && this.#queue.length > 0) {
-			const item = this.#queue.shift()!;
-			if (item.type === "send") this.#send(item, clock.now());
-			else if (item.type === "write") this.#write(item);
-			else storage?.["read-batches"](item);
-		}
-		this.#isWorking = false;
-		if (!this.#isFailing || this.#currentWrite !== null) return;
-		this.#isFailing = false;
-		observer.write("keeping-recovered", { lost: this.#droppedMessages });
-		this.#droppedMessages = 0;
-		this.feed({ type: "storage", works: true });
-	}
-
-	/**
-	 * A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition
-	 * could replace a newer value by an older one.
-	 */
-	#write(write: Write): void {
-		const { storage, clock, observer } = this.#dependencies;
-		if (storage === undefined || this.#isStopped) return;
-		this.#currentWrite = write;
-		this.#isWaitingForRetry = false;
-		storage.write(write.records, write.isDurable, (error) => {
-			if (error === null) {
-				this.#currentWrite = null;
-				this.#writesDone++;
-				return this.#workOffQueue();
-			}
-			this.#isWaitingForRetry = true;
-			clock.after(WRITE_RETRY_INTERVAL_MS, () => this.#write(write));
-			if (this.#isFailing) return;
-			this.#isFailing = true;
-			observer.write("keeping-failed", { reason: error.message });
-			const { reads = [], others = [] } = Object.groupBy(this.#queue, ({ type }) =>
-				type === "read-batches" ? "reads" : "others",
-			);
-			this.#queue = others;
-			for (const read of reads) if (read.type === "read-batches") storage["read-batches"](read);
-			this.feed({ type: "storage", works: false });
-		});
+	/** From here on inputs are ignored and no message is sent. The remaining writes are still tried. */
+	stop(): void {
+		this.#isStopped = true;
+		this.#writes.stop();
 	}
 }

@@ -1,6 +1,6 @@
 // Tests the order in which the driver performs the outputs of a core that the test scripts.
 import { expect, it } from "vitest";
-import type { Done } from "../../src/peer/driver.ts";
+import type { Done } from "../../src/peer/write-queue.ts";
 import { createDriver } from "../../src/search/core/create-driver.ts";
 import type { Input, Output } from "../../src/search/core/events.ts";
 import { Clock } from "../../src/simulation/clock.ts";

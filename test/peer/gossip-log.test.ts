@@ -1,6 +1,7 @@
 // The size and the content of the peer's log, with the real protocol and driver in virtual time.
 import { expect, test } from "vitest";
-import { type Done, Driver, type Storage } from "../../src/peer/driver.ts";
+import { Driver } from "../../src/peer/driver.ts";
+import type { Done, Storage } from "../../src/peer/write-queue.ts";
 import { GossipLog } from "../../src/peer/gossip-log.ts";
 import { TIMING } from "../../src/protocol/base/routines.ts";
 import type { NodeInput, NodeOutput } from "../../src/protocol/events.ts";

@@ -1,7 +1,7 @@
 // A node's database in virtual time: the real store and schema on SQLite in memory. It survives the
 // end of its node, can be full, and in a power cut loses exactly the writes that were not durable.
 import { DatabaseSync } from "node:sqlite";
-import type { Done } from "../../src/peer/driver.ts";
+import type { Done } from "../../src/peer/write-queue.ts";
 import type { Input, Records } from "../../src/search/core/events.ts";
 import type { Batch } from "../../src/search/batch.ts";
 import type { PackedRecords } from "../../src/search/knowledge/table.ts";

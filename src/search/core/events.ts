@@ -6,7 +6,8 @@
 // The core consists of the protocol and the search, and each defines the fields of its own inputs
 // and outputs. This file lists by name those that enter or leave the core. For example,
 // Only<NodeInput, "closed"> is the member of the union NodeInput whose `type` is "closed".
-import type { Done, Handlers } from "../../peer/driver.ts";
+import type { Handlers } from "../../peer/driver.ts";
+import type { Done } from "../../peer/write-queue.ts";
 import type { AcceptedPrime } from "../../protocol/base/events.ts";
 import type { NodeInput, NodeOutput, RestoredNode } from "../../protocol/events.ts";
 import type { RestoredSearch, SearchChange, SharedInput, SharedOutput, TestOutcome } from "../shared/events.ts";
@@ -62,7 +63,7 @@ export interface Records extends SearchChange {
 	readonly primes?: readonly AcceptedPrime[];
 }
 
-/** See Storage in peer/driver.ts. */
+/** See Storage in peer/write-queue.ts. */
 export interface CoreStorage extends Handlers<Only<SharedOutput, "read-batches">> {
 	write(records: Records, isDurable: boolean, done: Done): void;
 }

@@ -2,7 +2,7 @@
 // storage is slow or fails. Other messages do not wait.
 import { expect, test } from "vitest";
 import { startNode } from "../../../src/search/core/create-core.ts";
-import type { Done } from "../../../src/peer/driver.ts";
+import type { Done } from "../../../src/peer/write-queue.ts";
 import type { CoreDriver } from "../../../src/search/core/create-driver.ts";
 import type { Input } from "../../../src/search/core/events.ts";
 import type { AnyMessage } from "../../../src/protocol/messages/kinds.ts";

@@ -1,0 +1,162 @@
+// Enforces write-ahead order for the driver (driver.ts). Writes run one at a time. A message that may
+// refer to data still being written waits until all earlier writes have finished, so that peers do not
+// learn of a result that a crash could make this node forget.
+import type { AcceptedPrime } from "../protocol/base/events.ts";
+import type { NodeOutput } from "../protocol/events.ts";
+
+/** A write usually fails because the disk is full, and nobody frees space faster than this. */
+const WRITE_RETRY_INTERVAL_MS = 5_000;
+/** Enough for minutes of gossip in a busy network. */
+const MAX_QUEUE_LENGTH = 10_000;
+
+export interface Storage {
+	/**
+	 * Calls back once: with an error, or with null when the records would survive a crash. If
+	 * isDurable is set, they must also survive a power cut.
+	 */
+	write(records: Records, isDurable: boolean, done: Done): void;
+	"read-batches"(output: Read): void;
+}
+
+/** What one write stores: accepted primes, or the `change` of an output "store" of the search. */
+export interface Records {
+	readonly primes?: readonly AcceptedPrime[];
+}
+
+export type Done = (error: Error | null) => void;
+
+export type Send = Extract<NodeOutput, { readonly type: "send" }>;
+export type Read = { readonly type: "read-batches" };
+
+interface Write {
+	readonly type: "write";
+	records: Records;
+	readonly isDurable: boolean;
+}
+
+interface Dependencies {
+	/** Without storage nothing is stored, and messages need not wait. */
+	readonly storage: Storage | undefined;
+	readonly after: (delayMs: number, callback: () => void) => void;
+	/** Sends a message whose turn has come. */
+	readonly send: (output: Send) => void;
+	readonly onFailing: (reason: string) => void;
+	/** Called once the queue is empty again, with the number of messages that were dropped meanwhile. */
+	readonly onRecovered: (lost: number) => void;
+}
+
+export class WriteQueue {
+	readonly #dependencies: Dependencies;
+	/** What waits for the current write, in the order in which the core emitted it. */
+	#queue: (Write | Send | Read)[] = [];
+	#currentWrite: Write | null = null;
+	#isWaitingForRetry = false;
+	/** Guards #workOffQueue() against storage that answers at once. */
+	#isWorking = false;
+	#isFailing = false;
+	#droppedMessages = 0;
+	#writesRequested = 0;
+	#writesDone = 0;
+	#isStopped = false;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	get isFailing(): boolean {
+		return this.#isFailing;
+	}
+
+	store(records: Records, isDurable: boolean): void {
+		this.#writesRequested++;
+		this.#enqueue({ type: "write", records, isDurable });
+	}
+
+	/** Peers can change the finder of a prime faster than a disk writes, so only its latest version waits. */
+	storePrime(prime: AcceptedPrime): void {
+		const records = { primes: [prime] };
+		const waiting = this.#queue.find(
+			(item) => item.type === "write" && item.records.primes?.[0]?.exponent === prime.exponent,
+		);
+		if (waiting?.type === "write") waiting.records = records;
+		else this.store(records, true);
+	}
+
+	/** A read sees the earlier writes. But a full disk does not keep peers from fetching what is on it. */
+	read(output: Read): void {
+		if (this.#isFailing) this.#dependencies.storage?.["read-batches"](output);
+		else this.#enqueue(output);
+	}
+
+	/** Sends once all earlier writes have finished. If the queue is full, the message is dropped. */
+	sendAfterWrites(output: Send): void {
+		if (this.#queue.length < MAX_QUEUE_LENGTH) this.#enqueue(output);
+		else this.#droppedMessages++;
+	}
+
+	/** Returns a function that says whether everything that was stored so far is written. */
+	checkpoint(): () => boolean {
+		const requested = this.#dependencies.storage === undefined ? 0 : this.#writesRequested;
+		return () => this.#writesDone >= requested;
+	}
+
+	/** Hands the remaining writes to the storage, which gets one last chance for each. */
+	stop(): void {
+		if (this.#isStopped) return;
+		this.#isStopped = true;
+		const failed = this.#isWaitingForRetry ? this.#currentWrite : null;
+		for (const item of [failed, ...this.#queue.splice(0)]) {
+			if (item?.type === "write") this.#dependencies.storage?.write(item.records, item.isDurable, () => {});
+		}
+	}
+
+	#enqueue(item: Write | Send | Read): void {
+		this.#queue.push(item);
+		this.#workOffQueue();
+	}
+
+	/** Performs what is queued, in order, until a write has to be waited for. */
+	#workOffQueue(): void {
+		if (this.#isWorking) return;
+		const { send, storage, onRecovered } = this.#dependencies;
+		this.#isWorking = true;
+		while (this.#currentWrite === null && this.#queue.length > 0) {
+			const item = this.#queue.shift()!;
+			if (item.type === "send") send(item);
+			else if (item.type === "write") this.#write(item);
+			else storage?.["read-batches"](item);
+		}
+		this.#isWorking = false;
+		if (!this.#isFailing || this.#currentWrite !== null) return;
+		const lost = this.#droppedMessages;
+		this.#isFailing = false;
+		this.#droppedMessages = 0;
+		onRecovered(lost);
+	}
+
+	/**
+	 * A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition
+	 * could replace a newer value by an older one.
+	 */
+	#write(write: Write): void {
+		const { storage, after, onFailing } = this.#dependencies;
+		if (storage === undefined || this.#isStopped) return;
+		this.#currentWrite = write;
+		this.#isWaitingForRetry = false;
+		storage.write(write.records, write.isDurable, (error) => {
+			if (error === null) {
+				this.#currentWrite = null;
+				this.#writesDone++;
+				return this.#workOffQueue();
+			}
+			this.#isWaitingForRetry = true;
+			after(WRITE_RETRY_INTERVAL_MS, () => this.#write(write));
+			if (this.#isFailing) return;
+			this.#isFailing = true;
+			const reads = this.#queue.filter((item) => item.type === "read-batches");
+			this.#queue = this.#queue.filter((item) => item.type !== "read-batches");
+			for (const read of reads) this.read(read);
+			onFailing(error.message);
+		});
+	}
+}
