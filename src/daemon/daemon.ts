@@ -1,21 +1,21 @@
-// The life cycle of a node, as `gimps-node run` starts it: open the database, the key and the
-// compute engines, listen, join the network, do periodic maintenance, and shut down in the right
-// order. create-node.ts builds and connects the components in between.
+// Starts a node for `gimps-node run`: opens the database, the key and the compute engines, and then
+// takes the steps of startNode(). create-node.ts builds the node's components, timers.ts does its
+// periodic work, and daemon-handle.ts is what the caller gets, including the way to stop it.
 import { hostname } from "node:os";
 import { join, resolve as absolute } from "node:path";
-import { formatAddress, isLoopback, parseAddress } from "../common/address.ts";
+import { type Address, isLoopback } from "../common/address.ts";
 import { defaultName } from "../common/node-names.ts";
 import type { NodeConfig } from "./config/options.ts";
 import { divideCores } from "../engine/cores.ts";
 import { createEngine } from "../engine/create-engine.ts";
 import type { KernelReport, OnWarning } from "../engine/engine.ts";
-import { reachableUrl, watchOwnAddress } from "../platform/own-addresses.ts";
+import { reachableUrl } from "../platform/own-addresses.ts";
 import { VERSION } from "../platform/version.ts";
 import { idOfKey } from "../protocol/links/key-proof.ts";
 import type { Respond } from "../protocol/respond.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { readKeysSinceLastMistake } from "../storage/former-keys.ts";
-import { hasIdentity, openIdentity, replaceKey } from "../storage/identity.ts";
+import { hasIdentity, openIdentity } from "../storage/identity.ts";
 import { openNodeDatabase } from "../storage/node-database.ts";
 import { StorageError } from "../storage/types.ts";
 import { addressWarnings } from "./address-warnings.ts";
@@ -26,34 +26,24 @@ import { createNode, type DaemonNode, nodeFolder, type Resources } from "./creat
 import { createSearchEngine } from "./compute/create-search-engine.ts";
 import type { EventBus } from "./logging/events.ts";
 import { createControl, HttpServers } from "./http-servers.ts";
-import type { ConditionerMessage, HeldReport } from "../peer/link-conditioner.ts";
 import type { LogLosses } from "./logging/event-log.ts";
 import { Club } from "./state/collect/club.ts";
-import { Members, MEMBERS_INTERVAL_MS } from "./state/collect/members.ts";
+import { Members } from "./state/collect/members.ts";
 import { createView } from "./state/collect/create-view.ts";
-import { OWN_STATUS_INTERVAL_MS, OwnStatus } from "./own-status.ts";
-import { createProgressLog } from "./logging/progress-log.ts";
+import { OwnStatus } from "./own-status.ts";
 import type { RecentEvents } from "./logging/recent-events.ts";
-import { SAMPLE_INTERVAL_MS } from "./logging/search-rate.ts";
 import { foldersLeftBehind } from "./left-behind.ts";
 import { loadSwarm, protectRespond } from "./optional-parts.ts";
-import { PEER_MEMORY_INTERVAL_MS } from "./peer-memory.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
-import type { CheckAnswer, CheckRequest } from "./compute/shared-checks.ts";
+import { createDaemon, type Daemon, stop } from "./daemon-handle.ts";
+import type { Lifetime, Parts, Reports, Self } from "./parts.ts";
+import { startTimers } from "./timers.ts";
 
 /**
  * How often running tests are saved, and so how much work a power cut costs. The engine saves large
  * tests less often.
  */
 const SAVE_INTERVAL_SECONDS = 25;
-const MAINTENANCE_INTERVAL_MS = 60_000;
-/**
- * The search must stay finished for this long before we report it, because a last result of another
- * node may still be on its way.
- */
-const DONE_DELAY_MS = 250;
-/** An idle node leaves this late, so that the command can still read its answer. */
-const LEAVE_DELAY_MS = 2_000;
 
 export interface Dependencies {
 	readonly events: EventBus;
@@ -66,8 +56,6 @@ export interface Dependencies {
 	/** Shortens the start of a node that has been asked to stop. */
 	readonly signal?: AbortSignal;
 }
-
-export type Daemon = Awaited<ReturnType<typeof startNode>>;
 
 /**
  * Resolves once the node listens and has loaded its stored results. Rejects if it cannot listen, or
@@ -152,138 +140,79 @@ async function withCores(config: NodeConfig, dataDir: string, { events, signal }
 	return { ...config, workers: choice.workers, threads: choice.threads };
 }
 
-async function startNode(config: NodeConfig, dependencies: Dependencies, resources: Resources) {
-	const key = resources.identity.publicKey;
-	const id = config.join === null ? (config.id ?? dependencies.defaultId?.(key) ?? config.port) : idOfKey(key);
-	const name = config.name ?? (config.join === null ? undefined : computerName()) ?? defaultName(id);
-	dependencies.events.nodeId = id;
-	let stopping: Promise<void> | null = null;
-	const isStopping = (): boolean => stopping !== null;
+async function startNode(config: NodeConfig, dependencies: Dependencies, resources: Resources): Promise<Daemon> {
+	const self = identify(config, resources.identity.publicKey, dependencies);
+	dependencies.events.nodeId = self.id;
+	const lifetime: Lifetime = { timers: [], stopping: null };
+	const parts = await assemble(config, self, dependencies, resources, lifetime);
+	const address = await parts.node.transport.listen();
+	const reports = createReports(parts, dependencies);
+	let addresses: NodeAddresses;
+	try {
+		addresses = await openServers(parts, reports, address);
+		parts.control.restore();
+		await load(config, parts.node, resources);
+		parts.control.listen(() => reports.view.state(), reports.club);
+	} catch (error) {
+		await stop(parts);
+		throw error;
+	}
+	void parts.node.lists.watch();
+	publishSelf(parts, reports);
+	lifetime.timers.push(...startTimers(parts, reports));
+	return createDaemon(parts, reports, addresses);
+}
+
+function identify(config: NodeConfig, key: string, { defaultId }: Dependencies): Self {
+	if (config.join !== null) {
+		const id = idOfKey(key);
+		return { key, id, name: config.name ?? computerName() ?? defaultName(id) };
+	}
+	const id = config.id ?? defaultId?.(key) ?? config.port;
+	return { key, id, name: config.name ?? defaultName(id) };
+}
+
+/** Builds the node and its controls. Nothing listens or runs yet. */
+async function assemble(
+	config: NodeConfig,
+	self: Self,
+	{ recent }: Dependencies,
+	resources: Resources,
+	lifetime: Lifetime,
+): Promise<Parts> {
+	const isStopping = (): boolean => lifetime.stopping !== null;
 	const respond = await protectRespond(config, resources.respond, resources.emit, isStopping);
 	const gate = new PauseGate();
 	const pausable = { searchEngine: gate.guard(resources.searchEngine), proofEngine: gate.guard(resources.proofEngine) };
-	const node = createNode(config, id, { ...resources, ...pausable, respond }, isStopping);
-	const control = new OwnerControl(config, node, gate, dependencies.recent);
-	const { core, driver, transport, recorder, conditions } = node;
-	const httpServers = new HttpServers(config, node);
-	const timers: NodeJS.Timeout[] = [];
-	const stop = (): Promise<void> => {
-		timers.forEach(clearInterval);
-		conditions.stop();
-		control.stop();
-		stopping ??= shutDown(node, httpServers, nodeFolder(config));
-		return stopping;
-	};
+	const node = createNode(config, self.id, { ...resources, ...pausable, respond }, isStopping);
+	const control = new OwnerControl(config, node, gate, recent);
+	return { config, self, node, control, httpServers: new HttpServers(config, node), lifetime };
+}
 
-	const address = await transport.listen();
-	const { recent } = dependencies;
+function createReports({ config, self, node, control }: Parts, { recent, logLosses }: Dependencies): Reports {
+	const { id, name, key } = self;
 	const ownStatus = new OwnStatus(config, { ...node, key, recent, isPaused: () => control.pauseReason !== null });
 	const club = new Club(config, node, { id, name }, ownStatus);
 	const members = new Members(node, config, club);
-	const view = createView(
-		config,
-		{ ...node, club, members, recent },
-		{ name, id, port: config.port, key, version: VERSION },
-		dependencies.logLosses,
-		() => control.pauseReason,
-	);
-	let addresses: NodeAddresses;
-	try {
-		const httpUrl = await httpServers.open({ id, name }, view, createControl(node));
-		const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
-		addresses = addressesOf(address, { http: httpUrl, visitors: visitors ?? null });
-		recorder.write("listening", {
-			...address,
-			join: config.join ?? undefined,
-			visitors,
-			name,
-			http: httpUrl,
-			key,
-			folder: absolute(nodeFolder(config)),
-		});
-		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
-		if (!isLoopback(address.host) && config["network-key"] === null) {
-			recorder.write("open-to-all", { host: address.host, hint });
-		}
-		for (const warning of await addressWarnings(config, address.host)) {
-			recorder.write("not-reachable", { hint: warning });
-		}
-		control.restore();
-		await load(config, node, resources);
-		control.listen(() => view.state(), club);
-	} catch (error) {
-		await stop();
-		throw error;
-	}
-	void node.lists.watch();
-	// A default name may be that of the computer, which is not published without being asked for.
-	const publishedName = node.database.summaries.get(key)?.name ?? "";
-	if (config.name !== null && config.name.trim() !== publishedName) driver.feed({ type: "named", name });
-	ownStatus.publish();
-	members.update();
+	const about = { name, id, port: config.port, key, version: VERSION };
+	const view = createView(config, { ...node, club, members, recent }, about, logLosses, () => control.pauseReason);
+	return { ownStatus, club, members, view };
+}
 
-	const sampleSpeed = (): void => recorder.searchRate.sample(node.clock.now(), node.workDone());
-	sampleSpeed();
-	const logProgress = createProgressLog(recorder, node.clock.now());
-	timers.push(
-		setInterval(() => members.onTimer(), MEMBERS_INTERVAL_MS).unref(),
-		setInterval(() => node.peerMemory.save(), PEER_MEMORY_INTERVAL_MS).unref(),
-		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
-		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
-	);
-	if (ownStatus.isPublished) timers.push(setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref());
-	if (config.followsOwnAddress === true) timers.push(followOwnAddress(config, node));
-	// The owner of a node that has never had company knows where its results are.
-	const isMember = (): boolean => {
-		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;
-		return isInvited || (core.sharedStatus(node.clock.now())?.keys.length ?? 0) > 1;
-	};
-	return {
-		addresses,
-		/** Plain data: the answer to GET /state. */
-		status: () => view.state(),
-		/**
-		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
-		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
-		 */
-		done: () =>
-			conditions
-				.until(() => core.isDone && !core.isLeaving, DONE_DELAY_MS)
-				.then(() => (isMember() ? warnOfSoleCopies(node) : undefined)),
-		/** Resolves when the node has finished its begun tests after `gimps-node leave`. */
-		left: () =>
-			conditions
-				.until(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
-				.then(() => warnOfSoleCopies(node))
-				.then(() => warnOfCopiesOfClub(node, club))
-				.then(() => control.onLeft()),
-		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
-		keySpent: () => conditions.until(() => core.needsNewKey || node.hasTwin(), 0),
-		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
-		gaveUp: () => conditions.until(() => core.hasGivenUp, 0),
-		/**
-		 * Handles a message from the cluster that started this node. `sendToCluster` is used for all
-		 * later messages in the other direction.
-		 */
-		handleClusterMessage(
-			message: ConditionerMessage | CheckAnswer,
-			sendToCluster: (message: HeldReport | CheckRequest) => void,
-		): void {
-			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks
-			// the cluster to test the primes that peers announce.
-			node.conditioner.onHeld = (count) => sendToCluster({ type: "held", count });
-			node.sharedChecks.sendToCluster = sendToCluster;
-			if (message.type === "check") node.sharedChecks.onAnswer(message);
-			else node.conditioner.handleCommand(message);
-		},
-		/**
-		 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
-		 */
-		stop: (): Promise<void> => {
-			if (!isStopping()) node.peerMemory.save();
-			return stop();
-		},
-	};
+/** Opens the HTTP servers, and logs where the node listens, and who can reach it. */
+async function openServers(parts: Parts, { view }: Reports, address: Address): Promise<NodeAddresses> {
+	const { config, node, httpServers } = parts;
+	const { id, name, key } = parts.self;
+	const http = await httpServers.open({ id, name }, view, createControl(node));
+	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
+	const folder = absolute(nodeFolder(config));
+	node.recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http, key, folder });
+	if (!isLoopback(address.host) && config["network-key"] === null) {
+		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
+		node.recorder.write("open-to-all", { host: address.host, hint });
+	}
+	for (const hint of await addressWarnings(config, address.host)) node.recorder.write("not-reachable", { hint });
+	return addressesOf(address, { http, visitors: visitors ?? null });
 }
 
 /**
@@ -309,66 +238,14 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 	driver.feed({ type: "loaded" });
 }
 
-function followOwnAddress({ advertise, port }: NodeConfig, { feed, recorder }: DaemonNode): NodeJS.Timeout {
-	return watchOwnAddress(parseAddress(advertise ?? "")?.host, (host) => {
-		const address = formatAddress({ host, port });
-		recorder.write("address-changed", { address });
-		feed({ type: "address-changed", address });
-	});
-}
-
-async function warnOfSoleCopies({ recorder, soleCopies }: DaemonNode): Promise<void> {
-	const undelivered = await soleCopies.find();
-	if (undelivered !== null) recorder.write("only-copy", { ...undelivered, hint: soleCopies.remedy });
-}
-
-async function warnOfCopiesOfClub({ recorder, soleCopies }: DaemonNode, club: Club): Promise<void> {
-	const kept = await soleCopies.findOfClub(club.invitedMachines());
-	if (kept !== null) recorder.write("only-copy", { ...kept, hint: soleCopies.clubRemedy });
-}
-
-/** The core stores its last results when it receives "stop", so the database is closed last. */
-async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: string): Promise<void> {
-	node.lists.stop();
-	node.driver.feed({ type: "stop" });
-	await new Promise((resolve) => setImmediate(resolve));
-	const linksClosed = node.stop();
-	node.tests.cancelAll();
-	node.proofs.close();
-	await Promise.all([linksClosed, httpServers.close(), ...node.engines.map((engine) => engine.close())]);
-	try {
-		// The folder is still locked. A key with a fork or a mistake is retired by the next start.
-		if (node.hasTwin() && !node.core.needsNewKey && !node.core.hasGivenUp) {
-			replaceKey(folder, "copied", (line) => node.recorder.write("ledger", { ledger: line }));
-		}
-	} finally {
-		await node.database.close();
-	}
-	// The next key must not publish the result that showed a mistake, since it may be the wrong one.
-	if (node.core.needsNewKey || node.core.hasGivenUp) await node.tests.forget();
-	node.recorder.write("stopped", {});
-}
-
-function maintain(
-	{ core, clock, driver, engines, tests, proofs, recorder, workDone }: DaemonNode,
-	logProgress: ReturnType<typeof createProgressLog>,
-): void {
-	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
-	// unless they are checks that will continue, and those of tests that ended long ago.
-	for (const engine of engines) {
-		engine
-			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
-			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
-	}
-	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
-		void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
-	}
-	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
-	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
-	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });
-	for (const { exponent, done, to_go } of proofs.running()) {
-		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
-	}
+/** Tells the other members this node's name and state. */
+function publishSelf({ config, self, node }: Parts, { ownStatus, members }: Reports): void {
+	// A default name may be that of the computer, which is not published without being asked for.
+	const publishedName = node.database.summaries.get(self.key)?.name ?? "";
+	if (config.name !== null && config.name.trim() !== publishedName)
+		node.driver.feed({ type: "named", name: self.name });
+	ownStatus.publish();
+	members.update();
 }
 
 /**

@@ -4,7 +4,8 @@
 import type { NodeConfig } from "./config/options.ts";
 import type { NodeState } from "./state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
-import { type Daemon, type Dependencies, startDaemon } from "./daemon.ts";
+import { type Dependencies, startDaemon } from "./daemon.ts";
+import type { Daemon } from "./daemon-handle.ts";
 import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "./compute/prime-alert.ts";
 import { RecentEvents } from "./logging/recent-events.ts";

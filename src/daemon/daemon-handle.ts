@@ -1,0 +1,117 @@
+// What the caller of startDaemon() can do with a running node: read its state, wait for each way in
+// which it can end, and stop it in the right order.
+import type { ConditionerMessage, HeldReport } from "../peer/link-conditioner.ts";
+import { replaceKey } from "../storage/identity.ts";
+import type { NodeAddresses } from "./addresses.ts";
+import type { CheckAnswer, CheckRequest } from "./compute/shared-checks.ts";
+import { type DaemonNode, nodeFolder } from "./create-node.ts";
+import type { HttpServers } from "./http-servers.ts";
+import type { Parts, Reports } from "./parts.ts";
+import type { Club } from "./state/collect/club.ts";
+
+/**
+ * The search must stay finished for this long before we report it, because a last result of another
+ * node may still be on its way.
+ */
+const DONE_DELAY_MS = 250;
+/** An idle node leaves this late, so that the command can still read its answer. */
+const LEAVE_DELAY_MS = 2_000;
+
+export type Daemon = ReturnType<typeof createDaemon>;
+
+export function createDaemon(parts: Parts, { view, club }: Reports, addresses: NodeAddresses) {
+	const { config, node, control, lifetime } = parts;
+	const { core, conditions } = node;
+	// The owner of a node that has never had company knows where its results are.
+	const isMember = (): boolean => {
+		const isInvited = config.join !== null || config["network-key"] !== null || config.peers.length > 0;
+		return isInvited || (core.sharedStatus(node.clock.now())?.keys.length ?? 0) > 1;
+	};
+	return {
+		addresses,
+		/** Plain data: the answer to GET /state. */
+		status: () => view.state(),
+		/**
+		 * Resolves when the search has finished its range and, if it is shared, has waited up to a
+		 * minute for its peers (search/shared/termination.ts). Its results must be stored.
+		 */
+		done: () =>
+			conditions
+				.until(() => core.isDone && !core.isLeaving, DONE_DELAY_MS)
+				.then(() => (isMember() ? warnOfSoleCopies(node) : undefined)),
+		/** Resolves when the node has finished its begun tests after `gimps-node leave`. */
+		left: () =>
+			conditions
+				.until(() => core.isLeaving && core.isDone, LEAVE_DELAY_MS)
+				.then(() => warnOfSoleCopies(node))
+				.then(() => warnOfCopiesOfClub(node, club))
+				.then(() => control.onLeft()),
+		/** Resolves when this node's key can no longer be used. The next start generates a new one. */
+		keySpent: () => conditions.until(() => core.needsNewKey || node.hasTwin(), 0),
+		/** Resolves when this node has stopped searching, because it has made too many mistakes. */
+		gaveUp: () => conditions.until(() => core.hasGivenUp, 0),
+		/**
+		 * Handles a message from the cluster that started this node. `sendToCluster` is used for all
+		 * later messages in the other direction.
+		 */
+		handleClusterMessage(
+			message: ConditionerMessage | CheckAnswer,
+			sendToCluster: (message: HeldReport | CheckRequest) => void,
+		): void {
+			// The conditioner delays or holds back messages on the cluster's command. sharedChecks asks
+			// the cluster to test the primes that peers announce.
+			node.conditioner.onHeld = (count) => sendToCluster({ type: "held", count });
+			node.sharedChecks.sendToCluster = sendToCluster;
+			if (message.type === "check") node.sharedChecks.onAnswer(message);
+			else node.conditioner.handleCommand(message);
+		},
+		/**
+		 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
+		 */
+		stop: (): Promise<void> => {
+			if (lifetime.stopping === null) node.peerMemory.save();
+			return stop(parts);
+		},
+	};
+}
+
+/** Also works for a node whose start has failed. May be called repeatedly. */
+export function stop({ config, node, control, httpServers, lifetime }: Parts): Promise<void> {
+	lifetime.timers.forEach(clearInterval);
+	node.conditions.stop();
+	control.stop();
+	lifetime.stopping ??= shutDown(node, httpServers, nodeFolder(config));
+	return lifetime.stopping;
+}
+
+/** The core stores its last results when it receives "stop", so the database is closed last. */
+async function shutDown(node: DaemonNode, httpServers: HttpServers, folder: string): Promise<void> {
+	node.lists.stop();
+	node.driver.feed({ type: "stop" });
+	await new Promise((resolve) => setImmediate(resolve));
+	const linksClosed = node.stop();
+	node.tests.cancelAll();
+	node.proofs.close();
+	await Promise.all([linksClosed, httpServers.close(), ...node.engines.map((engine) => engine.close())]);
+	try {
+		// The folder is still locked. A key with a fork or a mistake is retired by the next start.
+		if (node.hasTwin() && !node.core.needsNewKey && !node.core.hasGivenUp) {
+			replaceKey(folder, "copied", (line) => node.recorder.write("ledger", { ledger: line }));
+		}
+	} finally {
+		await node.database.close();
+	}
+	// The next key must not publish the result that showed a mistake, since it may be the wrong one.
+	if (node.core.needsNewKey || node.core.hasGivenUp) await node.tests.forget();
+	node.recorder.write("stopped", {});
+}
+
+async function warnOfSoleCopies({ recorder, soleCopies }: DaemonNode): Promise<void> {
+	const undelivered = await soleCopies.find();
+	if (undelivered !== null) recorder.write("only-copy", { ...undelivered, hint: soleCopies.remedy });
+}
+
+async function warnOfCopiesOfClub({ recorder, soleCopies }: DaemonNode, club: Club): Promise<void> {
+	const kept = await soleCopies.findOfClub(club.invitedMachines());
+	if (kept !== null) recorder.write("only-copy", { ...kept, hint: soleCopies.clubRemedy });
+}

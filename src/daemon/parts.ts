@@ -1,0 +1,41 @@
+// What a starting node consists of. daemon.ts creates these, and hands them to timers.ts and
+// daemon-handle.ts.
+import type { NodeConfig } from "./config/options.ts";
+import type { OwnerControl } from "./control/handlers/owner-control.ts";
+import type { DaemonNode } from "./create-node.ts";
+import type { HttpServers } from "./http-servers.ts";
+import type { OwnStatus } from "./own-status.ts";
+import type { Club } from "./state/collect/club.ts";
+import type { Members } from "./state/collect/members.ts";
+import type { NodeView } from "./state/node-view.ts";
+
+export interface Parts {
+	readonly config: NodeConfig;
+	readonly self: Self;
+	readonly node: DaemonNode;
+	/** Obeys the owner's commands, such as `gimps-node pause`. */
+	readonly control: OwnerControl;
+	readonly httpServers: HttpServers;
+	readonly lifetime: Lifetime;
+}
+
+export interface Self {
+	readonly id: number;
+	readonly name: string;
+	/** The public key. */
+	readonly key: string;
+}
+
+export interface Lifetime {
+	readonly timers: NodeJS.Timeout[];
+	/** Null until the node begins to stop. */
+	stopping: Promise<void> | null;
+}
+
+/** What the node reports about itself and its club, to its page and to other members. */
+export interface Reports {
+	readonly view: NodeView;
+	readonly ownStatus: OwnStatus;
+	readonly club: Club;
+	readonly members: Members;
+}

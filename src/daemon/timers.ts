@@ -1,0 +1,59 @@
+// The periodic work of a daemon outside its core: statistics, the progress log, and cleaning up.
+import { formatAddress, parseAddress } from "../common/address.ts";
+import { watchOwnAddress } from "../platform/own-addresses.ts";
+import type { NodeConfig } from "./config/options.ts";
+import type { DaemonNode } from "./create-node.ts";
+import { createProgressLog } from "./logging/progress-log.ts";
+import { SAMPLE_INTERVAL_MS } from "./logging/search-rate.ts";
+import { OWN_STATUS_INTERVAL_MS } from "./own-status.ts";
+import type { Parts, Reports } from "./parts.ts";
+import { PEER_MEMORY_INTERVAL_MS } from "./peer-memory.ts";
+import { MEMBERS_INTERVAL_MS } from "./state/collect/members.ts";
+
+const MAINTENANCE_INTERVAL_MS = 60_000;
+
+/** None of the timers keeps the process alive. */
+export function startTimers({ config, node }: Parts, { members, ownStatus }: Reports): NodeJS.Timeout[] {
+	const sampleSpeed = (): void => node.recorder.searchRate.sample(node.clock.now(), node.workDone());
+	sampleSpeed();
+	const logProgress = createProgressLog(node.recorder, node.clock.now());
+	const timers = [
+		setInterval(() => members.onTimer(), MEMBERS_INTERVAL_MS).unref(),
+		setInterval(() => node.peerMemory.save(), PEER_MEMORY_INTERVAL_MS).unref(),
+		setInterval(sampleSpeed, SAMPLE_INTERVAL_MS).unref(),
+		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
+	];
+	if (ownStatus.isPublished) timers.push(setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref());
+	if (config.followsOwnAddress === true) timers.push(followOwnAddress(config, node));
+	return timers;
+}
+
+function maintain(
+	{ core, clock, driver, engines, tests, proofs, recorder, workDone }: DaemonNode,
+	logProgress: ReturnType<typeof createProgressLog>,
+): void {
+	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
+	// unless they are checks that will continue, and those of tests that ended long ago.
+	for (const engine of engines) {
+		engine
+			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))
+			.catch((error: Error) => recorder.write("engine", { engine: error.message }));
+	}
+	if (core.unpublishedRecords === 0 && !driver.isStorageFailing) {
+		void tests.removeSupersededProofs((exponent) => core.isSuperseded(exponent));
+	}
+	const cpuSeconds = engines.reduce((sum, engine) => sum + engine.cpuSeconds(), 0);
+	const work = { testing: tests.running(), testsDone: tests.testsDone, squarings: workDone().squarings, cpuSeconds };
+	logProgress({ now: clock.now(), above: core.status().searchedAbove, ...work });
+	for (const { exponent, done, to_go } of proofs.running()) {
+		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
+	}
+}
+
+function followOwnAddress({ advertise, port }: NodeConfig, { feed, recorder }: DaemonNode): NodeJS.Timeout {
+	return watchOwnAddress(parseAddress(advertise ?? "")?.host, (host) => {
+		const address = formatAddress({ host, port });
+		recorder.write("address-changed", { address });
+		feed({ type: "address-changed", address });
+	});
+}
