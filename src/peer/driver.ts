@@ -6,7 +6,7 @@
 // the outputs. Writes, and the messages that must wait for them, go through write-queue.ts.
 import type { NodeOutput } from "../protocol/events.ts";
 import { KINDS } from "../protocol/messages/kinds.ts";
-import { type Read, type Records, type Send, type Storage, WriteQueue } from "./write-queue.ts";
+import { type Log, type Read, type Records, type Send, type Storage, WriteQueue } from "./write-queue.ts";
 
 export interface AnyOutput {
 	readonly type: string;
@@ -43,14 +43,8 @@ export interface Observer<Output> {
 	 * appears to be received before it was sent.
 	 */
 	performed(output: Output, at: number): void;
-	/**
-	 * Logs that storage has started to fail, or that it works again. lost: the number of messages
-	 * that were dropped meanwhile.
-	 */
-	write(
-		name: "keeping-failed" | "keeping-recovered",
-		facts: { readonly reason: string } | { readonly lost: number },
-	): void;
+	/** Logs that storage has started to fail, or that it works again. */
+	readonly write: Log;
 }
 
 type ConnectionOutput = Extract<
@@ -96,14 +90,8 @@ export class Driver<Input, Output extends AnyOutput> {
 			storage,
 			after: (delayMs, callback) => clock.after(delayMs, callback),
 			send: (output) => this.#send(output, clock.now()),
-			onFailing: (reason) => {
-				observer.write("keeping-failed", { reason });
-				this.feed({ type: "storage", works: false });
-			},
-			onRecovered: (lost) => {
-				observer.write("keeping-recovered", { lost });
-				this.feed({ type: "storage", works: true });
-			},
+			log: (name, facts) => observer.write(name, facts),
+			onChange: (works) => this.feed({ type: "storage", works }),
 		});
 	}
 

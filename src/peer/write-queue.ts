@@ -34,15 +34,24 @@ interface Write {
 	readonly isDurable: boolean;
 }
 
+export type Log = (
+	name: "keeping-failed" | "keeping-recovered",
+	facts: { readonly reason: string } | { readonly lost: number },
+) => void;
+
 interface Dependencies {
 	/** Without storage nothing is stored, and messages need not wait. */
 	readonly storage: Storage | undefined;
 	readonly after: (delayMs: number, callback: () => void) => void;
 	/** Sends a message whose turn has come. */
 	readonly send: (output: Send) => void;
-	readonly onFailing: (reason: string) => void;
-	/** Called once the queue is empty again, with the number of messages that were dropped meanwhile. */
-	readonly onRecovered: (lost: number) => void;
+	/**
+	 * Logs that storage has started to fail, or that it works again. lost: the number of messages that
+	 * were dropped meanwhile.
+	 */
+	readonly log: Log;
+	/** Called when a write first fails, and when the queue is empty again after that. */
+	readonly onChange: (works: boolean) => void;
 }
 
 export class WriteQueue {
@@ -118,7 +127,7 @@ export class WriteQueue {
 	/** Performs what is queued, in order, until a write has to be waited for. */
 	#workOffQueue(): void {
 		if (this.#isWorking) return;
-		const { send, storage, onRecovered } = this.#dependencies;
+		const { send, storage, log, onChange } = this.#dependencies;
 		this.#isWorking = true;
 		while (this.#currentWrite === null && this.#queue.length > 0) {
 			const item = this.#queue.shift()!;
@@ -128,10 +137,10 @@ export class WriteQueue {
 		}
 		this.#isWorking = false;
 		if (!this.#isFailing || this.#currentWrite !== null) return;
-		const lost = this.#droppedMessages;
 		this.#isFailing = false;
+		log("keeping-recovered", { lost: this.#droppedMessages });
 		this.#droppedMessages = 0;
-		onRecovered(lost);
+		onChange(true);
 	}
 
 	/**
@@ -139,7 +148,7 @@ export class WriteQueue {
 	 * could replace a newer value by an older one.
 	 */
 	#write(write: Write): void {
-		const { storage, after, onFailing } = this.#dependencies;
+		const { storage, after, log, onChange } = this.#dependencies;
 		if (storage === undefined || this.#isStopped) return;
 		this.#currentWrite = write;
 		this.#isWaitingForRetry = false;
@@ -153,10 +162,11 @@ export class WriteQueue {
 			after(WRITE_RETRY_INTERVAL_MS, () => this.#write(write));
 			if (this.#isFailing) return;
 			this.#isFailing = true;
+			log("keeping-failed", { reason: error.message });
 			const reads = this.#queue.filter((item) => item.type === "read-batches");
 			this.#queue = this.#queue.filter((item) => item.type !== "read-batches");
 			for (const read of reads) this.read(read);
-			onFailing(error.message);
+			onChange(false);
 		});
 	}
 }

@@ -1,6 +1,6 @@
 // `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node
 // as a network, and measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see
-// ../programs/relay.ts), and records for each which nodes receive it, how soon, and how many
+// ../classroom/relay.ts), and records for each which nodes receive it, how soon, and how many
 // messages that takes. The first phase is undisturbed. In the second, links are cut and nodes are
 // killed and restarted (churn).
 import { mkdtempSync, rmSync } from "node:fs";
