@@ -8,7 +8,10 @@ import { UsageError } from "../daemon/config/reading.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { type Assignment, writeStarter } from "../teaching/assignment.ts";
 import type { ClusterOutput } from "../cluster/cluster.ts";
+import { isFinished } from "../teaching/exercise/rules.ts";
+import type { AssignmentView } from "./terminal/cluster-picture.ts";
 import { adviceLines, ruleLines, ruleSummary } from "./terminal/report-lines.ts";
+import { type Size, wrap } from "./terminal/screen.ts";
 import { createPaint, type Paint } from "./terminal/style.ts";
 
 const MIN_ROWS_FOR_RULES = 32;
@@ -35,15 +38,20 @@ export function printAssignment(assignment: Assignment, { report: print }: Pick<
 }
 
 /** For the live view. On a small terminal the rules take one line, so that the advice fits. */
-export function assignmentLines({ file, report, errors }: Assignment, paint: Paint, rows: number): string[] {
+export function viewOfAssignment(
+	{ file, report, errors }: Pick<Assignment, "file" | "report" | "errors">,
+	paint: Paint,
+	{ columns, rows }: Size,
+): AssignmentView {
 	const checked =
 		report === null
 			? [paint.bold(`${sanitize(file)}: being checked`)]
 			: [
 					...(rows >= MIN_ROWS_FOR_RULES ? ruleLines(report, paint) : [ruleSummary(report, paint)]),
-					...adviceLines(report, paint, 1),
+					...adviceLines(report, paint, 1, columns),
 				];
-	return [...checked, ...errors.map((error) => paint.tone.error(errorLine(error)))];
+	const errorLines = errors.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
+	return { file, isFinished: report !== null && isFinished(report.statuses), lines: [...checked, ...errorLines] };
 }
 
 function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {

@@ -27,7 +27,7 @@ import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../platform/output.ts";
-import { assignmentLines, prepareAssignment, printAssignment } from "./cluster-assignment.ts";
+import { prepareAssignment, printAssignment, viewOfAssignment } from "./cluster-assignment.ts";
 import { noteDashboard } from "./cluster-note.ts";
 import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
@@ -224,12 +224,11 @@ async function openOutput(
 	const paint = createPaint(style === "coloured");
 	if (style !== "json" && canUseFullScreen()) {
 		const { openLiveView } = await import("./terminal/live-view.ts");
-		const lines = assignment === null ? undefined : (rows: number) => assignmentLines(assignment, paint, rows);
 		return openLiveView({
 			...view,
 			dashboardUrl,
 			paint,
-			assignmentLines: lines,
+			assignment: assignment === null ? undefined : (size) => viewOfAssignment(assignment, paint, size),
 			staleAfterSeconds: config["stale-after"] / 1_000,
 		});
 	}
@@ -243,6 +242,7 @@ async function openOutput(
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report,
+		reportProcess: report,
 		onStopping: () => {},
 		close: () => {},
 	};

@@ -176,7 +176,8 @@ function scoreToJson(report: Report): object {
 }
 
 function detailsOf(row: Row, paint: Paint): string[] {
-	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, Infinity)];
+	const columns = process.stdout.isTTY ? process.stdout.columns || undefined : undefined;
+	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, Infinity, columns)];
 	return row.notice === "" ? lines : [...lines, "", sanitize(row.notice)];
 }
 

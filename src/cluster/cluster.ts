@@ -48,6 +48,8 @@ export interface ClusterOutput {
 	readonly showLogLine: (line: string) => void;
 	/** Shows a message of the supervisor itself. */
 	readonly report: (line: string, tone?: Tone) => void;
+	/** The same for the id and the log file of a node's process. */
+	readonly reportProcess: (line: string) => void;
 	readonly onStopping: () => void;
 	/** Restores the terminal, and prints a last message. */
 	readonly close: (lastMessage?: string) => void;
@@ -158,7 +160,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			onCheck: (request) =>
 				void this.#checks.resultOf(request.exponent).then((result) => process.send({ ...request, result })),
 		});
-		if (!isRestart) this.#output.report(`node ${port}: pid ${process.pid}, log in ${logPath}`);
+		if (!isRestart) this.#output.reportProcess(`node ${port}: pid ${process.pid}, log in ${logPath}`);
 		this.update(member, { process, endedAt: null, restartsAt: null, heldMessages: null });
 		const ended = process.ended.then((exit) => {
 			log.close();
@@ -171,7 +173,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			return exit;
 		});
 		if (await process.listening) {
-			if (isRestart) this.#output.report(`node ${port}: started again, pid ${process.pid}`);
+			if (isRestart) this.#output.reportProcess(`node ${port}: started again, pid ${process.pid}`);
 			this.sendConditions(member);
 			return void ended.then((exit) => this.#onExit(member, exit));
 		}

@@ -85,7 +85,13 @@ function App() {
 				</nav>
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
-			<main class={classes(!isClass && "room-last", isClass && view === "gossip" && "projector")}>
+			<main
+				class={classes(
+					!isClass && "room-last",
+					isClass && view === "gossip" && "projector",
+					assignment != null && view === "gossip" && "side-by-side",
+				)}
+			>
 				{reporter !== undefined && <PrimeBanners state={reporter} />}
 				{assignment != null && view !== "search" && <Assignment {...assignment} />}
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}

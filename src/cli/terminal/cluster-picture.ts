@@ -1,9 +1,9 @@
 // Renders the live view of a cluster (live-view.ts) as lines of text that fit the terminal. From
 // top to bottom: a title, the primes found and which nodes have confirmed each, long tests, nodes
-// with a problem, and the latest events. Pure. The line of a prime looks like this:
+// with a problem, and the latest events. An assignment shows its advice and a line for each node
+// in place of the primes. Pure. The line of a prime looks like this:
 //
 //   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
-import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../daemon/http/contract.ts";
@@ -11,8 +11,8 @@ import type { NodeState } from "../../daemon/state/node-state.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { duration, plural } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
-import { formatEvent, timeOfDay } from "./log-sentences.ts";
-import { pad, type Size, truncate } from "./screen.ts";
+import { describeEvent, timeOfDay } from "./log-sentences.ts";
+import { pad, type Size, truncate, wrap } from "./screen.ts";
 import type { Paint } from "./style.ts";
 
 /** A node of the cluster. Its `pid` is null while it is not running. */
@@ -21,6 +21,14 @@ export interface Member extends ClusterNode {
 	/** The state that it reported last; null if it has not reported one since its start. */
 	readonly state: NodeState | null;
 	readonly isReachable: boolean;
+}
+
+/** The student's file in `cluster --respond`. */
+export interface AssignmentView {
+	readonly file: string;
+	readonly isFinished: boolean;
+	/** The rules, the advice and the errors. They fit the width of the terminal. */
+	readonly lines: readonly string[];
 }
 
 export interface ClusterView {
@@ -33,8 +41,7 @@ export interface ClusterView {
 	readonly staleAfterSeconds: number;
 	/** Shown in the upper right corner: how to stop the cluster, or that it is stopping. */
 	readonly hint: string;
-	/** With --respond: the lines on the student's file. */
-	readonly assignment?: readonly string[] | undefined;
+	readonly assignment?: AssignmentView | undefined;
 }
 
 /**
@@ -44,8 +51,9 @@ export interface ClusterView {
 type Frame = Size & { readonly paint: Paint; readonly now: number };
 
 const GAP = "  ";
-/** The title, and the empty lines below it and above the events. */
-const FIXED_LINES = 3;
+const INVITATION = "The nodes search for Mersenne primes. Open the address to watch them gossip.";
+/** The title, the invitation, the legend, and the empty lines above the legend and the events. */
+const FIXED_LINES = 5;
 const MIN_EVENT_LINES = 4;
 const MAX_NAME_COLUMNS = 12;
 /**
@@ -62,34 +70,80 @@ const MAX_NODES_WITH_TESTS = 4;
 const MAX_CONFIRMATION_SECONDS = 600;
 /** Shorter countdowns are not shown, because they would only flicker. */
 const MIN_COUNTDOWN_SECONDS = 5;
+/** Every node knows 2^2 - 1 from its start. */
+const FIRST_EXPONENT = 2;
 const DAY_MS = 86_400_000;
 
 export function clusterPicture(view: ClusterView, frame: Frame): string[] {
-	const { members, log } = view;
-	const { columns, rows, paint, now } = frame;
+	const { assignment } = view;
+	const top = assignment === undefined ? searchLines(view, frame) : assignmentLines(view, assignment, frame);
+	const events = eventLines(view, frame, frame.rows - top.length - 1);
+	const lines = events.length === 0 ? top : [...top, "", ...events];
+	return lines.slice(0, frame.rows).map((line) => truncate(line, frame.columns));
+}
+
+function searchLines(view: ClusterView, frame: Frame): string[] {
+	const { members, log, finds } = view;
+	const { rows, paint, now } = frame;
+	const problems = nodeLines(members, (member) => describeProblem(member, view, now)).map(paint.tone.gone);
+	const tests = members.length > MAX_NODES_WITH_TESTS ? [] : nodeLines(members, describeLongTest);
+	const takenRows = FIXED_LINES + problems.length + tests.length + Math.min(log.events.length, MIN_EVENT_LINES);
+	const primes = primeLines(view, frame).slice(-Math.max(1, rows - takenRows));
+	const marks = `${paint.green("●")} confirmed  ◐ received  ${paint.dim("○")} not received`;
+	const legend = finds.length === 0 ? [] : [`${paint.bold("Primes and finders.")} Each dot is a node: ${marks}`];
+	const health = problems.length === 0 ? "all well" : `${members.length - problems.length} well`;
+	return [titleLine(view, health, frame), paint.dim(INVITATION), "", ...legend, ...primes, ...tests, ...problems];
+}
+
+/** Each node finds the small primes by itself, so a list of primes would suggest that gossip works. */
+function assignmentLines(view: ClusterView, { file, isFinished, lines }: AssignmentView, frame: Frame): string[] {
+	const { members } = view;
+	const { columns, paint, now } = frame;
+	const connected = members.filter(({ state }) => Object.keys(state?.peers ?? {}).length > 0).length;
+	const task = `Open ${sanitize(file)} in your editor. It is checked again whenever you save it.`;
+	const purpose = isFinished
+		? "The nodes run your function. It keeps them together, and spreads their primes."
+		: "The nodes run your function. Until it is finished, they drift apart on purpose.";
+	return [
+		titleLine(view, `${connected} with peers`, frame),
+		...wrap(paint.tone.peer(task), columns),
+		"",
+		...lines,
+		"",
+		...wrap(paint.tone.peer(purpose), columns),
+		...nodeLines(members, (member) => describeAbsence(member, now) || describeNode(member, members)),
+	];
+}
+
+/** A line for each node of which there is something to say. */
+function nodeLines(members: readonly Member[], describe: (member: Member) => string): string[] {
 	const nameColumns = Math.min(MAX_NAME_COLUMNS, widest(members.map(({ name }) => sanitize(name))));
-	const lineFor = ({ name }: Member, text: string): string[] =>
-		text === "" ? [] : [`${pad(sanitize(name), nameColumns)}${GAP}${text}`];
-	const problems = members
-		.flatMap((member) => lineFor(member, describeProblem(member, view, now)))
-		.map(paint.tone.gone);
-	const tests =
-		members.length > MAX_NODES_WITH_TESTS ? [] : members.flatMap((member) => lineFor(member, describeLongTest(member)));
-	const assignment =
-		view.assignment === undefined ? [] : [...view.assignment.flatMap((line) => wrap(line, columns)), ""];
-	const rowsForPrimes =
-		rows -
-		FIXED_LINES -
-		assignment.length -
-		problems.length -
-		tests.length -
-		Math.min(log.events.length, MIN_EVENT_LINES);
-	const primes = primeLines(view, frame).slice(-Math.max(1, rowsForPrimes));
-	const top = [titleLine(view, problems.length, frame), "", ...assignment, ...primes, ...tests, ...problems];
-	const rowsForEvents = rows - top.length - 1;
-	const events =
-		rowsForEvents > 0 ? log.events.slice(-rowsForEvents).map((event) => formatEvent(event, log.names, paint)) : [];
-	return [...top, ...(events.length > 0 ? ["", ...events] : [])].slice(0, rows).map((line) => truncate(line, columns));
+	return members.flatMap((member) => {
+		const text = describe(member);
+		return text === "" ? [] : `${pad(sanitize(member.name), nameColumns)}${GAP}${text}`;
+	});
+}
+
+/** For example "2 peers   largest prime 2^7 - 1, from Cole". */
+function describeNode({ id, state }: Member, members: readonly Member[]): string {
+	const { peers, biggest_prime: exponent, biggest_prime_sender: finder } = state!;
+	const count = Object.keys(peers).length;
+	const company = (count === 0 ? "no peers" : plural(count, "peer")).padEnd("no peers".length);
+	if (exponent <= FIRST_EXPONENT) return company;
+	const origin = finder === id ? "found by itself" : `from ${finderName({ finder }, members)}`;
+	return `${company}${GAP}largest prime ${mersenne({ exponent })}, ${origin}`;
+}
+
+/** The latest events that fit into these rows as a whole. Of one that is too long, the beginning. */
+function eventLines({ log, members }: ClusterView, { columns, paint }: Frame, rows: number): string[] {
+	const lines: string[] = [];
+	for (const event of log.events.toReversed()) {
+		const text = describeEvent(event, log.names, paint, members.length);
+		const own = wrap(text, columns, `${paint.dim(timeOfDay(event.at))} `);
+		if (lines.length + own.length > rows) return lines.length > 0 ? lines : own.slice(0, Math.max(0, rows));
+		lines.unshift(...own);
+	}
+	return lines;
 }
 
 /**
@@ -109,16 +163,9 @@ export function summary(
 }
 
 /** Leaves out the less important parts if the terminal is narrow. */
-function titleLine(
-	{ members, dashboardUrl, hint, assignment }: ClusterView,
-	problemCount: number,
-	{ columns, paint }: Frame,
-): string {
+function titleLine(view: ClusterView, health: string, { columns, paint }: Frame): string {
+	const { members, dashboardUrl, hint } = view;
 	const isStarting = members.every(({ pid, state }) => pid !== null && state === null);
-	let health = problemCount === 0 ? "all well" : `${members.length - problemCount} well`;
-	if (assignment !== undefined) {
-		health = `${members.filter(({ state }) => Object.keys(state?.peers ?? {}).length > 0).length} with peers`;
-	}
 	const status = `${plural(members.length, "node")}, ${isStarting ? "starting" : health}`;
 	const titles = [describeSpeed(members), ""].map((speed) => [status, speed, dashboardUrl].filter(Boolean).join(" · "));
 	const title = titles.find((text) => text.length + GAP.length + hint.length <= columns) ?? dashboardUrl;
@@ -232,7 +279,7 @@ function silentSeconds(node: number, members: readonly Member[], now: number): n
 }
 
 /** A finder outside the cluster is shown by its id. */
-function finderName({ finder }: Find, members: readonly Member[]): string {
+function finderName({ finder }: Pick<Find, "finder">, members: readonly Member[]): string {
 	return sanitize(members.find(({ id }) => id === finder)?.name ?? String(finder));
 }
 
@@ -246,12 +293,6 @@ function timeOf({ found }: Find, now: number): string {
 
 function mersenne({ exponent }: { readonly exponent: number }): string {
 	return `2^${exponent} - 1`;
-}
-
-/** Advice is of no use if it is cut off. */
-function wrap(line: string, columns: number): string[] {
-	const count = Math.ceil(stringWidth(line) / columns);
-	return Array.from({ length: count }, (_, index) => sliceAnsi(line, index * columns, (index + 1) * columns));
 }
 
 function widest(texts: readonly string[]): number {

@@ -19,6 +19,7 @@ const MET = "met";
 const HIDDEN = [
 	"peer-joined",
 	"link-closed",
+	"listening",
 	"started",
 	"gossip",
 	"summary",
@@ -28,6 +29,12 @@ const HIDDEN = [
 	"largest-prime",
 	"finder-settled",
 ] as const;
+/** The nodes of a cluster often dial one that has not started yet. A node that is down has a line of its own. */
+const LOCAL_ADDRESS = /^(127\.0\.0\.1|localhost):/;
+/** The view of an assignment shows errors below the advice, and a reset follows each new version. */
+const SHOWN_WITH_ADVICE = ["respond-failed", "respond-reloaded"] as const;
+/** What a reset means in an assignment. */
+const STARTED_AFRESH = "started afresh with the latest version of your file";
 
 export class EventLog {
 	/** Oldest first. */
@@ -36,16 +43,25 @@ export class EventLog {
 	readonly names: Record<number, string> = {};
 	/** Has "5001 5002" if node 5001 has logged a link with 5002 and has not evicted it since. */
 	readonly #links = new Set<string>();
+	readonly #isAssignment: boolean;
+
+	constructor({ isAssignment = false } = {}) {
+		this.#isAssignment = isAssignment;
+	}
 
 	addRecord(record: LogRecord): void {
 		const { node, msg } = record;
 		const peer = Number(record["peer"]);
 		if (typeof record["name"] === "string") this.names[node] = record["name"];
 		if (HIDDEN.some((name) => LOG_LINES[name].text === msg)) return;
+		if (msg === LOG_LINES["dial-failed"].text && LOCAL_ADDRESS.test(String(record["address"]))) return;
+		if (this.#isAssignment && SHOWN_WITH_ADVICE.some((name) => LOG_LINES[name].text === msg)) return;
 		// A node also evicts peers that it only knew of through others, which is not worth showing.
 		if (msg === LOG_LINES["peer-evicted"].text && !this.#links.delete(`${node} ${peer}`)) return;
 		if (msg === LOG_LINES["link-opened"].text) this.#addMeeting(Date.parse(record.time), node, peer);
-		else this.#addOrMerge(toEvent(record, this.names), node);
+		else if (this.#isAssignment && msg === LOG_LINES.reset.text) {
+			this.#addOrMerge({ ...toEvent(record, this.names), tone: "news", text: STARTED_AFRESH }, node);
+		} else this.#addOrMerge(toEvent(record, this.names), node);
 	}
 
 	/** Adds a message of the cluster itself. */

@@ -9,11 +9,11 @@ import type { Dashboard } from "../../daemon/http/serve.ts";
 import type { ClusterOutput } from "../../cluster/cluster.ts";
 import type { ClusterConditions } from "../../cluster/conditions.ts";
 import { defaultName } from "../../common/node-names.ts";
-import { clusterPicture, type ClusterView, type Member, summary } from "./cluster-picture.ts";
+import { type AssignmentView, clusterPicture, type ClusterView, type Member, summary } from "./cluster-picture.ts";
 import { EventLog } from "./event-log.ts";
 import { parseRecord } from "./log-sentences.ts";
 import type { Paint } from "./style.ts";
-import { openScreen } from "./screen.ts";
+import { openScreen, type Size } from "./screen.ts";
 
 /** The picture shows countdowns, so it is also redrawn when nothing has happened. */
 const TICK_INTERVAL_MS = 1_000;
@@ -27,8 +27,8 @@ export interface LiveViewOptions {
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	readonly onQuit: () => void;
-	/** With --respond: the lines on the student's file, for a terminal with this many rows. */
-	readonly assignmentLines?: ((rows: number) => string[]) | undefined;
+	/** With --respond: what a terminal of this size shows of the student's file. */
+	readonly assignment?: ((size: Size) => AssignmentView) | undefined;
 }
 
 export function openLiveView({
@@ -38,10 +38,10 @@ export function openLiveView({
 	staleAfterSeconds,
 	paint,
 	onQuit,
-	assignmentLines,
+	assignment,
 }: LiveViewOptions): ClusterOutput {
 	const startedAt = Date.now();
-	const log = new EventLog();
+	const log = new EventLog({ isAssignment: assignment !== undefined });
 	let hint = "Ctrl-C ends all";
 	let drawTimer: NodeJS.Timeout | undefined;
 	/**
@@ -68,10 +68,7 @@ export function openLiveView({
 		clearTimeout(drawTimer);
 		drawTimer = undefined;
 		screen.draw(
-			clusterPicture(
-				{ ...view(), assignment: assignmentLines?.(screen.size.rows) },
-				{ ...screen.size, paint, now: Date.now() },
-			),
+			clusterPicture({ ...view(), assignment: assignment?.(screen.size) }, { ...screen.size, paint, now: Date.now() }),
 		);
 	};
 	const drawSoon = (): void => void (drawTimer ??= setTimeout(draw, DRAW_DELAY_MS));
@@ -95,6 +92,8 @@ export function openLiveView({
 			for (const line of text.split("\n")) log.addMessage(Date.now(), sanitize(line), tone);
 			drawSoon();
 		},
+		// Process ids and paths would crowd out the events. The last message says where the logs are.
+		reportProcess: () => {},
 		onStopping: () => {
 			hint = "ending ...";
 			draw();

@@ -34,6 +34,9 @@ export interface LogEvent {
 type NamesById = Readonly<Record<number, string>>;
 
 const LINES_BY_MSG = new Map(Object.values(LOG_LINES).map((line) => [line.text, line]));
+const PAST_TENSE = /^(\w+ed|could|fell|found|lost|met|woke)\b/;
+/** More names would push the sentence out of its line. */
+const MAX_NAMES = 4;
 const COMMON_FIELDS = new Set(["level", "time", "node", "msg", "pid"]);
 
 /**
@@ -71,10 +74,24 @@ export function toEvent(record: LogRecord, names: NamesById): LogEvent {
 }
 
 /** Returns a line such as "13:02:12 Cole and Gage met". */
-export function formatEvent({ at, nodes, tone, text }: LogEvent, names: NamesById, paint: Paint): string {
+export function formatEvent(event: LogEvent, names: NamesById, paint: Paint): string {
+	return `${paint.dim(timeOfDay(event.at))} ${describeEvent(event, names, paint)}`;
+}
+
+/** The same without the time. `nodeCount` is the size of the cluster, if there is one. */
+export function describeEvent({ nodes, tone, text }: LogEvent, names: NamesById, paint: Paint, nodeCount = 0): string {
 	const labels = nodes.map((node) => sanitize(names[node] ?? String(node)));
-	const subject = labels.length < 2 ? labels.join("") : `${labels.slice(0, -1).join(", ")} and ${labels.at(-1)}`;
-	return `${paint.dim(timeOfDay(at))} ${paint.bold(subject)}${subject === "" ? "" : " "}${paint.tone[tone](text)}`;
+	const subject = subjectOf(labels, text, labels.length === nodeCount);
+	return `${paint.bold(subject)}${subject === "" ? "" : " "}${paint.tone[tone](text)}`;
+}
+
+/** The sentences are written for one node, so several need "each of" unless the verb fits both. */
+function subjectOf(labels: readonly string[], text: string, isEveryNode: boolean): string {
+	if (labels.length < 2) return labels.join("");
+	if (labels.length > 2 && isEveryNode) return "Every node";
+	const list =
+		labels.length > MAX_NAMES ? `${labels.length} nodes` : `${labels.slice(0, -1).join(", ")} and ${labels.at(-1)}`;
+	return PAST_TENSE.test(text) && !/\bits?\b/.test(text) ? list : `Each of ${list}`;
 }
 
 /** Returns the local time as HH:MM:SS. */

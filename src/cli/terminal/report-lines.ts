@@ -1,8 +1,9 @@
 // Renders the report on a student's file for the terminal: for `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
 import { ALL_RULES, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
-import { labelOf } from "../../teaching/grading/feedback-text.ts";
+import { labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { headingOf, type Report, verdictOf } from "../../teaching/grading/report.ts";
+import { wrap } from "./screen.ts";
 import type { Paint } from "./style.ts";
 
 const LABEL_COLUMNS = 11;
@@ -22,22 +23,29 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...(report.isGraded ? lines : [])];
 }
 
-/** The same in one line, as in "respond.py: 2 of 8 rules hold  1 ok  2 ok  3 no ...". */
+/** The same in one line, with a tick for each rule that holds and a circle for each other one. */
 export function ruleSummary(report: Report, paint: Paint): string {
-	const marks = REQUIRED_RULES.map(({ id }, index) =>
-		report.statuses[id] === "holds" ? paint.green(`${index + 1} ok`) : paint.dim(`${index + 1} no`),
+	const marks = REQUIRED_RULES.map(({ id }) =>
+		report.statuses[id] === "holds" ? paint.green(TICKS.holds) : paint.dim("\u25CB"),
 	);
-	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...marks].join("  ");
+	return `${paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`)}  ${marks.join(" ")}`;
 }
 
-/** The problem to work on next. The first hint is a fact of the protocol; the others give more away. */
-export function adviceLines(report: Report, paint: Paint, hintCount: number): string[] {
+/**
+ * The problem to work on next. The first hint is a fact of the protocol; the others give more away.
+ * `columns` is the width of the terminal, or undefined if the lines do not go to one.
+ */
+export function adviceLines(report: Report, paint: Paint, hintCount: number, columns?: number): string[] {
+	const fit = (text: string, start = ""): string[] =>
+		columns === undefined ? [start + text] : wrap(text, columns, start);
 	const heading = sanitize(headingOf(report));
 	const hints = report.hints.slice(0, hintCount).map((text) => ({ label: "Hint", text }));
 	const details = [...report.details, ...hints].flatMap(({ label, text }) =>
 		text
 			.split("\n")
-			.map((line, index) => `  ${paint.dim((index === 0 ? label : "").padEnd(LABEL_COLUMNS))}${sanitize(line)}`),
+			.flatMap((line, index) =>
+				fit(sanitize(line), `  ${paint.dim((index === 0 ? label : "").padEnd(LABEL_COLUMNS))}`),
+			),
 	);
-	return [report.isError ? paint.tone.error(heading) : paint.bold(heading), ...details];
+	return [...fit(report.isError ? paint.tone.error(heading) : paint.bold(heading)), ...details];
 }

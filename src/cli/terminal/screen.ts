@@ -3,6 +3,7 @@
 import ansiEscapes from "ansi-escapes";
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
+import wrapAnsi from "wrap-ansi";
 import { isBacklogged } from "../../platform/output.ts";
 
 export interface Size {
@@ -89,6 +90,13 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
  */
 export function pad(text: string, columns: number): string {
 	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
+}
+
+/** Breaks a text between words. The first line begins with `start`, and the others are indented as far. */
+export function wrap(text: string, columns: number, start = ""): string[] {
+	const indent = stringWidth(start);
+	const lines = wrapAnsi(text, Math.max(1, columns - indent), { hard: true }).split("\n");
+	return lines.map((line, index) => (index === 0 ? start : " ".repeat(indent)) + line);
 }
 
 /**

@@ -87,6 +87,14 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 	if (running < 2) {
 		return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
 	}
+	// A cluster starts its rumour only when all nodes are connected.
+	const reached = reachableNodes(network.links, nodes.find(isRunning)!.id);
+	if (network.cluster !== null && nodes.some((node) => isRunning(node) && !reached.has(node.id))) {
+		return {
+			headline: "The nodes are not all connected",
+			detail: "Once they are, one of them sends a message to the others.",
+		};
+	}
 	return {
 		headline: network.cluster === null ? "Click a node to start a rumour" : "A rumour is starting",
 		detail: HOW_GOSSIP_WORKS,

@@ -43,6 +43,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const redraw = useRedraw();
 	const { send, error, setError } = useCommands();
 	const { cluster, links, isClass } = network;
+	const isUnfinished = cluster?.assignment != null && cluster.assignment.report?.finished !== true;
 
 	const find = useShownFind();
 	const select = (key: string): void => {
@@ -78,7 +79,15 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	const { headline, ...explanation } = captionOf({ ...props, context: game.context });
 	return (
 		<section class={`gossip ${broadcast?.isRumour === false ? "prime" : "rumour"}`} aria-labelledby="headline">
-			{!isClass && (
+			{cluster?.assignment != null && (
+				<p class="intro">
+					These nodes run your function.{" "}
+					{isUnfinished
+						? "Until it is finished, they drift apart on purpose."
+						: "It keeps them together, and spreads their primes."}
+				</p>
+			)}
+			{!isClass && cluster?.assignment == null && (
 				<p class="intro">
 					{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, without a
 					server. A node that finds one tells its neighbours, and they tell theirs: <dfn>gossip</dfn>.
@@ -105,7 +114,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 			<p class="legend wrap soft">
 				<span class="delivered">brought the news</span>
 				<span class="duplicate">carried only duplicates</span>
-				{cluster !== null && !isClass && broadcast?.isRumour === false && (
+				{cluster !== null && !isClass && !isUnfinished && broadcast?.isRumour === false && (
 					<b>Can you stop the news? Click a link to cut it, and a test message sets out.</b>
 				)}
 			</p>

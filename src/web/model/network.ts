@@ -60,6 +60,7 @@ const CLUSTER = s.object({
 	assignment: s.objectOrNull({
 		file: s.text(),
 		report: s.objectOrNull({
+			finished: s.boolean(),
 			verdict: s.text(),
 			rules: s.list(s.object({ id: s.text(), text: s.text(), status: s.text(), is_bonus: s.boolean() })),
 			heading: s.text(),

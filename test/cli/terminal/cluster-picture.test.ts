@@ -5,6 +5,8 @@ import stringWidth from "string-width";
 import { describe, expect, it } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
+import { viewOfAssignment } from "../../../src/cli/cluster-assignment.ts";
+import { parseReport } from "../../../src/teaching/grading/report.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
 import type { Find } from "../../../src/daemon/logging/merge-finds.ts";
@@ -81,7 +83,9 @@ describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
 		expect(draw()).toEqual([
 			"4 nodes, all well · 10 tests per second · http://localhost:8080                      Ctrl-C ends all",
+			"The nodes search for Mersenne primes. Open the address to watch them gossip.",
 			"",
+			"Primes and finders. Each dot is a node: ● confirmed  ◐ received  ○ not received",
 			"12:00:00  2^19937 - 1  Hurwitz  Cole ●  Robinson ●  Riesel ●     all agree, 3.2 s",
 			"12:00:00  2^44497 - 1  Cole     Robinson ◐  Riesel ○  Hurwitz ●  1 of 3 agree",
 		]);
@@ -98,20 +102,20 @@ describe("a cluster on a terminal", () => {
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(2_040) } })];
 		const lines = draw({ members, finds });
-		expect(lines[2]).toBe("12:00:00  2^19937 - 1  Cole  Robinson ●  Riesel ○  all agree");
-		expect(lines[3]).toBe("Cole      tests 2^2000093 - 1, 3 %, 10 min to go");
+		expect(lines[4]).toBe("12:00:00  2^19937 - 1  Cole  Robinson ●  Riesel ○  all agree");
+		expect(lines[5]).toBe("Cole      tests 2^2000093 - 1, 3 %, 10 min to go");
 	});
 
 	it("leaves out names if there is no room for them, so that 16 nodes fit into 80 columns", () => {
 		const members = Array.from({ length: 16 }, (_, index) => member(index));
 		const lines = draw({ members }, 80);
-		expect(lines[3]).toBe("12:00:00  2^44497 - 1  Cole     ◐○●○○○○○○○○○○○○  1 of 15 agree");
+		expect(lines[5]).toBe("12:00:00  2^44497 - 1  Cole     ◐○●○○○○○○○○○○○○  1 of 15 agree");
 	});
 
 	it("shows which node is silent, and when it will be evicted", () => {
 		const peers = { 5001: later(0), 5002: later(0), 5003: later(-7.4), 5004: later(0) };
 		const members = view.members.map((each) => ({ ...each, state: state({ peers }) }));
-		expect(draw({ members, finds: [] }).slice(0, 3)).toEqual([
+		expect(draw({ members, finds: [] }).toSpliced(1, 1)).toEqual([
 			"4 nodes, 3 well · http://localhost:8080                                              Ctrl-C ends all",
 			"",
 			"Riesel    silent for 7 s, will be evicted in 3 s",
@@ -125,7 +129,7 @@ describe("a cluster on a terminal", () => {
 			member(2, { state: null }),
 			member(3, { isReachable: false }),
 		];
-		expect(draw({ members, finds: [] }).slice(2)).toEqual([
+		expect(draw({ members, finds: [] }).slice(3)).toEqual([
 			"Cole      ended, starts again in 14 s",
 			"Robinson  asleep",
 			"Riesel    starting",
@@ -137,7 +141,7 @@ describe("a cluster on a terminal", () => {
 	it("distinguishes a node that has not started yet from one that has ended", () => {
 		const notRunning = { pid: null, state: null };
 		const members = [member(0, notRunning), member(1, { ...notRunning, ended_at: NOON / 1_000 }), member(2)];
-		expect(draw({ members, finds: [] }).slice(2)).toEqual(["Cole      starts soon", "Robinson  ended"]);
+		expect(draw({ members, finds: [] }).slice(3)).toEqual(["Cole      starts soon", "Robinson  ended"]);
 	});
 
 	it("expects no confirmation from nodes that know a larger prime", () => {
@@ -147,7 +151,7 @@ describe("a cluster on a terminal", () => {
 			member(2, { state: state({ largest: 44_497 }) }),
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(1) } })];
-		expect(draw({ members, finds })[2]).toMatch(/1 agree, the others know a larger one$/);
+		expect(draw({ members, finds })[4]).toMatch(/1 agree, the others know a larger one$/);
 	});
 
 	it("shows the time until the next result if tests take long", () => {
@@ -170,6 +174,44 @@ describe("a cluster on a terminal", () => {
 		expect(lines).toHaveLength(24);
 		expect(lines.at(-1)).toMatch(/no\. 49$/);
 		expect(lines.filter((line) => line.includes("2^")).at(-1)).toContain("2^5099 - 1");
+	});
+
+	it("gives an event of several nodes a subject that fits its verb, and wraps it between words", () => {
+		const log = new EventLog();
+		for (const [index, name] of NAMES.entries()) log.names[5001 + index] = name;
+		const text = "was reset, but keeps its key and its results";
+		log.events = [
+			{ at: NOON, nodes: [5001, 5002, 5003, 5004], tone: "gone", text },
+			{ at: NOON, nodes: [5001, 5002, 5003], tone: "gone", text },
+			{ at: NOON, nodes: [5001, 5002], tone: "gone", text: "evicted Riesel" },
+		];
+		expect(draw({ log }, 80).slice(-4)).toEqual([
+			"12:00:00 Every node was reset, but keeps its key and its results",
+			"12:00:00 Each of Cole, Robinson and Riesel was reset, but keeps its key and its",
+			"         results",
+			"12:00:00 Cole and Robinson evicted Riesel",
+		]);
+	});
+
+	it("shows an assignment's task, its advice in whole words, and each node", () => {
+		const call = "Cole gets a PING from Robinson. [msg_id 7, msg_forwarder 5002 (Robinson), ttl 0]";
+		const findings = { title: "Next rule", statuses: { alive: "holds" }, details: [{ label: "Call", text: call }] };
+		const file = { file: "respond.py", report: parseReport("respond.py", findings), errors: [] };
+		const assignment = viewOfAssignment(file, PLAIN, { columns: 80, rows: 24 });
+		const alone = { ...state({ largest: 7 }), biggest_prime_sender: 5001 };
+		const members = [member(0, { state: alone }), member(1, { state: { ...alone, peers: { 5001: 0 } } })];
+		expect(draw({ assignment, members }, 80).slice(1)).toEqual([
+			"Open respond.py in your editor. It is checked again whenever you save it.",
+			"",
+			"respond.py: 1 of 8 rules hold  ✓ ○ ○ ○ ○ ○ ○ ○",
+			"Next rule",
+			"  Call       Cole gets a PING from Robinson. [msg_id 7, msg_forwarder 5002",
+			"             (Robinson), ttl 0]",
+			"",
+			"The nodes run your function. Until it is finished, they drift apart on purpose.",
+			"Cole      no peers  largest prime 2^7 - 1, found by itself",
+			"Robinson  1 peer    largest prime 2^7 - 1, from Cole",
+		]);
 	});
 
 	it("has the same text with and without colours", () => {

@@ -61,7 +61,13 @@ it("takes names from log lines, leaves out primes, and shows messages of the clu
 	const log = logOf([0, 5001, "listening", { port: 5001, name: "Noll" }], [0, 5001, "prime found", { exponent: 5 }]);
 	log.addMessage(START, "ended", "warn");
 	expect(log.names).toEqual({ 5001: "Noll" });
-	expect(texts(log)).toEqual(["5001: listens on port 5001", ": ended"]);
+	expect(texts(log)).toEqual([": ended"]);
+});
+
+it("leaves out failed dials within the cluster, but not others", () => {
+	const dial = (address: string): Line => [0, 5001, "dial failed", { address, reason: "ECONNREFUSED" }];
+	const log = logOf(dial("127.0.0.1:5002"), dial("example.org:5002"));
+	expect(texts(log)).toEqual(["5001: could not connect to example.org:5002: ECONNREFUSED"]);
 });
 
 it("keeps a limited number of events", () => {
