@@ -11,7 +11,8 @@ import { Classroom } from "../teaching/classroom/classroom.ts";
 import { PORT_OFFSET, programNodeId, type Programs } from "../teaching/classroom/programs.ts";
 import { reachableAddress, reachableUrl } from "../platform/own-addresses.ts";
 import { CommandError } from "../platform/shutdown.ts";
-import { builtInNodeCommand, runCluster } from "./cluster.ts";
+import { runCluster } from "./cluster.ts";
+import { builtInNodeCommand } from "./cluster-modes.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 
 /**
@@ -164,7 +165,12 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		"http-password-file": config["http-password-file"],
 	};
 	const lesson = { ids, open, visitorsPorts, onReady: (chosenPort: number | null) => invitation.announce(chosenPort) };
-	await runCluster({ ...clusterConfig, ...access }, nodeOptions, builtInNodeCommand(nodeOptions), lesson);
+	await runCluster({
+		config: { ...clusterConfig, ...access },
+		nodeOptions,
+		command: builtInNodeCommand(nodeOptions),
+		lesson,
+	});
 }
 
 /**

@@ -1,6 +1,7 @@
 // The command cluster: runs several nodes as child processes, with a dashboard in the browser and a
 // live view on the terminal. The nodes run either gimps-node itself or a program of the user's.
-// This file only connects the parts; cluster/cluster.ts starts and supervises the processes.
+// This file only connects the parts, in runCluster(). cluster-modes.ts has what differs between the
+// kinds of cluster, and src/cluster/cluster.ts starts and supervises the processes.
 import { join } from "node:path";
 import {
 	checkCluster,
@@ -15,12 +16,11 @@ import type { WatchedNodes } from "../daemon/http/nodes.ts";
 import { type Dashboard, startClusterHttp } from "../daemon/http/serve.ts";
 import { withLocalhost } from "../daemon/http/server-url.ts";
 import type { Host, VisitorsOptions } from "../daemon/http/visitors.ts";
-import { Assignment } from "../teaching/assignment.ts";
+import type { Assignment } from "../teaching/assignment.ts";
 import { Cluster, type ClusterOutput, type Slot } from "../cluster/cluster.ts";
-import { type Member, type NodeEvents, type NodeProcess, startOwnNode } from "../cluster/node-process.ts";
 import type { Classroom } from "../teaching/classroom/classroom.ts";
 import { MAX_CLASS_LINE_BYTES } from "../teaching/classroom/messages.ts";
-import { asNodeProcess, PORT_OFFSET, Programs } from "../teaching/classroom/programs.ts";
+import { PORT_OFFSET } from "../teaching/classroom/programs.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { createPortAllocator } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
@@ -28,8 +28,9 @@ import { defaultName } from "../common/node-names.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
 import { ignoreOutputErrors } from "../platform/output.ts";
 import { prepareAssignment, printAssignment, viewOfAssignment } from "./cluster-assignment.ts";
+import { type ClusterPlan, type Mode, openMode } from "./cluster-modes.ts";
 import { noteDashboard } from "./cluster-note.ts";
-import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, suggestBasePort, nodeCommand } from "./command.ts";
+import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, nodeCommand } from "./command.ts";
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
@@ -39,18 +40,6 @@ import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts"
  * outgoing connections do not take them.
  */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
-
-/** What turns a cluster into a class. */
-interface ClassOptions {
-	/** The ids of all nodes that the class can have, in ascending order. */
-	readonly ids: readonly number[];
-	/** Lets students add their nodes. */
-	readonly open: (cluster: Cluster, programs: Programs) => Promise<Classroom>;
-	/** The ports to try for the page for browsers, in place of --visitors. */
-	readonly visitorsPorts: readonly number[];
-	/** Called once all ports are open, with that of the page for browsers. */
-	readonly onReady: (visitorsPort: number | null) => void;
-}
 
 export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	command: "cluster",
@@ -92,122 +81,113 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		const assignmentOptions =
 			config.respond === null ? {} : { ...prepareAssignment(config.respond), nice: String(nice) };
 		for (const [name, text] of Object.entries<string>(assignmentOptions)) nodeOptions.set(name, text);
-		await runCluster(config, nodeOptions, nodeCommand(argv));
+		await runCluster({ config, nodeOptions, command: nodeCommand(argv) });
 	},
 });
 
-/**
- * Starts a cluster, which runs until the user stops it or its search is done. nodeOptions: passed
- * on to the nodes that run gimps-node. command: starts a node of another program (a class passes
- * builtInNodeCommand()); if it is empty, all nodes run gimps-node.
- */
-export async function runCluster(
-	config: ClusterConfig,
-	nodeOptions: ReadonlyMap<string, string>,
-	command: readonly string[],
-	lesson?: ClassOptions,
-): Promise<void> {
+/** Starts a cluster, which runs until the user stops it or its search is done. */
+export async function runCluster(plan: ClusterPlan): Promise<void> {
+	const { config, lesson } = plan;
 	const { promise: stopRequested, resolve: requestStop } = Promise.withResolvers<void>();
-	/** Prints on stderr until step 2 has opened the output. */
-	let warn = (text: string): void => void process.stderr.write(`${text}\n`);
+	const warnings = new Warnings();
 
-	// 1. Create the cluster. No node starts before step 3. Other programs are connected through a
-	//    relay, which lets the dashboard see their messages.
-	const programs = command.length === 0 ? null : await openPrograms(config, (text) => warn(text));
-	const startNode = (member: Member, events: NodeEvents): NodeProcess => {
-		if (programs === null) {
-			const onRespond: NodeEvents["onRespond"] = (report) => assignment?.onNodeReport(member.port, report);
-			return startOwnNode(member, config, nodeOptions, { ...events, onRespond });
-		}
-		const { port: id, peers, isOurs: isBuiltIn } = member;
-		programs.makeReachable(id);
-		const studentProgram = classroom?.start(id, peers, events);
-		const program =
-			studentProgram ?? programs.start(isBuiltIn ? builtInNodeCommand(nodeOptions) : command, id, peers, events);
-		return asNodeProcess(member, program, programs.relay, config["http-password-file"]);
+	const cluster = await createCluster(plan);
+	const mode = await openMode(plan, cluster, warnings.warn);
+	const servers = await startServers(plan, cluster, mode, warnings.warn);
+	const { dashboard } = servers;
+
+	// A script may send its signal as soon as it has read the first line.
+	onStopSignal(requestStop);
+	lesson?.onReady(dashboard.visitorsPort ?? null);
+	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, mode.assignment);
+	warnings.output = output;
+
+	const parts = { cluster, mode, servers, output };
+	prepareExit(parts, stopRequested, `logs in ${join(config["data-dir"], "node-*.log")}`);
+	await startNodes(parts, requestStop);
+}
+
+interface Servers {
+	readonly dashboard: Dashboard;
+	readonly close: () => Promise<unknown>;
+}
+
+interface Parts {
+	readonly cluster: Cluster;
+	readonly mode: Mode;
+	readonly servers: Servers;
+	readonly output: ClusterOutput;
+}
+
+/** Warnings go to stderr until the output is open. */
+class Warnings {
+	output: ClusterOutput | undefined;
+	readonly warn = (text: string): void => {
+		if (this.output === undefined) process.stderr.write(`${text}\n`);
+		else this.output.report(text, "warn");
 	};
-	const cluster = new Cluster(config, {
-		slots: await reserveSlots(
-			lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index)),
-		),
-		start: startNode,
-		onNodeAdded: (node) => dashboard.nodes.add(node),
-		onAllDone: requestStop,
-	});
-	const assignment =
-		config.respond === null ? null : new Assignment(config.respond, cluster, config["http-password-file"]);
-	const classroom = programs === null ? undefined : await lesson?.open(cluster, programs);
+}
 
-	// 2. Start the web servers and the output on the terminal.
-	const dashboard = await startDashboard(config, cluster, nodeOptions.get("data-dir") ?? config["data-dir"], (text) =>
-		warn(text),
-	);
+/** Its nodes do not start yet. */
+async function createCluster({ config, lesson }: ClusterPlan): Promise<Cluster> {
+	const ids = lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index));
+	return new Cluster(config, await reserveSlots(ids));
+}
+
+/** Starts the dashboard, and the page for visitors if there is one. */
+async function startServers(
+	{ config, nodeOptions, lesson }: ClusterPlan,
+	cluster: Cluster,
+	{ classroom }: Mode,
+	warn: (text: string) => void,
+): Promise<Servers> {
+	const dashboard = await startDashboard(config, cluster, nodeOptions.get("data-dir") ?? config["data-dir"], warn);
 	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
-	const visitors = await openVisitors(config, ports, {
-		cluster,
-		nodes: dashboard.nodes,
-		classroom,
-		warn: (text) => warn(text),
-	}).catch(async (error: unknown) => {
+	const dependencies = { cluster, nodes: dashboard.nodes, classroom, warn };
+	const visitors = await openVisitors(config, ports, dependencies).catch(async (error: unknown) => {
 		// An open server would keep the process alive.
 		await dashboard.close();
 		throw error;
 	});
 	if (visitors !== undefined) dashboard.visitors = visitors.list;
 	dashboard.visitorsPort = visitors?.port ?? null;
-	// A script may send its signal as soon as it has read the first line.
-	onStopSignal(requestStop);
-	lesson?.onReady(dashboard.visitorsPort);
-	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, assignment);
-	warn = (text) => output.report(text, "warn");
+	return { dashboard, close: () => Promise.all([dashboard.close(), visitors?.close()]) };
+}
 
-	// 3. Prepare the shutdown, and start the nodes.
-	const close = async (lastSentence?: string): Promise<void> => {
-		output.onStopping();
-		const results = await classroom?.close().then(
-			() => `results in ${classroom.resultFiles.join(" and ")}`,
-			(error: Error) => `the results could not be written: ${error.message}`,
-		);
-		await Promise.all([dashboard.close(), visitors?.close(), cluster.close()]);
-		output.close(lastSentence);
-		if (results !== undefined) process.stderr.write(`${results}\n`);
-	};
-	void stopRequested.then(() => close(`logs in ${join(config["data-dir"], "node-*.log")}`)).then(() => process.exit(0));
-	process.on("exit", () => cluster.killAll());
+function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: string): void {
+	void stopRequested.then(() => closeAll(parts, lastSentence)).then(() => process.exit(0));
+	process.on("exit", () => parts.cluster.killAll());
 	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after
 	// head has exited.
 	ignoreOutputErrors();
-	void assignment?.watch();
-	await cluster.run(output).catch(async (error: unknown) => {
-		await close();
+}
+
+/** Resolves once the initial nodes accept connections. If one fails to start, everything is closed. */
+async function startNodes(parts: Parts, onAllDone: () => void): Promise<void> {
+	const { cluster, mode, output } = parts;
+	const { dashboard } = parts.servers;
+	void mode.assignment?.watch();
+	try {
+		await cluster.run({ output, start: mode.startNode, onNodeAdded: (node) => dashboard.nodes.add(node), onAllDone });
+	} catch (error) {
+		await closeAll(parts);
 		throw error;
-	});
-	// On a slow machine, the first nodes may have evicted their peers before those had started.
-	assignment?.resetNodes();
-	classroom?.admitStudents(() => dashboard.history.all.finds);
+	}
+	mode.onRunning?.(dashboard);
 }
 
-/**
- * Returns the command that runs gimps-node among other programs. The cluster rewrites ids, which
- * breaks signatures, hence --search alone.
- */
-export function builtInNodeCommand(nodeOptions: ReadonlyMap<string, string>): string[] {
-	const overrides = { port: "{port}", peers: "{peers}", search: "alone", workers: "0" };
-	const options = { "log-level": "error", ...Object.fromEntries(nodeOptions), ...overrides };
-	return [
-		process.execPath,
-		process.argv[1]!,
-		"run",
-		...Object.entries(options).map(([name, text]) => `--${name}=${text}`),
-	];
-}
-
-async function openPrograms(config: ClusterConfig, warn: (text: string) => void): Promise<Programs> {
-	const { "base-port": basePort, nodes } = config;
-	const programs = new Programs({ basePort, folder: config["data-dir"], warn });
-	const ports = Array.from({ length: nodes }, (_, index) => clusterPort(config, index));
-	await programs.open(ports).catch(explainBusyPort(suggestBasePort(basePort)));
-	return programs;
+async function closeAll(
+	{ cluster, mode: { classroom }, servers, output }: Parts,
+	lastSentence?: string,
+): Promise<void> {
+	output.onStopping();
+	const results = await classroom?.close().then(
+		() => `results in ${classroom.resultFiles.join(" and ")}`,
+		(error: Error) => `the results could not be written: ${error.message}`,
+	);
+	await Promise.all([servers.close(), cluster.close()]);
+	output.close(lastSentence);
+	if (results !== undefined) process.stderr.write(`${results}\n`);
 }
 
 /**
@@ -217,7 +197,7 @@ async function openPrograms(config: ClusterConfig, warn: (text: string) => void)
 async function openOutput(
 	config: ClusterConfig,
 	view: Pick<LiveViewOptions, "cluster" | "dashboard" | "onQuit">,
-	assignment: Assignment | null,
+	assignment: Assignment | undefined,
 ): Promise<ClusterOutput> {
 	const dashboardUrl = await withLocalhost(view.dashboard.url);
 	const style = chooseStyle(config["log-format"], { isTerminal: process.stdout.isTTY });
@@ -228,7 +208,7 @@ async function openOutput(
 			...view,
 			dashboardUrl,
 			paint,
-			assignment: assignment === null ? undefined : (size) => viewOfAssignment(assignment, paint, size),
+			assignment: assignment && ((size) => viewOfAssignment(assignment, paint, size)),
 			staleAfterSeconds: config["stale-after"] / 1_000,
 		});
 	}
@@ -238,7 +218,7 @@ async function openOutput(
 		process.stderr.write(`visitors join at ${reachableUrl(config.visitors, config["public-url"])}\n`);
 	}
 	const report = (line: string): void => void process.stderr.write(`${line}\n`);
-	if (assignment !== null) printAssignment(assignment, { report });
+	if (assignment !== undefined) printAssignment(assignment, { report });
 	return {
 		showLogLine: (line) => void process.stdout.write(`${format(line)}\n`),
 		report,

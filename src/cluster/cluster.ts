@@ -31,9 +31,9 @@ const STOP_TIMEOUT_MS = 8_000;
 
 export type Slot = Pick<Member, "port" | "http">;
 
+/** What a cluster needs once it runs. Most of it can be made only after the cluster itself. */
 interface ClusterDependencies {
-	/** The ports for each node that the cluster can have, in order. */
-	readonly slots: readonly Slot[];
+	readonly output: ClusterOutput;
 	readonly start: (member: Member, events: NodeEvents) => NodeProcess;
 	/** Called for each node that is added while the cluster runs. */
 	readonly onNodeAdded: (node: NodeAddress) => void;
@@ -57,30 +57,35 @@ export interface ClusterOutput {
 
 export class Cluster extends ClusterConditions implements ClusterControl {
 	readonly #config: ClusterConfig;
-	readonly #dependencies: ClusterDependencies;
+	readonly #slots: readonly Slot[];
 	/** Tests announced primes on behalf of the nodes, so that they need not all run the same test. */
 	readonly #checks: ReturnType<typeof createSharedChecks>;
 	readonly #finished = new Set<Member>();
-	#output!: ClusterOutput;
+	#dependencies!: ClusterDependencies;
 	/** True from run() until close() or killAll(). Processes may start only during that time. */
 	#isRunning = false;
 	#closing: Promise<void> | null = null;
 
-	constructor(config: ClusterConfig, dependencies: ClusterDependencies) {
+	/** `slots` has the ports for each node that the cluster can have, in order. */
+	constructor(config: ClusterConfig, slots: readonly Slot[]) {
 		super();
 		this.#config = config;
-		this.#dependencies = dependencies;
+		this.#slots = slots;
 		this.#checks = createSharedChecks(config.nice);
 		for (let index = 0; index < config.nodes; index++) {
 			this.#createMember(initialPeers(index, config.nodes, config.links).map((peer) => this.members[peer]!.port));
 		}
 	}
 
+	get #output(): ClusterOutput {
+		return this.#dependencies.output;
+	}
+
 	#createMember(peers: readonly number[]): Member {
 		const { nodes, listeners, ours } = this.#config;
 		const index = this.members.length;
 		const member: Member = {
-			...this.#dependencies.slots[index]!,
+			...this.#slots[index]!,
 			peers,
 			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last
 			// N initial nodes. Nodes added later are listeners.
@@ -102,8 +107,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	 * nodes that search start together. The listeners, which do not search, follow one at a time, so
 	 * that the user sees results early.
 	 */
-	async run(output: ClusterOutput): Promise<void> {
-		this.#output = output;
+	async run(dependencies: ClusterDependencies): Promise<void> {
+		this.#dependencies = dependencies;
 		this.#isRunning = true;
 		makeFolder(this.#config["data-dir"]);
 		const initial = this.members.slice(0, this.#config.nodes);
@@ -251,7 +256,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	 * port belongs to the dashboard.
 	 */
 	addStopped(): number | null {
-		const port = this.#dependencies.slots[this.members.length]?.port;
+		const port = this.#slots[this.members.length]?.port;
 		// In a class nothing has to listen on the port that is a node's id.
 		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());

@@ -5,12 +5,8 @@ import { CLUSTER_OPTIONS } from "../../src/daemon/config/options.ts";
 import { readConfig } from "../../src/daemon/config/reading.ts";
 
 test("reconnecting a node with itself leaves its cut links alone", () => {
-	const cluster = new Cluster(readConfig(CLUSTER_OPTIONS, { nodes: 3, "base-port": 5001 }, {}), {
-		slots: Array.from({ length: 64 }, (_, index) => ({ port: 5001 + index, http: 10_000 + index })),
-		start: () => expect.unreachable(),
-		onNodeAdded: () => {},
-		onAllDone: () => {},
-	});
+	const slots = Array.from({ length: 64 }, (_, index) => ({ port: 5001 + index, http: 10_000 + index }));
+	const cluster = new Cluster(readConfig(CLUSTER_OPTIONS, { nodes: 3, "base-port": 5001 }, {}), slots);
 	cluster.cut(5001, 5002);
 	expect(cluster.mend(5001, 5001)).toBe(false);
 	expect(cluster.state().cut).toEqual([[5001, 5002]]);
