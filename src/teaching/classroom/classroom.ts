@@ -1,70 +1,41 @@
 // The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection
-// for each student's program, makes the program a node of the teacher's cluster, and records how
-// far each student has got with the judge, the conformance test of the course. A student normally
-// keeps the same node id after a disconnection or a restart of either side, and can send messages
-// only on the links of that node.
+// for each student's program, makes the program a node of the teacher's cluster, and passes on what
+// the program reports. A student can send messages only on the links of that node. roster.ts knows
+// who the students are, and student-reports.ts checks their reports.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
-import { printableName } from "../../common/printable-name.ts";
-import type { Lesson, Student as ShownStudent } from "../../daemon/http/contract.ts";
+import type { Lesson } from "../../daemon/http/contract.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
+import { numberOf, textOf } from "../../common/loose-json.ts";
 import { PendingConnections } from "../../net/admission.ts";
 import type { ExitStatus, NodeEvents } from "../../cluster/node-process.ts";
-import { abilitiesOf } from "./abilities.ts";
 import { ClassFiles } from "./class-files.ts";
 import { planLinks } from "./class-links.ts";
-import { MAX_LINE_BYTES } from "./lines.ts";
-import type { ClassNetwork, JoinRequest, LinkEvent, StudentMessage } from "./messages.ts";
-import { FIRST_EXPONENT, type ObservedNode } from "./observed-node.ts";
+import type { ClassNetwork, JoinRequest, StudentMessage } from "./messages.ts";
+import { FIRST_EXPONENT } from "./observed-node.ts";
 import type { Program } from "./programs.ts";
 import type { Relay } from "./relay.ts";
+import { type Identity, identityOf, Roster, type Student } from "./roster.ts";
 import { StudentConnection } from "./student-connection.ts";
-import { betterOf, newRecord, type StudentRecord } from "./student-record.ts";
+import { newRecord } from "./student-record.ts";
+import { isLinkEvent, mayAccept, recordResult, recordScore } from "./student-reports.ts";
 
 /**
  * Limits the connections that have not asked to join yet. A whole class connects at once after the
  * teacher's program has restarted.
  */
 const MAX_PENDING_CONNECTIONS = 256;
-const MAX_NAME_CHARACTERS = 24;
-const MAX_KEY_CHARACTERS = 64;
-const MAX_JUDGE_LEVEL = 11;
-const MAX_RULES = 16;
-/**
- * The longest line of a program. It may have grown a little when its ports were replaced by node
- * ids.
- */
-const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
 /** Changes within this time are reported together. */
 const CHANGE_DELAY_MS = 100;
 /** How often the links are planned again. A prime spreads in less time. */
 const PLAN_INTERVAL_MS = 2_000;
-/** The judge's level at which a program accepts primes. */
-const GOSSIP_LEVEL = 4;
 const LEFT_CLASS: ExitStatus = {
 	description: "was ended by the student",
 	isSuccess: true,
 	stderrTail: "",
 	hasLeftClass: true,
 };
-
-/** One node of a student. A student who runs several programs has one of these for each. */
-interface Student {
-	readonly record: StudentRecord;
-	/**
-	 * The latest connection, open or closed; null if the student has not connected since this process
-	 * started.
-	 */
-	connection: StudentConnection | null;
-	/** As in the latest request to join. */
-	isManaged: boolean;
-	node: ObservedNode | null;
-	/** The status that the page shows, and when it began, in Unix seconds. */
-	condition: ShownStudent["condition"];
-	since: number;
-}
 
 interface ClassroomOptions {
 	readonly relay: Relay;
@@ -82,7 +53,7 @@ interface ClassroomOptions {
 export class Classroom {
 	readonly #options: ClassroomOptions;
 	readonly #files: ClassFiles;
-	readonly #students: Student[] = [];
+	readonly #roster = new Roster();
 	/**
 	 * Students who wait for a restart connect at once. If the start then fails, they must not keep
 	 * this process alive.
@@ -110,7 +81,7 @@ export class Classroom {
 	constructor(options: ClassroomOptions) {
 		this.#options = options;
 		this.#files = new ClassFiles(options.folder, () => ({
-			records: this.#students.map(({ record }) => record),
+			records: this.#roster.all.map(({ record }) => record),
 			finds: this.#finds?.() ?? [],
 		}));
 	}
@@ -121,20 +92,7 @@ export class Classroom {
 
 	/** Loads the students of an earlier run in the same folder. Returns their node ids. */
 	async restore(): Promise<number[]> {
-		return (await this.#files.load()).map((record) => this.#addStudent(record).record.id);
-	}
-
-	#addStudent(record: Student["record"]): Student {
-		const student: Student = {
-			record,
-			connection: null,
-			isManaged: false,
-			node: null,
-			condition: record.ended === "" ? "away" : "ended",
-			since: 0,
-		};
-		this.#students.push(student);
-		return student;
+		return (await this.#files.load()).map((record) => this.#roster.add(record).record.id);
 	}
 
 	async open(port: number): Promise<void> {
@@ -184,7 +142,9 @@ export class Classroom {
 		const identity = identityOf(request);
 		// After a change of network the student's old connection still looks open, as that of a second
 		// program would.
-		await Promise.all(this.#studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []));
+		await Promise.all(
+			this.#roster.studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []),
+		);
 		const joined = this.#joinQueue.then(() => this.#join(connection, identity));
 		this.#joinQueue = joined;
 		return joined;
@@ -197,7 +157,7 @@ export class Classroom {
 	async #join(connection: StudentConnection, identity: Identity): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
 		if (!connection.isOpen) return null;
-		const returning = this.#findReturning(identity);
+		const returning = this.#roster.findReturning(identity);
 		await closePreviousConnection(returning);
 		// The previous node no longer exists if the class was restarted with other ports.
 		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
@@ -205,7 +165,7 @@ export class Classroom {
 			connection.refuse("the class has no room for another node");
 			return null;
 		}
-		const student = returning ?? this.#addStudent(newRecord(this.#uniqueName(identity.name)));
+		const student = returning ?? this.#roster.add(newRecord(this.#roster.uniqueName(identity.name)));
 		Object.assign(student.record, { id, key: identity.key, ended: "" });
 		student.connection = connection;
 		student.isManaged = identity.isManaged;
@@ -218,42 +178,12 @@ export class Classroom {
 		return student;
 	}
 
-	#studentsWith({ key, formerKeys }: Identity): Student[] {
-		const known = this.#students.filter(({ record }) => record.key === key);
-		return known.length > 0 ? known : this.#students.filter(({ record }) => formerKeys.includes(record.key));
-	}
-
-	/**
-	 * Among the student's nodes, returns the one that the program asks for, or else one that no other
-	 * program is using.
-	 */
-	#findReturning(identity: Identity): Student | undefined {
-		const { key, formerKeys, requestedId } = identity;
-		const requested = this.#students.find(
-			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
-		);
-		// A connection that answers heartbeats has just proved to be alive. Of any other, that is
-		// unknown.
-		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
-		if (requested !== undefined && !isInUse) return requested;
-		return this.#studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
-	}
-
-	/** Two students called ben are shown as "ben" and "ben 2". */
-	#uniqueName(name: string): string {
-		let unique = name;
-		for (let count = 2; this.#students.some(({ record }) => record.name === unique); count++) {
-			unique = `${name} ${count}`;
-		}
-		return unique;
-	}
-
 	/**
 	 * Asks the student who owns this node id to start the program, and returns the cluster's handle
 	 * on it. Returns null if no student owns the id.
 	 */
 	start(id: number, peers: readonly number[], { onHeld }: Partial<NodeEvents>): Program | null {
-		const student = this.#students.find(({ record }) => record.id === id);
+		const student = this.#roster.ownerOf(id);
 		if (student === undefined) return null;
 		const { relay, nodes } = this.#options;
 		const { connection } = student;
@@ -267,7 +197,7 @@ export class Classroom {
 			peers: student.isManaged ? [] : peers,
 			others: nodes().filter((other) => other !== id),
 		});
-		for (const other of this.#students) if (other !== student) other.connection?.send({ type: "meet", id });
+		for (const other of this.#roster.all) if (other !== student) other.connection?.send({ type: "meet", id });
 		const kill = (): boolean => {
 			const wasOpen = connection?.isOpen === true;
 			connection?.close();
@@ -296,27 +226,20 @@ export class Classroom {
 			record.ended = "";
 			this.#setCondition(student, message.isJudged === true ? "judging" : "listening");
 		} else if (message.type === "passes") {
-			const next = textOf(message.next, 200);
+			const [earlierRule, now] = [record.next, Date.now() / 1_000];
+			recordResult(record, message, now);
 			// The page shows for how long a student has been working on the same rule.
-			if (next !== record.next) student.since = Date.now() / 1_000;
-			record.level = Math.max(0, Math.min(Math.floor(numberOf(message.level) ?? 0), MAX_JUDGE_LEVEL));
-			record.next = next;
-			record.rules = listOf(message.rules)
-				.slice(0, MAX_RULES)
-				.map((holds) => holds === true);
-			record.best = betterOf(record.best, record.rules);
+			if (record.next !== earlierRule) student.since = now;
 			if (student.node !== null && !student.isManaged) {
 				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";
 			}
-			while (record.passed.length < record.level) record.passed.push(Date.now() / 1_000);
 			this.#setCondition(student, "judged");
 			this.#reportChange();
 			this.#files.saveSoon();
 		} else if (message.type === "accepts") {
 			student.node?.accept(numberOf(message.exponent) ?? 0);
 		} else if (message.type === "scores") {
-			const score = Math.ceil(numberOf(message.messages) ?? 0);
-			if (score > 0) record.score = Math.min(score, record.score || Infinity);
+			recordScore(record, message);
 			this.#reportChange();
 			this.#files.saveSoon();
 		} else if (message.type === "ends") {
@@ -333,13 +256,13 @@ export class Classroom {
 	#planLinks(): void {
 		const { nodes, links } = this.#options.relay;
 		const running = new Set(nodes.filter(({ isAwake }) => isAwake).map(({ id }) => id));
-		const managed = this.#students.filter(
+		const managed = this.#roster.all.filter(
 			({ isManaged, record, condition }) =>
 				isManaged && running.has(record.id) && (condition === "judged" || condition === "flooding"),
 		);
 		const plan = planLinks({
 			students: managed.map(({ record }) => record),
-			builtIn: [...running].filter((id) => !this.#students.some(({ record }) => record.id === id)),
+			builtIn: [...running].filter((id) => this.#roster.ownerOf(id) === undefined),
 			informed: new Set(nodes.filter(({ largest }) => largest.exponent >= this.#largestAtLastPlan).map(({ id }) => id)),
 			links,
 		});
@@ -369,7 +292,7 @@ export class Classroom {
 	}
 
 	get students(): Lesson["students"] {
-		return this.#students.map(({ record, condition, since }) => {
+		return this.#roster.all.map(({ record, condition, since }) => {
 			const { id, name, level, next, rules, score, ended } = record;
 			return { id, name, level, next, rules, score, condition, since, last_words: ended };
 		});
@@ -379,8 +302,7 @@ export class Classroom {
 		const { nodes, links } = this.#options.relay;
 		const primes = nodes.map(({ largest }) => largest).filter(({ exponent }) => exponent > FIRST_EXPONENT);
 		const [record] = primes.toSorted((a, b) => b.exponent - a.exponent);
-		const nameOf = (id: number): string =>
-			this.#students.find((student) => student.record.id === id)?.record.name ?? String(id);
+		const nameOf = (id: number): string => this.#roster.ownerOf(id)?.record.name ?? String(id);
 		return {
 			nodes: nodes
 				.map(({ id, name, largest }) => ({ id, name, largest: largest.exponent }))
@@ -394,27 +316,11 @@ export class Classroom {
 	async close(): Promise<void> {
 		this.#server.close();
 		clearInterval(this.#planTimer);
-		for (const { connection } of this.#students) connection?.close();
+		for (const { connection } of this.#roster.all) connection?.close();
 		// During a restart the primes are not known yet, and the files of the last run are up to date.
-		const isRestarting = this.#finds === null && this.#students.length > 0;
+		const isRestarting = this.#finds === null && this.#roster.all.length > 0;
 		if (!isRestarting) await this.#files.save();
 	}
-}
-
-/** False if the student's latest result shows that the node is not yet able to accept a prime. */
-function mayAccept({ rules, level, next }: StudentRecord): boolean {
-	return rules.length > 0 ? abilitiesOf(rules).accepts : next === "" || level >= GOSSIP_LEVEL;
-}
-
-/** The valid parts of a request to join. */
-type Identity = ReturnType<typeof identityOf>;
-
-function identityOf(request: Partial<JoinRequest>) {
-	const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
-	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
-	// The first release knew a student's program by its name alone.
-	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
-	return { name, key, formerKeys, requestedId: request.id, isManaged: request.isManaged === true };
 }
 
 /** The node that used the previous connection must end before it can start again. */
@@ -423,17 +329,4 @@ async function closePreviousConnection(student: Student | undefined): Promise<vo
 	await student?.connection?.closed;
 	// Gives the cluster one turn of the event loop to notice that the node has ended.
 	await new Promise(setImmediate);
-}
-
-function isLinkEvent(message: Partial<StudentMessage>): message is LinkEvent {
-	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
-	return (
-		Number.isSafeInteger(message.link) &&
-		Number.isSafeInteger(message.to) &&
-		(message.type !== "says" || isLine(message.text))
-	);
-}
-
-function isLine(text: unknown): boolean {
-	return typeof text === "string" && !text.includes("\n") && Buffer.byteLength(text) <= MAX_TEXT_BYTES;
 }

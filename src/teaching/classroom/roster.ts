@@ -1,0 +1,95 @@
+// The students of a class, and how one who comes back is recognized. A student normally keeps the
+// same node id after a disconnection, or a restart of either side.
+import { textOf } from "../../common/loose-json.ts";
+import { printableName } from "../../common/printable-name.ts";
+import type { Student as ShownStudent } from "../../daemon/http/contract.ts";
+import type { JoinRequest } from "./messages.ts";
+import type { ObservedNode } from "./observed-node.ts";
+import type { StudentConnection } from "./student-connection.ts";
+import type { StudentRecord } from "./student-record.ts";
+
+const MAX_NAME_CHARACTERS = 24;
+const MAX_KEY_CHARACTERS = 64;
+
+/** One node of a student. A student who runs several programs has one of these for each. */
+export interface Student {
+	readonly record: StudentRecord;
+	/**
+	 * The latest connection, open or closed; null if the student has not connected since this process
+	 * started.
+	 */
+	connection: StudentConnection | null;
+	/** As in the latest request to join. */
+	isManaged: boolean;
+	node: ObservedNode | null;
+	/** The status that the page shows, and when it began, in Unix seconds. */
+	condition: ShownStudent["condition"];
+	since: number;
+}
+
+export class Roster {
+	readonly #all: Student[] = [];
+
+	/** In the order in which they first joined. */
+	get all(): readonly Student[] {
+		return this.#all;
+	}
+
+	ownerOf(id: number): Student | undefined {
+		return this.#all.find(({ record }) => record.id === id);
+	}
+
+	add(record: StudentRecord): Student {
+		const student: Student = {
+			record,
+			connection: null,
+			isManaged: false,
+			node: null,
+			condition: record.ended === "" ? "away" : "ended",
+			since: 0,
+		};
+		this.#all.push(student);
+		return student;
+	}
+
+	studentsWith({ key, formerKeys }: Identity): Student[] {
+		const known = this.#all.filter(({ record }) => record.key === key);
+		return known.length > 0 ? known : this.#all.filter(({ record }) => formerKeys.includes(record.key));
+	}
+
+	/**
+	 * Among the student's nodes, returns the one that the program asks for, or else one that no other
+	 * program is using.
+	 */
+	findReturning(identity: Identity): Student | undefined {
+		const { key, formerKeys, requestedId } = identity;
+		const requested = this.#all.find(
+			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
+		);
+		// A connection that answers heartbeats has just proved to be alive. Of any other, that is
+		// unknown.
+		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
+		if (requested !== undefined && !isInUse) return requested;
+		return this.studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
+	}
+
+	/** Two students called ben are shown as "ben" and "ben 2". */
+	uniqueName(name: string): string {
+		let unique = name;
+		for (let count = 2; this.#all.some(({ record }) => record.name === unique); count++) {
+			unique = `${name} ${count}`;
+		}
+		return unique;
+	}
+}
+
+/** The valid parts of a request to join. */
+export type Identity = ReturnType<typeof identityOf>;
+
+export function identityOf(request: Partial<JoinRequest>) {
+	const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
+	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
+	// The first release knew a student's program by its name alone.
+	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
+	return { name, key, formerKeys, requestedId: request.id, isManaged: request.isManaged === true };
+}

@@ -1,0 +1,55 @@
+// Reads what a student's program reports: its results, and the events on its links. The student
+// may have changed that program, so every field is checked and bounded.
+import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
+import { abilitiesOf } from "./abilities.ts";
+import { MAX_LINE_BYTES } from "./lines.ts";
+import type { LinkEvent, StudentMessage } from "./messages.ts";
+import { betterOf, type StudentRecord } from "./student-record.ts";
+
+const MAX_JUDGE_LEVEL = 11;
+const MAX_RULES = 16;
+const MAX_NEXT_RULE_CHARACTERS = 200;
+/**
+ * The longest line of a program. It may have grown a little when its ports were replaced by node
+ * ids.
+ */
+const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
+/** The judge's level at which a program accepts primes. */
+const GOSSIP_LEVEL = 4;
+
+type Report<Type> = Partial<Extract<StudentMessage, { type: Type }>>;
+
+/** Stores the latest result of the checker or the judge. `now` is in Unix seconds. */
+export function recordResult(record: StudentRecord, { level, next, rules }: Report<"passes">, now: number): void {
+	record.level = Math.max(0, Math.min(Math.floor(numberOf(level) ?? 0), MAX_JUDGE_LEVEL));
+	record.next = textOf(next, MAX_NEXT_RULE_CHARACTERS);
+	record.rules = listOf(rules)
+		.slice(0, MAX_RULES)
+		.map((holds) => holds === true);
+	record.best = betterOf(record.best, record.rules);
+	while (record.passed.length < record.level) record.passed.push(now);
+}
+
+/** Keeps the student's lowest score in the challenge. */
+export function recordScore(record: StudentRecord, { messages }: Report<"scores">): void {
+	const score = Math.ceil(numberOf(messages) ?? 0);
+	if (score > 0) record.score = Math.min(score, record.score || Infinity);
+}
+
+/** False if the student's latest result shows that the node is not yet able to accept a prime. */
+export function mayAccept({ rules, level, next }: StudentRecord): boolean {
+	return rules.length > 0 ? abilitiesOf(rules).accepts : next === "" || level >= GOSSIP_LEVEL;
+}
+
+export function isLinkEvent(message: Partial<StudentMessage>): message is LinkEvent {
+	if (message.type !== "dials" && message.type !== "says" && message.type !== "hangs up") return false;
+	return (
+		Number.isSafeInteger(message.link) &&
+		Number.isSafeInteger(message.to) &&
+		(message.type !== "says" || isLine(message.text))
+	);
+}
+
+function isLine(text: unknown): boolean {
+	return typeof text === "string" && !text.includes("\n") && Buffer.byteLength(text) <= MAX_TEXT_BYTES;
+}
