@@ -99,7 +99,8 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 	const isWorkUnread = unread.length > 0 && !current.some(isWritten);
 	if (current.length === 0 || isWorkUnread) {
 		const submission = await explainMissingWork(entries, read);
-		return { works: [{ ...workOf([{ submission, name: "", isMeant: true }]), problems: [] }], notes: problems };
+		const name = files.find(({ path }) => path === submission.file)?.name ?? "";
+		return { works: [{ ...workOf([{ submission, name, isMeant: true }]), problems: [] }], notes: problems };
 	}
 
 	const graded = new Map<OwnFile, Solution>();
@@ -137,12 +138,11 @@ function currentOf(candidates: readonly OwnFile[]): readonly OwnFile[] {
 	const attempts = candidates.some(isSolution) ? candidates.filter(isSolution) : candidates;
 	const latest = Math.max(...attempts.map(({ attempt }) => attempt));
 	const ofLatest = candidates.filter(({ attempt }) => attempt === latest);
-	// Canvas renames a file that is handed in again: respond.py becomes respond-1.py.
-	const current = ofLatest.filter(
-		(file) =>
-			!ofLatest.some(({ plain, name, upload }) => plain === file.plain && name !== file.name && upload > file.upload),
-	);
 	const isStarter = ({ respond }: OwnFile): boolean => respond === "starter";
+	// Canvas renames a file that is handed in again: respond.py becomes respond-1.py.
+	const replaces = (later: OwnFile, file: OwnFile): boolean =>
+		later.plain === file.plain && later.name !== file.name && later.upload > file.upload && !isStarter(later);
+	const current = ofLatest.filter((file) => !ofLatest.some((other) => replaces(other, file)));
 	const hasOwnSolution = current.some((file) => isSolution(file) && !isStarter(file));
 	return hasOwnSolution ? current.filter((file) => !isStarter(file)) : current;
 }

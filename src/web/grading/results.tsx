@@ -73,7 +73,9 @@ function Downloads({ rows }: { readonly rows: readonly Row[] }) {
 			<a class="download" href={`data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`} download="grades.csv">
 				Download the table as CSV
 			</a>
-			<button onClick={() => void saveFeedback(rows)}>Download a text for each student</button>
+			<button class="download" onClick={() => void saveFeedback(rows)}>
+				Download a text for each student
+			</button>
 		</>
 	);
 }
@@ -92,7 +94,7 @@ function StudentRow({ row }: { readonly row: Row }) {
 		<tr class={row.isGraded ? "" : "not-graded"}>
 			<th scope="row">{row.student}</th>
 			<td class="file" title={row.file}>
-				{row.name || row.file}
+				{row.name}
 			</td>
 			<td data-label="finished:" class={isFinished(row.statuses) ? "finished" : "bad"}>
 				{finished}
