@@ -19,7 +19,7 @@ interface Dependencies {
 
 type Result = Solution & { readonly report: Report };
 
-const INTERRUPTED = "The grading was stopped before this student's turn had ended.";
+const INTERRUPTED = "The grading was stopped early.";
 
 export async function gradeClass(
 	works: readonly Work[],
