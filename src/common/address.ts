@@ -11,6 +11,8 @@ export interface Address {
 
 export const LOOPBACK = "127.0.0.1";
 
+/** The longest name in DNS. The patterns below would take seconds to refuse a far longer text. */
+const MAX_HOST_LENGTH = 253;
 const HOST_AND_PORT = /^(?:([^:[\]]+|\[[^[\]]+\]):)?([0-9]{1,5})$/;
 const IPV6_AND_SCOPE = /^([0-9A-Fa-f:.]*:[0-9A-Fa-f:.]*)(%[A-Za-z0-9._-]{1,15})?$/;
 const NAME_OR_IPV4 = /^[A-Za-z0-9](?:[A-Za-z0-9._-]{0,251}[A-Za-z0-9])?$/;
@@ -56,6 +58,7 @@ export function keyOfAddress(address: string): string | undefined {
  * ::ffff:127.0.0.1 (as dual-stack sockets report it) all become 127.0.0.1.
  */
 export function parseHost(text: string): string | undefined {
+	if (text.length > MAX_HOST_LENGTH) return undefined;
 	const bare = /^\[(.+:.*)\]$/.exec(text)?.[1] ?? text; // Without the brackets.
 	const [, ipv6, scope = ""] = IPV6_AND_SCOPE.exec(bare) ?? [];
 	if (ipv6 !== undefined) {

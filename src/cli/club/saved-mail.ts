@@ -20,7 +20,7 @@ const BINARY_FORMATS: ReadonlyMap<string, string> = new Map([
 ]);
 const MAIL_HEADER = /^(mime-version|content-type|content-transfer-encoding):/im;
 /** The line before each message in an mbox file. */
-const MESSAGE_SEPARATOR = /^From \S+ .*\d:\d\d.*\r?\n/m;
+const MESSAGE_SEPARATOR = /^From \S+ (?=.*\d:\d\d).*\r?\n/m;
 /** How deeply mails may be attached to mails. */
 const MAX_ATTACHED_MAILS = 4;
 const HTML_TAG = /<(html|body|div|br|p|pre|span|font|table|blockquote)[\s/>]/i;

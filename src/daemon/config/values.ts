@@ -37,7 +37,7 @@ function textOf(given: unknown, description: string): string {
 }
 
 function number(isWhole: boolean, min: number, max: number, description: string): Parser<number> {
-	const pattern = isWhole ? /^\d+$/ : /^\d*\.?\d+$/;
+	const pattern = isWhole ? /^\d+$/ : /^(\d+|\d*\.\d+)$/;
 	return parser("number | string", (given) => {
 		const isNumeric = typeof given === "string" ? pattern.test(given) : ["number", "bigint"].includes(typeof given);
 		const value = isNumeric ? Number(given) : Number.NaN;
@@ -133,7 +133,7 @@ export const address = parser("number | string", (given): string => {
  * non-ASCII letters, or a URL.
  */
 function suggestAddress(text: string): string | undefined {
-	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*$/, "");
+	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*/s, "");
 	// A number with fewer than four digits is more likely the last group of an IPv6 address than a
 	// port.
 	const [, host = bare, portText = "PORT"] = /^(.*):(\d{4,5})$/.exec(bare) ?? [];
@@ -169,7 +169,7 @@ export const hostName = parser("string", (given): string => {
 export function httpRoot(text: string): string {
 	const parsed = parseAddress(text);
 	const url = URL.parse(parsed === undefined ? text : `http://${formatAddress(parsed)}`);
-	if (url !== null && /^https?:$/.test(url.protocol)) return `${url.origin}${url.pathname.replace(/\/+$/, "")}`;
+	if (url !== null && /^https?:$/.test(url.protocol)) return `${url.origin}${withoutFinalSlashes(url.pathname)}`;
 	const suggestion = text.includes("//") ? undefined : suggestAddress(text);
 	throw new Error(`must be ${suggestion ?? "PORT, HOST:PORT or http://HOST:PORT"}`);
 }
@@ -183,8 +183,13 @@ export const pageUrl = parser("string | URL", (given): string => {
 	if (url === null || !/^https?:$/.test(url.protocol)) {
 		throw new Error("must be a URL such as http://NAME:8090 or https://NAME");
 	}
-	return `${url.origin}${url.pathname.replace(/\/*$/, "/")}`;
+	return `${url.origin}${withoutFinalSlashes(url.pathname)}/`;
 });
+
+/** Without the lookbehind, the time would grow with the square of the number of slashes. */
+function withoutFinalSlashes(text: string): string {
+	return text.replace(/(?<!\/)\/+$/, "");
+}
 
 export const httpRoots = parser(list.type, (given) => wordList(given).map(httpRoot));
 

@@ -5,6 +5,8 @@
 // points have had since they were made, which reveal damage from before the writing.
 // docs/design/engine.md has an example.
 import { createHash } from "node:crypto";
+import { attempt } from "../../common/attempt.ts";
+import { fieldsOf, isCount } from "../../common/json-values.ts";
 import { isIntact, type Point } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";
@@ -149,8 +151,6 @@ export function decodeSave(file: Uint8Array): Save {
 	const digest = createHash("sha256").update(body).digest();
 	if (!digest.equals(file.subarray(body.length))) throw new InvalidSaveError("its checksum is wrong");
 	const { kind, exponent, iterations, history, block, checkDue } = header;
-	// The SHA-256 does not show what was damaged before it was computed.
-	if (history === undefined) throw new InvalidSaveError("its header is damaged");
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
@@ -163,8 +163,7 @@ export function decodeSave(file: Uint8Array): Save {
 		return residue;
 	};
 	const nextPoint = (name: PointName): Point => {
-		if (!Array.isArray(header[name])) throw new InvalidSaveError("its header is damaged");
-		const [iteration, shift] = header[name];
+		const [iteration, shift] = header[name]!;
 		const point = { iteration, shift, residue: nextResidue(), checksum: header.checksums?.[name] };
 		if (!isIntact(point)) throw new InvalidSaveError(`its residue "${name}" was damaged before it was written`);
 		return point;
@@ -199,28 +198,37 @@ export function summaryOf(firstBytes: Uint8Array): {
 	readonly seconds: number;
 } {
 	const { exponent, kind, current, iterations, history } = decodeHeader(firstBytes).header;
-	const iteration = Array.isArray(current) ? (current[0] ?? 0) : 0;
+	const [iteration] = current;
 	const done = iteration > 0 && iterations > 0 ? Math.min(1, iteration / iterations) : 0;
-	return {
-		exponent,
-		kind,
-		isFinished: Array.isArray(current) && iteration >= iterations,
-		done,
-		seconds: history?.seconds ?? 0,
-	};
+	return { exponent, kind, isFinished: iteration >= iterations, done, seconds: history.seconds };
 }
 
 /**
- * Only the header's syntax is checked here. The checksum at the end of the file covers its content.
+ * Only the form of the header is checked here. The SHA-256 at the end of the file covers its content,
+ * but does not show what was damaged before it was computed.
  */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
 	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");
 	const end = beginning.indexOf("\n", MAGIC.length);
 	if (end < 0) throw new InvalidSaveError("its header is cut short");
-	try {
-		return { header: JSON.parse(beginning.slice(MAGIC.length, end)), start: end + 1 };
-	} catch {
-		throw new InvalidSaveError("its header is damaged");
-	}
+	const header = attempt((): unknown => JSON.parse(beginning.slice(MAGIC.length, end)), null);
+	if (!isHeader(header)) throw new InvalidSaveError("its header is damaged");
+	return { header, start: end + 1 };
+}
+
+function isHeader(value: unknown): value is Header {
+	const { kind, exponent, iterations, history, current, verified, final, checking, block } = fieldsOf(value);
+	const isPoint = (point: unknown): boolean =>
+		Array.isArray(point) && typeof point[0] === "number" && isCount(point[1]);
+	return (
+		typeof kind === "string" &&
+		isCount(exponent) &&
+		exponent > 1 &&
+		typeof iterations === "number" &&
+		typeof fieldsOf(history)["seconds"] === "number" &&
+		[current, verified].every(isPoint) &&
+		[final, checking].every((point) => point === undefined || isPoint(point)) &&
+		(block === undefined || (isCount(block) && block > 0))
+	);
 }

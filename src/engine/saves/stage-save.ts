@@ -122,9 +122,9 @@ export class StageSave<Value> {
 			values.push(this.#format.digitsOf(bytes));
 		}
 		const text = header.toString();
-		const position = attempt((): number[] => JSON.parse(text.slice(MAGIC.length)), undefined);
+		const position = attempt((): unknown => JSON.parse(text.slice(MAGIC.length)), undefined);
 		const isSound = text.startsWith(MAGIC) && hash.digest().equals(await read(offset, DIGEST_BYTES));
-		if (isSound && position !== undefined) return { position, values };
+		if (isSound && Array.isArray(position)) return { position, values };
 		this.#context.onWarning(`${path} is refused: it is damaged`);
 		return undefined;
 	}

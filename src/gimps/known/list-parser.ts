@@ -63,15 +63,16 @@ export class ListParser {
 	parseLine(line: string): ParsedLine {
 		const text = line.trim();
 		if (text === "") return null;
-		const fact = text.startsWith("{") ? parseResultLine(text, this.#isWanted) : this.#parseRow(text);
+		const fact = text.startsWith("{") ? parseResultLine(text, this.#isWanted) : this.#parseRow(line);
 		if (fact === "not understood") this.#firstNotUnderstood ??= text;
 		else this.#hasUnderstoodALine = true;
 		return fact;
 	}
 
-	#parseRow(text: string): ParsedLine {
-		const delimiter = this.#delimiter ?? delimiterOf(text);
-		const cells = splitCells(text, delimiter);
+	#parseRow(line: string): ParsedLine {
+		const delimiter = this.#delimiter ?? delimiterOf(line.trim());
+		// In a table with tabs, a tab at the start of a line follows an empty cell.
+		const cells = splitCells(line, delimiter);
 		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test
 		// results" at its comma.
 		const heading = cells.find((cell) => /^\d+ .*(results|factored)$/i.test(cell));
@@ -86,9 +87,11 @@ export class ListParser {
 			return null;
 		}
 		const columns = this.#columns;
-		const hasTwoCells = cells.findLastIndex((cell) => cell !== "") === 1;
+		// Without a header, such a tab only indents the line.
+		const row = columns === DEFAULT_COLUMNS ? splitCells(line.trim(), delimiter) : cells;
+		const hasTwoCells = row.findLastIndex((cell) => cell !== "") === 1;
 		if (columns === DEFAULT_COLUMNS && !hasTwoCells) return "not understood";
-		const cell = (name: string): string => cells[columns.get(name) ?? -1] ?? "";
+		const cell = (name: string): string => row[columns.get(name) ?? -1] ?? "";
 		const exponent = wholeNumber(cell("exponent"));
 		if (exponent === null) return "not understood";
 		if (!this.#isWanted(exponent)) return null;
@@ -218,9 +221,34 @@ function delimiterOf(line: string): string {
 	return ["\t", ";"].find((candidate) => line.includes(candidate)) ?? ",";
 }
 
-/** Splits a CSV line. Quoted cells may contain the delimiter. */
+/** Splits a CSV line. Quoted cells may contain the delimiter, and write a quote as two. */
 function splitCells(line: string, delimiter: string): readonly string[] {
 	if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
-	const cells = line.matchAll(new RegExp(`(?:^|${delimiter})\\s*(?:"((?:[^"]|"")*)"|([^${delimiter}]*))`, "g"));
-	return [...cells].map(([, quoted, plain = ""]) => (quoted?.replaceAll('""', '"') ?? plain).trim());
+	const cells: string[] = [];
+	for (let start = 0; start <= line.length;) {
+		const endAfter = (index: number): number => {
+			const found = line.indexOf(delimiter, index);
+			return found < 0 ? line.length : found;
+		};
+		const plain = line.slice(start, endAfter(start)).trim();
+		const opening = plain.startsWith('"') ? line.indexOf('"', start) : -1;
+		const closing = opening < 0 ? -1 : closingQuote(line, opening);
+		cells.push(
+			closing < 0
+				? plain
+				: line
+						.slice(opening + 1, closing)
+						.replaceAll('""', '"')
+						.trim(),
+		);
+		start = endAfter(Math.max(start, closing)) + 1;
+	}
+	return cells;
+}
+
+/** Returns -1 if the quote is never closed. */
+function closingQuote(line: string, opening: number): number {
+	let index = line.indexOf('"', opening + 1);
+	while (index >= 0 && line[index + 1] === '"') index = line.indexOf('"', index + 2);
+	return index;
 }
