@@ -5,8 +5,9 @@
 import { hash } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import type { TestKind } from "./engine.ts";
-import { residueFolder } from "./proof-power.ts";
+import { EngineError, type TestKind } from "./engine.ts";
+import { MIN_ACCEPTED_POWER, residueFolder } from "./proof-power.ts";
+import { PROOF_VERSION } from "./proof/proof-file.ts";
 import { proofPoints, ResidueStore } from "./proof/residue-store.ts";
 import { decodePrime95Save, exponentOfPrime95, type Prime95Save } from "./saves/prime95-save.ts";
 import { InvalidSaveError } from "./saves/save-file.ts";
@@ -46,6 +47,8 @@ interface UnfinishedTest {
 	 * result. A new test must not reuse that run's save.
 	 */
 	readonly hasResultWithShift: (shift: number) => boolean;
+	/** Whether the test is refused if it would lose the proof that Prime95 has begun. */
+	readonly needsProof?: boolean | undefined;
 }
 
 /**
@@ -66,9 +69,15 @@ export function unfinishedTests(folder: string): number[] {
 	return savesIn(folder).flatMap(({ name, file }) => (name.startsWith("p") ? exponentOfPrime95(file)! : []));
 }
 
+/** Whether Prime95 has begun any kind of work on this exponent in this folder. */
+export function hasPrime95Save(folder: string, exponent: number): boolean {
+	return savesIn(folder).some(({ file }) => exponentOfPrime95(file) === exponent);
+}
+
 /**
  * Converts Prime95's save of this test into our format, unless none is usable or its run has a
- * result. Rejects if reading or writing a save fails.
+ * result. Rejects if reading or writing a save fails, and with EngineError if the test is left to
+ * Prime95 for the sake of its proof.
  */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;
@@ -91,6 +100,7 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 	const { name, save } = furthest;
 	const { iteration, shift } = save.state.current;
 	if (hasResultWithShift(shiftAfter(shift, save.iterations - iteration, exponent))) return;
+	if (test.needsProof === true) await assertProofSurvives(folder, name, save);
 	const residues = await copyResidues(options, name, save);
 	await saveStoreFor(dataDir, saveName(exponent, kind), log)?.write(save);
 	const proof = residues > 0 ? `, with ${residues} residues for its proof` : "";
@@ -99,33 +109,71 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 	);
 }
 
-/**
- * Copies the residues for the proof and returns how many. Prime95 stores them in order in one file,
- * each preceded by its MD5.
- */
-async function copyResidues({ folder, dataDir, log }: ImportOptions, name: string, save: Prime95Save): Promise<number> {
+/** Throws EngineError if continuing the test here would lose the proof that Prime95 has begun. */
+async function assertProofSurvives(folder: string, name: string, save: Prime95Save): Promise<void> {
 	const { exponent, current } = save.state;
-	const power = save.proofPower;
-	await using file = await open(join(folder, `${name.split(".")[0]}.residues`), "r").catch(() => undefined);
+	const { power, parts, version } = save.proof;
+	if (power === 0) return;
+	const choices = `finish the test with Prime95, delete ${stemOf(name)} and ${stemOf(name)}.* to start it again, or continue it without a proof with --proof-power 0`;
+	if (parts !== 1 || version !== PROOF_VERSION) {
+		const form = parts === 1 ? `of version ${version}` : `in ${parts} parts (${power}x${parts})`;
+		throw new EngineError(`Prime95 has begun a proof ${form}, which only it can complete: ${choices}`);
+	}
+	const missing = new Set(proofPoints(exponent, Math.min(power, MIN_ACCEPTED_POWER)));
+	for await (const { point } of storedResidues(folder, name, save)) missing.delete(point);
+	if (missing.values().some((point) => point < current.iteration)) {
+		throw new EngineError(
+			`${stemOf(name)}.residues, which its proof needs, is missing or damaged: copy it here from Prime95's ProofResiduesDir, ${choices}`,
+		);
+	}
+}
+
+/** Copies the residues for the proof and returns how many. */
+async function copyResidues({ folder, dataDir, log }: ImportOptions, name: string, save: Prime95Save): Promise<number> {
+	const { exponent } = save.state;
 	const store = new ResidueStore({
 		folder: residueFolder(dataDir, exponent),
 		exponent,
-		power,
+		power: usablePower(save),
 		resumedAt: 0,
 		onWarning: log,
 	});
-	const length = MD5_BYTES + Math.ceil(exponent / 8);
 	let count = 0;
-	for (const [i, point] of proofPoints(exponent, power).entries()) {
-		if (file === undefined || power === 0 || point > current.iteration) break;
-		const { buffer } = await file.read(Buffer.alloc(length), 0, length, i * length);
-		const residue = buffer.subarray(MD5_BYTES);
-		if (!hash("md5", residue, "buffer").equals(buffer.subarray(0, MD5_BYTES))) continue;
+	for await (const { point, residue } of storedResidues(folder, name, save)) {
 		store.add(point, residue);
 		count++;
 	}
 	await store.flush();
 	return count;
+}
+
+/** The intact residues so far. Prime95 stores them in order in one file, each preceded by its MD5. */
+async function* storedResidues(
+	folder: string,
+	name: string,
+	save: Prime95Save,
+): AsyncGenerator<{ readonly point: number; readonly residue: Buffer }> {
+	const { exponent, current } = save.state;
+	const power = usablePower(save);
+	await using file = await open(join(folder, `${stemOf(name)}.residues`), "r").catch(() => undefined);
+	if (file === undefined || power === 0) return;
+	const length = MD5_BYTES + Math.ceil(exponent / 8);
+	for (const [i, point] of proofPoints(exponent, power).entries()) {
+		if (point > current.iteration) return;
+		const { buffer } = await file.read(Buffer.alloc(length), 0, length, i * length);
+		const residue = buffer.subarray(MD5_BYTES);
+		if (hash("md5", residue, "buffer").equals(buffer.subarray(0, MD5_BYTES))) yield { point, residue };
+	}
+}
+
+/** Other forms of proofs need the residues of other iterations than ours do. */
+function usablePower({ proof }: Prime95Save): number {
+	return proof.parts === 1 && proof.version === PROOF_VERSION ? proof.power : 0;
+}
+
+/** The name of a save without the suffix of a backup. */
+function stemOf(name: string): string {
+	return name.split(".")[0]!;
 }
 
 /** Returns the files whose names and first bytes look like saves of Prime95. */

@@ -3,6 +3,12 @@
 // to build it. The defaults follow Prime95, the main program of the GIMPS project.
 import { join } from "node:path";
 
+/**
+ * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which
+ * `gimps-node verify` can check.
+ */
+export const MIN_ACCEPTED_POWER = 5;
+
 /** Prime95 uses power 5 above this exponent, and makes no proof below it. */
 const POWER_5_EXPONENT = 105_000;
 /** Above each of these exponents, the power goes up by one more. */

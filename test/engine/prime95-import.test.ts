@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { proofPoints } from "../../src/engine/proof/residue-store.ts";
 import { SaveStore } from "../../src/engine/saves/saves.ts";
 import { logUnsupportedWork, importUnfinishedTest } from "../../src/engine/prime95-import.ts";
-import { prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";
+import { END, prime95File, P, productUpTo, prpSave, residueOf, shiftAt, START, x } from "./saves/prime95-file.ts";
 import { powerResidue } from "./reference.ts";
 
 describe("unfinished work of Prime95 in a folder", () => {
@@ -19,6 +19,8 @@ describe("unfinished work of Prime95 in a folder", () => {
 	});
 	const saved = () => new SaveStore(join(folder, "gimps-data", "tests"), `M${P}-prp`, expect.unreachable);
 	const put = (name: string, content: Uint8Array): void => writeFileSync(join(folder, name), content);
+
+	const withProof = { exponent: P, kind: "PRP", hasResultWithShift: () => false, needsProof: true } as const;
 
 	beforeEach(() => {
 		[folder, logged] = [mkdtempSync(join(tmpdir(), "unfinished-")), []];
@@ -35,7 +37,7 @@ describe("unfinished work of Prime95 in a folder", () => {
 		const md5 = (bytes: Uint8Array): Buffer => createHash("md5").update(bytes).digest();
 		put("p0001279.residues", Buffer.concat(residues.flatMap((bytes) => [md5(bytes), bytes])));
 		const before = readdirSync(folder);
-		await importUnfinishedTest(options(), { exponent: P, kind: "PRP", hasResultWithShift: () => false });
+		await importUnfinishedTest(options(), withProof);
 		const save = await saved().read({ exponent: P, kind: "PRP", iterations: P });
 		expect(save?.state.current).toEqual({ iteration: 134, shift: shiftAt(134), residue: residueOf(x(134)) });
 		const imported = points.filter((point) => point <= 134).map((point) => `${point}.residue`);
@@ -59,6 +61,18 @@ describe("unfinished work of Prime95 in a folder", () => {
 		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasResultWithShift: () => false });
 		expect(saved().exists).toBe(false);
 		expect(logged).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
+	});
+
+	it.each([
+		[{ parts: 2 }, "a proof in 2 parts (6x2), which only it can complete"],
+		[{ version: 1 }, "a proof of version 1, which only it can complete"],
+		[{}, "p0001279.residues, which its proof needs, is missing or damaged"],
+	])("is left to Prime95 if its proof %j would be lost, unless no proof is wanted", async (proof, reason) => {
+		put("p0001279", prpSave(22, START, START, [x(START), x(START)], END, proof));
+		await expect(importUnfinishedTest(options(), withProof)).rejects.toThrow(reason);
+		expect(readdirSync(folder)).toEqual(["p0001279"]);
+		await importUnfinishedTest(options(), { ...withProof, needsProof: false });
+		expect(saved().exists).toBe(true);
 	});
 
 	it("is logged if it cannot be imported", () => {

@@ -6,6 +6,7 @@
 // either a Lucas-Lehmer test (LL) or a probable-prime test (PRP). PRP runs in blocks of squarings,
 // and multiplies the residue after each block into a product for the Gerbicz error check.
 import { bigIntToBytes, bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 import { type GerbiczState, type Point, type Save, InvalidSaveError } from "./save-file.ts";
 
 const LL_MAGIC = 0x2c7330a8;
@@ -26,6 +27,8 @@ const RESULT_BYTES = 512 + 16;
  * The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none.
  */
 const MIN_PRP_VERSION = 6;
+/** Prime95 itself goes up to 12. */
+const MAX_PROOF_POWER = 16;
 /** The first words of a PRP test, in file order. */
 const PRP_FIELDS = [
 	"base",
@@ -70,17 +73,22 @@ const PRP_STATES: Readonly<Record<number, PrpState>> = {
 };
 
 /** What a file says about a PRP test. `counter` is Prime95's iteration number. */
-interface PrpRecord extends Readonly<Record<(typeof PRP_FIELDS)[number] | "counter" | "proofPower", number>> {
+interface PrpRecord extends Readonly<Record<(typeof PRP_FIELDS)[number] | "counter", number>> {
+	readonly proof: PlannedProof;
 	readonly phase: PrpState["phase"];
 	readonly residues: Partial<Record<ResidueName, Uint8Array>>;
 }
 
+/** The proof for which Prime95 stores 2^power residues in a separate file. The power is 0 for none. */
+interface PlannedProof {
+	readonly power: number;
+	/** To save disk space, Prime95 may prove the parts of a test one after the other, as in "7x2". */
+	readonly parts: number;
+	readonly version: number;
+}
+
 export interface Prime95Save extends Save {
-	/**
-	 * Prime95 stores 2^proofPower residues for the test's proof in a separate file. 0 unless it plans
-	 * a proof of version 2 in a single part.
-	 */
-	readonly proofPower: number;
+	readonly proof: PlannedProof;
 }
 
 /**
@@ -102,6 +110,7 @@ export function decodePrime95Save(file: Buffer): Prime95Save {
 	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic))) {
 		throw new InvalidSaveError("it is not an unfinished test of a Mersenne number");
 	}
+	assertOrdered(3, exponent, MAX_TRANSFORM_EXPONENT);
 	const isLucasLehmer = file.readUInt32LE(OFFSET.magic) === LL_MAGIC;
 	const body = new BodyReader(file, exponent);
 	const { errors, counter } = body.words("errors", "counter");
@@ -120,7 +129,8 @@ function readLucasLehmer(body: BodyReader, exponent: number, counter: number): O
 	const current = { iteration: counter - 2, shift: body.word(), residue: body.residue() };
 	assertOrdered(0, current.iteration, exponent - 2);
 	assertOrdered(0, current.shift, exponent);
-	return { state: { kind: "LL", exponent, current, verified: current }, iterations: exponent - 2, proofPower: 0 };
+	const proof = { power: 0, parts: 0, version: 0 };
+	return { state: { kind: "LL", exponent, current, verified: current }, iterations: exponent - 2, proof };
 }
 
 function readPrp(body: BodyReader, counter: number, version: number): PrpRecord {
@@ -136,15 +146,16 @@ function readPrp(body: BodyReader, counter: number, version: number): PrpRecord 
 	// Files without this field are for version 1 of proofs, which needs the residues of other
 	// iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
-	const proofPower = proofParts === 1 && proofVersion === 2 ? power : 0;
+	assertOrdered(0, power, MAX_PROOF_POWER);
+	const proof = { power, parts: proofParts, version: proofVersion };
 	const state = PRP_STATES[fields.state];
 	if (state === undefined) throw new InvalidSaveError("it is damaged: the state of its test is unknown");
 	const residues = Object.fromEntries(state.residues.map((name) => [name, body.residue()]));
-	return { ...fields, counter, proofPower, phase: state.phase, residues };
+	return { ...fields, counter, proof, phase: state.phase, residues };
 }
 
 function convertPrp(record: PrpRecord, exponent: number): Omit<Prime95Save, "history"> {
-	const { phase, residues, block, lastCheckAt, proofPower } = record;
+	const { phase, residues, block, lastCheckAt, proof } = record;
 	const current = pointToResumeFrom(record);
 	assertOrdered(0, current.iteration, exponent);
 	assertOrdered(0, current.shift, exponent);
@@ -159,7 +170,7 @@ function convertPrp(record: PrpRecord, exponent: number): Omit<Prime95Save, "his
 			phase === "beforeProduct" ? productOf(residues.product, current.residue, exponent) : residues.product;
 		gerbicz = { block, product, checkDue: phase === "checking" };
 	}
-	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proofPower };
+	return { state: { kind: "PRP", exponent, current, verified, gerbicz }, iterations: exponent, proof };
 }
 
 function pointToResumeFrom(record: PrpRecord): Point {

@@ -63,6 +63,7 @@ export function prpSave(
 	reached: number,
 	values: readonly bigint[],
 	nextCheckAt = END,
+	{ parts = 1, version = 2 } = {},
 ): Buffer {
 	const start = [
 		0,
@@ -79,6 +80,6 @@ export function prpSave(
 		counter + 1,
 		nextCheckAt,
 	];
-	const proof = [6, 64, 0, 0, ...Array.from({ length: 132 }, () => 0), 1, 1, 2];
+	const proof = [6, 64, 0, 0, ...Array.from({ length: 132 }, () => 0), parts, 1, version];
 	return prime95File({ magic: 0x87f2a91b, version: 7, fields: [...start, ...proof], values });
 }

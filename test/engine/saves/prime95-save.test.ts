@@ -41,7 +41,7 @@ describe("an unfinished test of Prime95", () => {
 			undefined,
 		],
 	])("resumes a PRP test that was saved %s, without an error", async (_, file, iteration, product) => {
-		const { state, proofPower } = decodePrime95Save(file);
+		const { state, proof } = decodePrime95Save(file);
 		const point = (at: number) => ({ iteration: at, shift: shiftAt(at), residue: residueOf(x(at)) });
 		expect(state.current).toEqual(point(iteration));
 		expect(state.verified).toEqual(point(product === undefined ? iteration : START));
@@ -49,7 +49,7 @@ describe("an unfinished test of Prime95", () => {
 		expect(state.gerbicz).toEqual(
 			product === undefined ? undefined : { block: BLOCK, product: residueOf(product), checkDue },
 		);
-		expect(proofPower).toBe(6);
+		expect(proof).toEqual({ power: 6, parts: 1, version: 2 });
 		const { residue, history } = await run({
 			kind: "PRP",
 			exponent: P,
