@@ -4,6 +4,9 @@ AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its
 monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates. The results
 that the server refuses are listed in results_rejected.txt. With --num-cache N, N + 1 workers share the list of assignments.
 
+Two environment variables come from gimps-node. With WRAPPER_PRINTS_ANSWERS, each answer of the server is printed as a line of JSON, about which
+src/gimps/primenet-rules.ts decides. WRAPPER_CERTIFICATE_LIMIT is the largest exponent for which a certificate is requested.
+
 The script runs until its standard input closes, or AutoPrimeNet ends. After an exception in any thread, its last line is the reason.
 
 gimps-node passes 0 for SECONDS, and decides itself when to start the script again. Versions up to 1.3.0 pass more: after that time a line on
@@ -19,6 +22,7 @@ import configparser
 import contextlib
 import inspect
 import io
+import json
 import logging
 import optparse
 import os
@@ -39,10 +43,13 @@ ONLY_REGISTERED = 3
 # AutoPrimeNet's own limit of lines in worktodo.txt. With more workers than that, some would never get one.
 DEFAULT_MAX_EXPONENTS = 15
 
-# Messages that are shown on the terminal besides warnings and errors, and warnings that are hidden: one that every new assignment causes, and those
-# about connections that are tried again. autoprimenet.log has everything.
+# AutoPrimeNet's own lower limit for the exponents of certificates.
+DEFAULT_MIN_CERTIFICATE = 50000000
+
+# Messages that are shown on the terminal besides warnings and errors, and warnings that are hidden: one that every new assignment causes, those
+# about connections that are tried again, and those about comments in worktodo.txt. autoprimenet.log has everything.
 SHOWN_MESSAGES = re.compile(r"Got assignment|Sending result|Assignment registered|Unreserving|Proof file .*uploaded|CERT .*downloaded")
-HIDDEN_WARNINGS = ("Finish cannot be estimated", "Retrying (")
+HIDDEN_WARNINGS = re.compile(r"""Finish cannot be estimated|Retrying \(|Illegal line in .* file: ['"]([;#['"])""")
 
 # The server's answers 40 to 49 refuse an assignment or a result. After other errors the request is repeated.
 REFUSAL = re.compile(r"PrimeNet error 4\d:")
@@ -51,6 +58,8 @@ started = time.time()
 # Its list `refusal` has the errors that this thread has logged about its last request, if the server refused that.
 last_request = threading.local()
 locks, pending_requests, stopping = set(), set(), threading.Event()
+# For each thread that has received an assignment or the answer to a result: until when it may take to write that to its file.
+recording_until = {}
 
 
 def option(name, default):
@@ -94,8 +103,21 @@ def prepare_settings():
     if "--username" in OPTIONS:
         settings.remove_option("PrimeNet", "username")
     set_fetching(settings, not ONLY_UPLOADS)
+    if os.environ.get("WRAPPER_CERTIFICATE_LIMIT"):
+        limit_certificates(settings, int(os.environ["WRAPPER_CERTIFICATE_LIMIT"]))
     write_settings(settings, path)
     return os.path.basename(path)
+
+
+def limit_certificates(settings, limit):
+    """Sets CertMaxExponent. A second setting tells our limit from a lower one of the user, which stays."""
+    current = settings.get("PrimeNet", "CertMaxExponent", fallback=None)
+    is_users = current and current != settings.get("Internals", "certificate_limit", fallback=None)
+    if not (is_users and 0 < int(current) <= limit):
+        settings.set("PrimeNet", "CertMaxExponent", str(limit))
+        settings.set("Internals", "certificate_limit", str(limit))
+    if limit < int(settings.get("PrimeNet", "CertMinExponent", fallback=None) or DEFAULT_MIN_CERTIFICATE):
+        FIXED_OPTIONS.append("--no-cert-work")
 
 
 def set_fetching(settings, may_fetch):
@@ -111,6 +133,29 @@ def write_settings(settings, path):
     with io.open(path + ".new", "w", encoding="utf-8") as file:
         settings.write(file)
     os.replace(path + ".new", path)
+
+
+def print_line(text):
+    """print() writes the end of the line separately, so another thread could come in between. If gimps-node has been killed, an
+    error here would keep AutoPrimeNet from recording an answer.
+    """
+    with contextlib.suppress(OSError):
+        sys.stdout.write(text + "\n")
+
+
+def notice_answer(params, response):
+    """In the server's protocol, t is the kind of request, k the id of an assignment, and n its exponent."""
+    fields = dict(line.partition("=")[::2] for line in response.content.decode("latin-1").split("\n"))
+    if params["t"] == "ar" or (params["t"] == "ga" and "k" in fields):
+        recording_until[threading.get_ident()] = time.time() + 3
+    if "pnErrorResult" in fields and os.environ.get("WRAPPER_PRINTS_ANSWERS"):
+        answer = {
+            "request": "cert" if params.get("cert") else params["t"],
+            "code": fields["pnErrorResult"],
+            "id": params.get("k") or fields.get("k"),
+            "exponent": fields.get("n"),
+        }
+        print_line("gimps-node answer: " + json.dumps(answer))
 
 
 def wrap(owner, name, decorator):
@@ -139,8 +184,8 @@ def show_selected(emit):
         text = record.getMessage()
         if type(handler) is not logging.StreamHandler:
             emit(handler, record)
-        elif SHOWN_MESSAGES.match(text) or (record.levelno >= logging.WARNING and not text.startswith(HIDDEN_WARNINGS)):
-            print("AutoPrimeNet: " + text)
+        elif SHOWN_MESSAGES.match(text) or (record.levelno >= logging.WARNING and not HIDDEN_WARNINGS.match(text)):
+            print_line("AutoPrimeNet: " + text)
 
     return emit_selected
 
@@ -165,7 +210,9 @@ def list_refused_results(write):
             with io.open(os.path.join(FOLDER, "results_rejected.txt"), "a", encoding="utf-8") as file:
                 file.write("{}\t{}\n".format(": ".join(last_request.refusal), line.rstrip()))
         last_request.refusal = None
-        return write(line)
+        count = write(line)
+        recording_until.pop(threading.get_ident(), None)
+        return count
 
     return list_and_write
 
@@ -224,16 +271,20 @@ def track_removed_locks(remove):
 
 
 def track_requests(send):
-    """Tracks pending HTTP requests, and blocks new ones once this script is stopping."""
+    """Tracks pending HTTP requests, prints their answers, and blocks new ones once this script is stopping."""
 
     def send_and_track(*args, **kwargs):
+        recording_until.pop(threading.get_ident(), None)
         while stopping.is_set():
             time.sleep(1)
         last_request.refusal = None
         request = object()
         pending_requests.add(request)
         try:
-            return send(*args, **kwargs)
+            response = send(*args, **kwargs)
+            if isinstance(kwargs.get("params"), dict) and "t" in kwargs["params"] and response.ok:
+                notice_answer(kwargs["params"], response)
+            return response
         finally:
             pending_requests.discard(request)
 
@@ -296,9 +347,9 @@ class SharedList:
 def stop(code=0, last_line=None):
     stopping.set()
     deadline = time.time() + 10
-    while pending_requests and time.time() < deadline:
+    while (pending_requests and time.time() < deadline) or time.time() < max(recording_until.copy().values(), default=0):
         time.sleep(0.05)
-    # Leaves time to record the last answer in results_sent.txt.
+    # Leaves time to record other answers, such as that to an upload.
     time.sleep(0.2)
     for path in list(locks):
         with contextlib.suppress(OSError):
@@ -354,7 +405,8 @@ was_registered = is_registered()
 # With --upload-proofs AutoPrimeNet registers neither a new machine nor a new user, so an ordinary run that fetches no work takes its place.
 if ONLY_UPLOADS:
     OPTIONS = [each for each in OPTIONS if each != "--upload-proofs"] + ["--timeout", "0"]
-sys.argv = [PROGRAM, "--config-file", prepare_settings()] + FIXED_OPTIONS + OPTIONS
+settings_name = prepare_settings()
+sys.argv = [PROGRAM, "--config-file", settings_name] + FIXED_OPTIONS + OPTIONS
 code = 0
 try:
     runpy.run_path(PROGRAM, run_name="__main__")

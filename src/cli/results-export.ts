@@ -10,7 +10,7 @@ import { ExportFolder, filesOf } from "../gimps/export-folder.ts";
 import { noteExported } from "../gimps/exported-list.ts";
 import { removeAutoPrimeNetLocks } from "../gimps/file-lock.ts";
 import { parseResult } from "../gimps/result.ts";
-import { notAccepted, REJECTED_FILE, uploadFrom, uploadState } from "../gimps/upload-state.ts";
+import { notAccepted, REJECTED_FILE, takeOverFromPrime95, uploadFrom, uploadState } from "../gimps/upload-state.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { type FolderLock, lockFolder } from "../storage/data-folder.ts";
@@ -168,6 +168,7 @@ async function upload(folder: string, credit: Credit, config: ExportConfig): Pro
 	const flags = { "--username": credit.user, "-H": credit.computer };
 	const dataDir = join(folder, DATA_DIR);
 	const client = await AutoPrimeNet.find({ folder, dataDir, file: config.autoprimenet, flags, log });
+	await takeOverFromPrime95(folder, { log });
 	await uploadFrom(folder, lowest, () => client.upload());
 
 	const { unsent, rejected, proofs } = uploadState(folder, lowest);

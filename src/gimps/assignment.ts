@@ -178,6 +178,17 @@ export function serverId({ aid = "" }: Assignment): string | undefined {
 	return /^[0-9a-f]{32}$/i.test(aid) ? aid : undefined;
 }
 
+/** The assignment id of any line, even a refused one, in upper case. */
+export function idOfLine(line: string): string | undefined {
+	return /=\s*([0-9a-f]{32})\s*,/i.exec(line)?.[1]?.toUpperCase();
+}
+
+/** Whether GIMPS's programs take this line for an assignment, and not for a note or a comment. */
+export function isWork(line: string): boolean {
+	const keyword = LINE.exec(line.slice(0, MAX_LINE_LENGTH).trimEnd())?.[2]?.toLowerCase() ?? "";
+	return NOT_A_COMMENT.test(line.slice(0, 100)) && (PARSERS.has(keyword) || UNSUPPORTED_KEYWORD.test(keyword));
+}
+
 /**
  * Test=p,bits,done, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run.
  */

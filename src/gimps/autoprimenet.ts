@@ -15,11 +15,13 @@ import { delimiter, join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { attempt } from "../common/attempt.ts";
+import { fieldsOf, isCount } from "../common/json-values.ts";
 import { sanitize } from "../common/printable-name.ts";
 import { EngineError } from "../engine/engine.ts";
 import { readOutputLines } from "../platform/output-lines.ts";
 import { VERSION } from "../platform/version.ts";
 import { removeAutoPrimeNetLocks } from "./file-lock.ts";
+import { type Answer, isFinal } from "./primenet-rules.ts";
 
 const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
 /** The wrapper has registered this machine, but has not requested work yet. */
@@ -33,16 +35,18 @@ const RUN_SECONDS = { min: 30, max: 3_600 } as const;
 const PAUSES_SECONDS = [10, 30, 60, 300, 900, 3_000] as const;
 const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
-/**
- * Errors after which the same request may succeed later. The server's answers 40 (no work) and 43
- * to 48 (it refuses an assignment or a result) are final.
- */
-const RETRYABLE_ERROR = /PrimeNet error (?!4[03-8]:)|(Error|Timeout): /;
+/** The child is not restarted this soon after an answer, because it may still have to record that. */
+const QUIET_MS = 2_000;
+
+/** The wrapper prints each answer of the server as this text and a JSON object. */
+const ANSWER_PREFIX = "gimps-node answer: ";
+const SERVER_ERROR = /PrimeNet error (\d+):/;
+const OTHER_ERROR = /(Error|Timeout): /;
 
 /** On Windows "python" may only open the Microsoft Store, while "py" is installed. */
 const SYSTEM_PYTHONS = process.platform === "win32" ? (["python", "py"] as const) : (["python3"] as const);
 
-interface AutoPrimeNetOptions {
+export interface AutoPrimeNetOptions {
 	/** The folder with worktodo.txt. */
 	readonly folder: string;
 	/** Where a Python virtual environment is created, if one is needed. */
@@ -54,11 +58,16 @@ interface AutoPrimeNetOptions {
 	readonly log: (line: string) => void;
 	/** Called if AutoPrimeNet ends unexpectedly, or reports an error after which it must try again. */
 	readonly onFailure?: (cause: string) => void;
+	readonly onAnswer?: (answer: Answer) => void;
+	/** The largest exponent for which it may request a certificate. */
+	readonly certificateLimit?: () => number;
+	/** Awaited before each start by start() or exchange(). It may call run(). */
+	readonly beforeStart?: () => Promise<void>;
 }
 
 interface Exit {
 	readonly code: number | null;
-	/** Whether the child has printed a RETRYABLE_ERROR. */
+	/** Whether the child has printed an error after which the same request may succeed later. */
 	readonly needsRetry: boolean;
 	/** How it ended, with its last line. */
 	readonly description: string;
@@ -75,7 +84,10 @@ export class AutoPrimeNet {
 	#isRestartRequested = false;
 	#hasRegistered = false;
 	#failuresInARow = 0;
-	/** These two are times of performance.now(). */
+	/** Whether the child is the one that start() keeps running. */
+	#isInBackground = false;
+	/** These three are times of performance.now(). */
+	#answeredAt = 0;
 	#startedAt = 0;
 	#failedAt = 0;
 
@@ -111,9 +123,11 @@ export class AutoPrimeNet {
 	start(): void {
 		this.#stopped = new AbortController();
 		const keepRunning = async (): Promise<void> => {
-			while (await this.#awaitPause()) {
+			while (await this.#awaitTurn()) {
 				this.#isRestartRequested = false;
+				this.#isInBackground = true;
 				const exit = await this.run();
+				this.#isInBackground = false;
 				const isRequested = this.#isRestartRequested && exit.code === 0;
 				if (isRequested || this.#hasRunFor(RUN_SECONDS.max)) this.#failuresInARow = 0;
 				if (isRequested) this.#minRunSeconds = Math.min(2 * this.#minRunSeconds, RUN_SECONDS.max);
@@ -140,7 +154,7 @@ export class AutoPrimeNet {
 		this.#stopped = new AbortController();
 		// The user waits for this, so the pauses begin with the shortest again.
 		this.#failuresInARow = Math.min(this.#failuresInARow, 1);
-		while (this.#failuresInARow < MAX_ATTEMPTS_OF_EXCHANGE && (await this.#awaitPause())) {
+		while (this.#failuresInARow < MAX_ATTEMPTS_OF_EXCHANGE && (await this.#awaitTurn())) {
 			const exit = await this.run(...args);
 			if (exit.code === 0 && !exit.needsRetry) {
 				this.#failuresInARow = 0;
@@ -170,7 +184,7 @@ export class AutoPrimeNet {
 	}
 
 	/** Waits until the next child may start. Returns false if stop() was called. */
-	async #awaitPause(): Promise<boolean> {
+	async #awaitTurn(): Promise<boolean> {
 		const { signal } = this.#stopped;
 		const seconds = PAUSES_SECONDS.slice(0, this.#failuresInARow).at(-1) ?? 0;
 		const ms = this.#failedAt + 1_000 * seconds - performance.now();
@@ -178,6 +192,7 @@ export class AutoPrimeNet {
 			this.#options.log(`AutoPrimeNet starts again in ${Math.ceil(ms / 1_000)} s`);
 			await sleep(ms, undefined, { signal }).catch(() => {});
 		}
+		if (!signal.aborted) await this.#options.beforeStart?.();
 		return !signal.aborted;
 	}
 
@@ -187,25 +202,41 @@ export class AutoPrimeNet {
 
 	/** Runs AutoPrimeNet once. */
 	run(...extraArgs: readonly string[]): Promise<Exit> {
-		const { folder, flags, log, onFailure } = this.#options;
+		const { folder, flags, log, onFailure, onAnswer, certificateLimit } = this.#options;
 		// AutoPrimeNet compares its paths with those of file events as text, and macOS reports real ones.
 		const realFolder = attempt(() => realpathSync.native(folder), resolve(folder));
 		const args = Object.entries({ "--workdir": realFolder, ...flags }).flatMap(([name, value]) =>
 			value ? [name, value] : [],
 		);
-		const env = { ...process.env, PYTHONIOENCODING: "utf-8", PYTHONUNBUFFERED: "1" };
+		const env = {
+			...process.env,
+			PYTHONIOENCODING: "utf-8",
+			PYTHONUNBUFFERED: "1",
+			WRAPPER_PRINTS_ANSWERS: "1",
+			WRAPPER_CERTIFICATE_LIMIT: String(certificateLimit?.() ?? ""),
+		};
 		const child = spawn(this.#python, [WRAPPER, "0", VERSION, this.#file, ...args, ...extraArgs], {
 			env,
 			windowsHide: true,
 		});
 		let needsRetry = false;
 		let lastLine = "";
+		let seesRequests = false;
 		for (const stream of [child.stdout, child.stderr]) {
 			readOutputLines(stream, (line) => {
+				if (line.startsWith(ANSWER_PREFIX)) {
+					seesRequests = true;
+					this.#answeredAt = performance.now();
+					const answer = parseAnswer(line.slice(ANSWER_PREFIX.length));
+					return answer && onAnswer?.(answer);
+				}
 				log(line);
 				lastLine = sanitize(line.replace(/^AutoPrimeNet: /, "")).trim() || lastLine;
 				if (line.includes("Got assignment")) this.#minRunSeconds = RUN_SECONDS.min;
-				if (!RETRYABLE_ERROR.test(line)) return;
+				const code = Number(SERVER_ERROR.exec(line)?.[1] ?? 0);
+				// A version of AutoPrimeNet that sends its requests in another way still logs the errors.
+				if (code > 0 && !seesRequests) onAnswer?.({ code });
+				if (code > 0 ? isFinal(code) : !OTHER_ERROR.test(line)) return;
 				needsRetry = true;
 				onFailure?.(lastLine);
 			});
@@ -223,9 +254,13 @@ export class AutoPrimeNet {
 		});
 	}
 
-	/** Restarts the child, unless it has started only recently. */
-	requestWork(): void {
-		if (!this.#hasRunFor(this.#minRunSeconds)) return;
+	/**
+	 * Restarts the child, unless it has started only recently. `isUrgent` waives that minimum time, for
+	 * a caller that limits its own requests.
+	 */
+	requestWork({ isUrgent = false } = {}): void {
+		const isQuiet = performance.now() - Math.max(this.#answeredAt, this.#startedAt) >= QUIET_MS;
+		if (!this.#isInBackground || !isQuiet || !(isUrgent || this.#hasRunFor(this.#minRunSeconds))) return;
 		this.#isRestartRequested = true;
 		this.#child?.stdin?.end();
 	}
@@ -239,6 +274,24 @@ export class AutoPrimeNet {
 		this.#child?.stdin?.end();
 		return this.#background;
 	}
+}
+
+/** The work preference that AutoPrimeNet has stored in this folder, which applies without --workpref. */
+export function storedPreference(folder: string): string | undefined {
+	const read = (name: string): string => attempt(() => readFileSync(join(folder, name), "utf8"), "");
+	return /^WorkPreference\s*=\s*(\d+)/m.exec(read("autoprimenet.ini") || read("prime.ini"))?.[1];
+}
+
+/** The wrapper passes on the fields of the server's protocol as texts. */
+function parseAnswer(json: string): Answer | undefined {
+	const { request, code, id, exponent } = fieldsOf(attempt((): unknown => JSON.parse(json), null));
+	if (typeof request !== "string" || !isCount(Number(code))) return undefined;
+	return {
+		request,
+		code: Number(code),
+		id: typeof id === "string" ? id.toUpperCase() : undefined,
+		exponent: Number(exponent) > 0 ? Number(exponent) : undefined,
+	};
 }
 
 /**

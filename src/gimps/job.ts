@@ -39,6 +39,8 @@ export interface JobDependencies {
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that this PRP test makes, if any. */
 	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
+	/** Whether a test of Prime95 is left alone if its proof cannot be completed here. */
+	readonly needsProofs?: boolean;
 	/** Warns if this machine has too little memory or disk space for a test. */
 	readonly checkRequirements?: (exponent: number) => Promise<void>;
 	readonly log: (line: string) => void;
@@ -105,7 +107,7 @@ export function nameOf({ keyword, exponent }: Assignment): string {
 async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void> {
 	const { exponent, kind } = assignment;
 	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
-	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind);
+	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind, job.needsProofs);
 	// A test that has begun is resumed without a search for factors.
 	const isBegun = hasSaveFile();
 	checkFences(job.folder.path);

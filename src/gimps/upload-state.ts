@@ -8,8 +8,10 @@ import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
+import { type FileLockOptions, withFileLock } from "./file-lock.ts";
+import { moveProofsOfPrime95, proofsOfPrime95, sentByPrime95, spooledResults } from "./prime95-results.ts";
 import { parseResult } from "./result.ts";
-import { readText } from "./text-file.ts";
+import { appendText, readText } from "./text-file.ts";
 
 export const RESULTS_FILE = "results.json.txt";
 export const REJECTED_FILE = "results_rejected.txt";
@@ -31,11 +33,46 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 	const results = linesOf(folder, RESULTS_FILE).filter((line) => !(exponentOfLine(line) < lowest));
 	const [sent, reasons] = [new Set(linesOf(folder, SENT_FILE)), refusals(folder)];
 	const rejected = results.filter((line) => sent.has(line) && reasons.has(line));
+	const unsent = new Set(results.filter((line) => !sent.has(line)));
+	for (const line of sentByPrime95(folder, [...unsent])) unsent.delete(line);
+	const proofs = [...proofFiles(folder, ".proof"), ...proofsOfPrime95(folder)];
 	return {
-		unsent: results.filter((line) => !sent.has(line)),
+		unsent: results.filter((line) => unsent.has(line)),
 		rejected: new Map(rejected.map((line) => [line, reasons.get(line)!])),
-		proofs: proofFiles(folder, ".proof").filter((name) => !(exponentOfProof(name) < lowest)).length,
+		proofs: proofs.filter((name) => !(exponentOfProof(name) < lowest)).length,
 	};
+}
+
+/**
+ * Makes AutoPrimeNet send exactly what Prime95 has left unsent in this folder. Call this before
+ * AutoPrimeNet starts. It changes nothing the second time.
+ */
+export async function takeOverFromPrime95(folder: string, options: FileLockOptions): Promise<void> {
+	const spooled = spooledResults(folder);
+	if (spooled === undefined) options.log("prime.spl is damaged, so all of Prime95's results are sent, perhaps again");
+	// Prime95 can be told to write no results file.
+	const known = new Set([RESULTS_FILE, SENT_FILE].flatMap((name) => linesOf(folder, name)).map((line) => line.trim()));
+	const missing = (spooled ?? []).flatMap(({ line }) => (line === undefined || known.has(line) ? [] : line));
+	if (missing.length > 0) {
+		await withFileLock(join(folder, RESULTS_FILE), options, () => appendLines(folder, RESULTS_FILE, missing));
+	}
+	const listed = new Set(linesOf(folder, SENT_FILE));
+	const sent = sentByPrime95(
+		folder,
+		linesOf(folder, RESULTS_FILE).filter((line) => !listed.has(line)),
+	);
+	if (sent.length > 0) {
+		appendLines(folder, SENT_FILE, sent);
+		options.log(`Prime95 has already sent ${sent.length} of the results in ${RESULTS_FILE}, which are not sent again`);
+	}
+	moveProofsOfPrime95(folder, options.log);
+}
+
+function appendLines(folder: string, name: string, lines: readonly ByteString[]): void {
+	const path = join(folder, name);
+	const text = readText(path);
+	const start = text === "" || text.endsWith("\n") ? "" : "\n";
+	appendText(path, `${start}${lines.join("\n")}\n`);
 }
 
 /** When the oldest result or proof that is not sent yet was written. Undefined if none has a time. */

@@ -28,7 +28,7 @@ import { completes, type GimpsResult, numberOf, parseResult } from "./result.ts"
 import { ResultsFile } from "./results-file.ts";
 import { readJson, readText } from "./text-file.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
-import { keyOf, Worktodo } from "./worktodo.ts";
+import { keyOf, type UnusableLine, Worktodo } from "./worktodo.ts";
 
 interface WorkFolderOptions extends FolderOptions {
 	/**
@@ -37,6 +37,7 @@ interface WorkFolderOptions extends FolderOptions {
 	readonly deleteSaves: (exponent: number) => Promise<void>;
 }
 
+type DroppedLine = UnusableLine & { readonly assignment: Assignment | undefined };
 type FactoringDone = Pick<TestAssignment, "tfBits" | "testsSaved">;
 
 export interface RecordOptions {
@@ -155,6 +156,28 @@ export class WorkFolder {
 		return this.#enqueue(() => this.#reserve.retryWhileFull(this.#worktodo.read));
 	}
 
+	/** Hides exactly these lines from AutoPrimeNet. They are texts as Worktodo shows them. */
+	setAside(lines: ReadonlySet<string>): Promise<void> {
+		const file = this.#worktodo;
+		return this.#enqueue(async () => {
+			if ((await file.read()).hasSetAside(lines)) return;
+			await file.withLock(() => file.save(file.load().withSetAside(lines)));
+		});
+	}
+
+	/** Turns the line with this id into a comment that names the cause. Returns it, if there was one. */
+	drop(id: string, cause: string): Promise<DroppedLine | undefined> {
+		return this.#enqueue(async () => {
+			let dropped: DroppedLine | undefined;
+			await this.#worktodo.withLock(() => {
+				const change = this.#worktodo.load().withDropped(id, cause);
+				if (change !== undefined) this.#worktodo.save(change.list);
+				dropped = change?.dropped;
+			});
+			return dropped;
+		});
+	}
+
 	/** Removes the finished lines that a long list still has as comments. If it fails, a later read() does. */
 	async tidy(): Promise<void> {
 		if (!this.isLocked) await this.#enqueue(this.#worktodo.removeCrossedOut).catch(() => {});
@@ -247,12 +270,12 @@ export class WorkFolder {
 	 * Imports a test that Prime95 left unfinished in this folder, unless the results show that it has
 	 * ended. A random number, the shift, identifies the run.
 	 */
-	async importPrime95Test(exponent: number, kind: TestKind): Promise<void> {
+	async importPrime95Test(exponent: number, kind: TestKind, needsProof?: boolean): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
 		const hasResultWithShift = (shift: number): boolean =>
 			this.#results.linesAbout(exponent).some((line) => new RegExp(`"shift-count":\\s*${shift}\\b`).test(line));
 		await this.#reserve.retryWhileFull(() =>
-			importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift }),
+			importUnfinishedTest({ folder, dataDir, log }, { exponent, kind, hasResultWithShift, needsProof }),
 		);
 	}
 

@@ -2,11 +2,11 @@
 // second runs of primes, then work that has begun, and then the rest in the order of the file. A line
 // that cannot be done is reported once, and skipped. No decision looks through the whole list.
 import { excerpt } from "../common/printable-name.ts";
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, type CertAssignment, idOfLine } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
 import { nameOf } from "./job.ts";
 import type { WorkFolder } from "./work-folder.ts";
-import { keyOf, matchingIndexes, Worktodo } from "./worktodo.ts";
+import { keyOf, matchingIndexes, type UnusableLine, Worktodo } from "./worktodo.ts";
 
 export type WaitingLines = Iterable<Assignment> & { readonly length: number };
 
@@ -16,22 +16,38 @@ export class WorkQueue {
 	readonly #folder: WorkFolder;
 	readonly #log: (line: string) => void;
 	#worktodo = new Worktodo("");
-	/** The lines that have failed, and certificates whose start value is not downloaded yet. */
-	#blocked = new Set<Assignment>();
+	readonly #whyNot: (certificate: CertAssignment) => string | undefined;
+	/** The lines that have failed, and certificates that cannot be begun, each with the reason. */
+	#blocked = new Map<Assignment, string>();
 	#hasMistakes = false;
 	#hasIgnoredLists = false;
-	/** The exponent of each line that the engine failed to do, by its attemptId(). */
-	readonly #failures = new Map<string, number>();
+	/** The lines that the engine failed to do, by their attemptId(). */
+	readonly #failures = new Map<string, { readonly exponent: number; readonly reason: string }>();
 	readonly #loggedMessages = new Set<string>();
 
-	constructor(folder: WorkFolder, log: (line: string) => void) {
+	constructor(
+		folder: WorkFolder,
+		log: (line: string) => void,
+		whyNot: (certificate: CertAssignment) => string | undefined,
+	) {
 		this.#folder = folder;
+		this.#whyNot = whyNot;
 		this.#log = log;
 	}
 
 	/** Whether there is work that should be done but cannot be. */
 	get hasSkippedWork(): boolean {
 		return this.#blocked.size > 0 || this.#hasMistakes || this.#hasIgnoredLists;
+	}
+
+	/** The lines that are understood, but cannot be done now. */
+	get blocked(): UnusableLine[] {
+		return Array.from(this.#blocked, ([assignment, reason]) => ({ line: this.#worktodo.lineOf(assignment), reason }));
+	}
+
+	/** All assignments that cannot be done. */
+	get unusable(): UnusableLine[] {
+		return [...this.#worktodo.refused.filter(({ isWork }) => isWork), ...this.blocked];
 	}
 
 	get hasFailures(): boolean {
@@ -47,13 +63,16 @@ export class WorkQueue {
 	update(worktodo: Worktodo): void {
 		if (worktodo !== this.#worktodo) this.#reportRefused(worktodo);
 		this.#worktodo = worktodo;
-		const suspects = worktodo.forExponents(this.#failures.values());
-		this.#blocked = new Set(suspects.filter((line) => this.#failures.has(this.attemptId(line))));
+		this.#blocked = new Map();
+		for (const line of worktodo.forExponents(this.#failures.values().map(({ exponent }) => exponent))) {
+			const failure = this.#failures.get(this.attemptId(line));
+			if (failure !== undefined) this.#blocked.set(line, failure.reason);
+		}
 		for (const certificate of worktodo.certificates) {
-			const { problem } = findStartValue(this.#folder.path, certificate);
+			const problem = this.#whyNot(certificate) ?? findStartValue(this.#folder.path, certificate).problem;
 			if (problem === undefined) continue;
 			this.#logOnce(`${nameOf(certificate)}: ${problem}`);
-			this.#blocked.add(certificate);
+			this.#blocked.set(certificate, problem);
 		}
 		const warning = ignoredListsWarning(this.#folder.path);
 		if (warning !== undefined) this.#logOnce(warning);
@@ -76,7 +95,7 @@ export class WorkQueue {
 	/** The lines that can be done, and are not running. */
 	waiting(running: readonly Assignment[]): WaitingLines {
 		const [worktodo, { unconfirmed }] = [this.#worktodo, this.#folder];
-		const excluded = new Set(this.#blocked);
+		const excluded = new Set(this.#blocked.keys());
 		for (const assignment of running) {
 			const lines = [...unconfirmed, ...worktodo.forExponents([assignment.exponent])];
 			// If the file has two equal lines, only the first is running.
@@ -102,13 +121,13 @@ export class WorkQueue {
 		return `${keyOf(assignment)} ${input}`;
 	}
 
-	markFailed(attemptId: string, exponent: number): void {
-		this.#failures.set(attemptId, exponent);
+	markFailed(attemptId: string, exponent: number, reason: string): void {
+		this.#failures.set(attemptId, { exponent, reason });
 	}
 
 	#reportRefused({ refused }: Worktodo): void {
 		for (const { line, reason } of refused) {
-			const hasAssignmentId = /\b[\da-f]{32}\b/i.test(line);
+			const hasAssignmentId = idOfLine(line) !== undefined;
 			const remedy = hasAssignmentId ? '; "gimps-node work --give-back EXPONENT" returns it to GIMPS' : "";
 			this.#logOnce(`worktodo.txt: left alone: ${excerpt(line)} (${excerpt(reason)}${remedy})`);
 		}

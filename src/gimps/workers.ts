@@ -3,15 +3,16 @@
 // same exponent, because they would share its save files.
 //
 // Aborting a computation makes the engine save it. That happens when the workers stop, when they
-// pause, and when a job is preempted for a certificate (a line "Cert=", which verifies another
+// pause, when the server no longer wants a line, and when a job is preempted for a certificate (a line "Cert=", which verifies another
 // user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
 import { unfinishedTests } from "../engine/prime95-import.ts";
-import type { Assignment } from "./assignment.ts";
+import { type Assignment, type CertAssignment, serverId } from "./assignment.ts";
 import { type EngineRequest, type JobDependencies, nameOf, runJob } from "./job.ts";
 import type { GimpsResult } from "./result.ts";
 import { type WaitingLines, WorkQueue } from "./work-queue.ts";
+import { keyOf, matchingIndexes, type UnusableLine } from "./worktodo.ts";
 import { isOutage, retryAfterOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
@@ -33,6 +34,8 @@ interface WorkersOptions extends JobDependencies {
 	readonly onFailure?: (cause: string) => void;
 	/** Called about once a second while a worker waits for a line, except during a pause. */
 	readonly onIdle?: () => void;
+	/** Returns a reason if a certificate that is not running should not be begun. */
+	readonly whyNot?: (certificate: CertAssignment) => string | undefined;
 }
 
 interface RunningJob {
@@ -69,7 +72,39 @@ export class Workers {
 
 	constructor(options: WorkersOptions) {
 		this.#options = options;
-		this.#lines = new WorkQueue(options.folder, options.log);
+		this.#lines = new WorkQueue(options.folder, options.log, (certificate) =>
+			this.#jobsOf(certificate).length > 0 ? undefined : options.whyNot?.(certificate),
+		);
+	}
+
+	/** The number of running requests to the engine. */
+	get computing(): number {
+		return this.#computations.size;
+	}
+
+	/** The lines that are understood but cannot be done, as of the last reading of the list. */
+	get blocked(): UnusableLine[] {
+		return this.#lines.blocked;
+	}
+
+	/** Reads the list, and returns all assignments that cannot be done. Also works outside run(). */
+	async readUnusable(): Promise<UnusableLine[]> {
+		await this.#readLines(this.#options.signal);
+		return this.#lines.unusable;
+	}
+
+	/** Saves and ends the job of a line that has been taken off the list. */
+	abandon(line: Assignment): void {
+		for (const { preempt } of this.#jobsOf(line)) preempt.abort();
+	}
+
+	/** The line of a job may have got its id after the job began. */
+	#jobsOf(line: Assignment): RunningJob[] {
+		return [...this.#jobsByWorker.values()].filter(
+			({ assignment }) =>
+				matchingIndexes(keyOf(line), [assignment]).length > 0 &&
+				(serverId(assignment) ?? serverId(line))?.toUpperCase() === serverId(line)?.toUpperCase(),
+		);
 	}
 
 	get queue(): QueueState {
@@ -168,14 +203,14 @@ export class Workers {
 			});
 			if (assignment.type === "test") this.#lines.begun.delete(assignment.exponent);
 		} catch (error) {
-			// In both cases the line is still in the file, and is taken again later.
+			// If the line is still in the file, it is taken again later.
 			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {
 				this.#lines.begun.add(assignment.exponent);
 				this.#freedJobNumbers.push(number);
 				return;
 			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
-			this.#lines.markFailed(attemptId, assignment.exponent);
+			this.#lines.markFailed(attemptId, assignment.exponent, error.message);
 			const cause = `${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`;
 			this.#options.log(cause);
 			this.#options.onFailure?.(cause);

@@ -140,7 +140,7 @@ export function openWorktodoFile(options: FolderOptions) {
 		rmSync(addingPath, { force: true });
 	}
 
-	return { path, read, withLock, current, replace, removeCrossedOut, resumeMerge };
+	return { path, read, withLock, load, save, current, replace, removeCrossedOut, resumeMerge };
 }
 
 function hasContent(path: string): boolean {

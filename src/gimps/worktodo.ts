@@ -4,8 +4,16 @@
 // a line and crossing it out take the same time however long the list is.
 import { getHeapStatistics } from "node:v8";
 import { EngineError } from "../engine/engine.ts";
-import { type Assignment, type CertAssignment, parseLine, Refusal, Unsupported } from "./assignment.ts";
-import { type ByteString, fromByteString } from "./byte-string.ts";
+import {
+	type Assignment,
+	type CertAssignment,
+	idOfLine,
+	isWork,
+	parseLine,
+	Refusal,
+	Unsupported,
+} from "./assignment.ts";
+import { type ByteString, fromByteString, withoutBom } from "./byte-string.ts";
 
 /**
  * Matches a line with its terminator: LF, CR or CRLF. PowerShell's >> appends UTF-16, which puts a
@@ -21,9 +29,23 @@ const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_l
 /** Overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
 export const CROSSED_OUT: ByteString = ";~#~";
 
-interface RefusedLine {
+/**
+ * Hides a line from AutoPrimeNet (see primenet-session.ts). For other programs it makes the line a
+ * comment, but this one reads the line as if it were not there.
+ */
+const SET_ASIDE: ByteString = "; set aside by gimps-node: ";
+/** A line that the server has ended. It is a comment for this program too. */
+const DROPPED = /^\uFEFF?; dropped by the server \(([a-z ]+)\): (.*)$/;
+
+/** A line that is not being done. */
+export interface UnusableLine {
 	readonly line: string;
 	readonly reason: string;
+}
+
+interface RefusedLine extends UnusableLine {
+	/** False for a note, and for a line that other programs take for a comment. */
+	readonly isWork: boolean;
 	/** False for a note, and for work that only other programs do. */
 	readonly isMistake: boolean;
 }
@@ -37,6 +59,8 @@ interface Line {
 
 export class Worktodo {
 	readonly refused: RefusedLine[] = [];
+	readonly dropped: UnusableLine[] = [];
+	readonly #setAside = new Set<string>();
 	#lines: Line[] = [];
 	/** The lines with an assignment, in the order of the file. */
 	readonly #open = new Set<Line>();
@@ -106,6 +130,38 @@ export class Worktodo {
 		return this.forExponents([exponent]).length > 0 || this.refused.some(({ line }) => pattern.test(line));
 	}
 
+	/** The line of one of this list's assignments, as users should see it. */
+	lineOf(assignment: Assignment): string {
+		const line = this.#byExponent.get(assignment.exponent)?.find((each) => each.assignment === assignment);
+		return shown(line?.text ?? "");
+	}
+
+	/** Whether exactly these lines are set aside. */
+	hasSetAside(lines: ReadonlySet<string>): boolean {
+		return lines.size === this.#setAside.size && lines.isSubsetOf(this.#setAside);
+	}
+
+	/** Returns a new list, in which exactly these lines are set aside. */
+	withSetAside(lines: ReadonlySet<string>): Worktodo {
+		const isChosen = (text: ByteString): boolean => lines.has(shown(text));
+		const texts = this.#lines.map(({ text }) => withPrefix(text, isChosen(text) ? SET_ASIDE : ""));
+		return new Worktodo(texts.join(""), this);
+	}
+
+	/**
+	 * Returns a new list in which the lines with this id are comments, and the first of these lines.
+	 * Undefined if there is none. `cause` is the server's answer in lower-case words.
+	 */
+	withDropped(id: string, cause: string) {
+		const hasId = ({ text }: Line): boolean => idOfLine(text) === id && isWork(shown(text));
+		const first = this.#lines.find(hasId);
+		if (first === undefined) return undefined;
+		const prefix = `; dropped by the server (${cause}): `;
+		const texts = this.#lines.map((line) => (hasId(line) ? withPrefix(line.text, prefix) : line.text));
+		const dropped = { ...describeDropped(shown(first.text), cause), assignment: first.assignment };
+		return { list: new Worktodo(texts.join(""), this), dropped };
+	}
+
 	/** Returns the assignments that match the key, the best match first. */
 	matching(key: string): readonly Assignment[] {
 		return this.#matchingLines(key).map(({ assignment }) => assignment!);
@@ -164,6 +220,7 @@ export class Worktodo {
 		const { text, assignment } = line;
 		this.#lines.push(line);
 		this.#hasCrossedOutLines ||= text.startsWith(CROSSED_OUT);
+		if (withoutBom(text).startsWith(SET_ASIDE)) this.#setAside.add(shown(text));
 		if (assignment === undefined) return;
 		this.#open.add(line);
 		if (assignment.type === "Cert") this.#certificates.add(line);
@@ -174,10 +231,13 @@ export class Worktodo {
 
 	/** Returns undefined for a comment, and for a line that it adds to `refused`. */
 	#parse(text: ByteString): Assignment | undefined {
-		const line = toReadable(text);
+		const line = toReadable(withPrefix(text, ""));
+		const [, cause, droppedLine] = DROPPED.exec(line) ?? [];
+		if (cause !== undefined && droppedLine !== undefined) this.dropped.push(describeDropped(droppedLine, cause));
 		const parsed = parseLine(line);
 		if (!(parsed instanceof Refusal)) return parsed;
-		this.refused.push({ line: line.trim(), reason: parsed.message, isMistake: !(parsed instanceof Unsupported) });
+		const isMistake = !(parsed instanceof Unsupported);
+		this.refused.push({ line: line.trim(), reason: parsed.message, isMistake, isWork: isWork(line) });
 		return undefined;
 	}
 
@@ -226,6 +286,23 @@ function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");
 	if (/test|^doublecheck|^prp/i.test(keyword)) return ["test", exponent, ...parameters].join(",");
 	return [keyword, exponent, ...(keyword === "Pfactor" ? [] : parameters)].join(",");
+}
+
+function describeDropped(line: string, cause: string): UnusableLine {
+	const withoutId = line.replace(/[0-9a-f]{32}/i, "N/A");
+	const remedy = `any save is kept: to continue anyway, write ${withoutId} to worktodo.add`;
+	return { line, reason: `GIMPS's server has answered "${cause}"; ${remedy}` };
+}
+
+/** Puts this prefix in place of SET_ASIDE, if the line has that. A byte-order mark stays in front. */
+function withPrefix(text: ByteString, prefix: ByteString): ByteString {
+	const rest = withoutBom(text);
+	const bom = text.slice(0, text.length - rest.length);
+	return bom + prefix + (rest.startsWith(SET_ASIDE) ? rest.slice(SET_ASIDE.length) : rest);
+}
+
+function shown(text: ByteString): string {
+	return toReadable(withPrefix(text, "")).trim();
 }
 
 /** Decodes a line, and removes ASCII control characters other than tabs. */

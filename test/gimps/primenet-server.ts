@@ -3,8 +3,32 @@
 import { createHash } from "node:crypto";
 import { createServer, type IncomingMessage, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
+import { delimiter } from "node:path";
 
-type Fields = Readonly<Record<string, string | number>>;
+/** The variable AUTOPRIMENET names the real autoprimenet.py, or several versions, separated as in PATH. */
+export const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
+
+/**
+ * Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and
+ * no connection leaves this machine.
+ */
+export const redirectingScript = (file: string, url: string): string => `
+import re, runpy, socket, requests
+send = requests.Session.send
+def send_to_test(session, request, **named):
+    request.url = re.sub("^https?://[^/]+/", ${JSON.stringify(url)}, request.url)
+    return send(session, request, **named)
+requests.Session.send = send_to_test
+look_up = socket.getaddrinfo
+def look_up_here(host, *more, **named):
+    if host not in ("127.0.0.1", "::1", "localhost"):
+        raise OSError("this test looks up no other machine: " + str(host))
+    return look_up(host, *more, **named)
+socket.getaddrinfo = look_up_here
+runpy.run_path(${JSON.stringify(file)}, run_name="__main__")
+`;
+
+export type Fields = Readonly<Record<string, string | number>>;
 
 export interface FakeServer {
 	readonly url: string;

@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { excerpt } from "../../common/printable-name.ts";
 import { UsageError } from "../../daemon/config/reading.ts";
 import { hasChannel } from "../../daemon/control/channel.ts";
 import { hasMarker } from "../../daemon/control/markers.ts";
@@ -14,7 +15,7 @@ import { type ByteString, fromByteString } from "../../gimps/byte-string.ts";
 import { numberOf, parseResult, reportsMersennePrime } from "../../gimps/result.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
-import { Worktodo } from "../../gimps/worktodo.ts";
+import { type UnusableLine, Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
@@ -26,6 +27,11 @@ import { isStillRunning, type WorkStatus } from "./status-file.ts";
 /** An upload that is under way is not worth a remark. */
 const MIN_SHOWN_WAIT_SECONDS = 60;
 
+/** The JSON has them all. */
+const MAX_SHOWN_LINES = 50;
+/** Long enough for a reason with its remedy. */
+const MAX_REASON_LENGTH = 500;
+
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
 	const reason =
@@ -35,9 +41,27 @@ export function checkFolder(dir: string): void {
 
 /** Undefined unless `gimps-node work` is running in this folder. */
 export function currentStatus(folder: string): WorkStatus | undefined {
+	const status = lastStatus(folder);
+	return status !== undefined && isStillRunning(status) ? status : undefined;
+}
+
+function lastStatus(folder: string): WorkStatus | undefined {
 	const read = (): WorkStatus | null => JSON.parse(fromByteString(readText(join(folder, DATA_DIR, STATUS_FILE))));
 	const status = attempt(read, null);
-	return status !== null && Array.isArray(status.workers) && isStillRunning(status) ? status : undefined;
+	return status !== null && Array.isArray(status.workers) ? status : undefined;
+}
+
+/** The lines that are refused, have failed or wait, and those that the server has ended. */
+function setAsideLines(worktodo: Worktodo, status: WorkStatus | undefined): UnusableLine[] {
+	const listed = new Set(Array.from(worktodo, (assignment) => worktodo.lineOf(assignment)));
+	const withoutId = (line: string): string => line.replace(/=\s*([0-9a-f]{32}|N\/A),/i, "=");
+	const continued = new Set(Array.from(listed, withoutId));
+	return [
+		...worktodo.refused,
+		// The status of an earlier version has none.
+		...(status?.setAside ?? []).filter(({ line }) => listed.has(line)),
+		...worktodo.dropped.filter(({ line }) => !continued.has(withoutId(line))),
+	].map(({ line, reason }) => ({ line, reason }));
 }
 
 /** Undefined unless work runs in this folder on this host, and answers. Version 1.1.0 does not. */
@@ -75,11 +99,15 @@ export async function workReport(
 	const saves = await savedRuns(join(folder, DATA_DIR));
 	const upload = uploadState(folder);
 	const unsentSince = waitingSince(folder, upload);
+	const worktodo = new Worktodo(read("worktodo.txt"));
 	const report = {
 		running,
 		paused: running ? status.paused : null,
+		// The status of an earlier version shows this only by the progress of its workers.
+		computing: running && (status.computing ?? status.workers.some(({ exponent }) => exponent !== undefined)),
 		workers: running ? status.workers : [],
-		lines: new Worktodo(read("worktodo.txt")).size,
+		lines: worktodo.size,
+		setAside: setAsideLines(worktodo, status ?? lastStatus(folder)),
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
 		primes: [...new Set(primeResults.filter(reportsMersennePrime).map(({ exponent }) => String(exponent)))],
@@ -95,14 +123,20 @@ export async function workReport(
 	};
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
-	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings } = report;
+	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings, setAside } = report;
 	const advancing = new Set(paused === null ? workers.map(({ exponent }) => exponent) : []);
 	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
 	return [
-		`folder   ${folder}: ${running ? (paused ?? "working") : describeIdle(occupant)}`,
-		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker)}`),
+		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
+		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, paused !== null)}`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
-		`lines    ${lines} left in worktodo.txt${secondsToGo === null ? "" : `, all done in ${duration(secondsToGo)}`}`,
+		`lines    ${lines} left in worktodo.txt${secondsToGo === null || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
+		...setAside
+			.slice(0, MAX_SHOWN_LINES)
+			.map(({ line, reason }) => `set aside ${excerpt(line)}: ${excerpt(reason, MAX_REASON_LENGTH)}`),
+		...(setAside.length > MAX_SHOWN_LINES
+			? [`set aside ${setAside.length - MAX_SHOWN_LINES} more, which --json lists`]
+			: []),
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
@@ -110,6 +144,17 @@ export async function workReport(
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");
+}
+
+function describeActivity({
+	paused,
+	computing,
+}: {
+	readonly paused: string | null;
+	readonly computing: boolean;
+}): string {
+	if (paused !== null) return `paused${paused.startsWith("until ") ? "" : ":"} ${paused}`;
+	return computing ? "working" : "running, but idle";
 }
 
 function describeWait(since: Date | undefined): string {
@@ -125,7 +170,12 @@ function describeIdle(occupant: Occupant | undefined): string {
 	);
 }
 
-function describeWorker({ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number]): string {
-	if (exponent === undefined) return "is idle";
-	return `M${exponent} ${kind} ${percent?.toFixed(2)} %${secondsToGo === undefined ? "" : `, ${duration(secondsToGo)} to go`}`;
+function describeWorker(
+	{ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number],
+	isPaused: boolean,
+): string {
+	if (exponent === undefined) return isPaused ? "is paused" : "is idle";
+	const progress = `M${exponent} ${kind} ${percent?.toFixed(2)} %`;
+	if (isPaused) return `${progress}, paused`;
+	return secondsToGo === undefined ? progress : `${progress}, ${duration(secondsToGo)} to go`;
 }

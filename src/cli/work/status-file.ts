@@ -4,6 +4,7 @@ import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
 import type { TestProgress } from "../../engine/engine.ts";
+import type { UnusableLine } from "../../gimps/worktodo.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { VERSION } from "../../platform/version.ts";
@@ -28,6 +29,11 @@ interface StatusFileOptions {
 	readonly progress: WorkProgress;
 	readonly pauses: { readonly reason: string | undefined };
 	readonly resultCount: () => number;
+	readonly isComputing: () => boolean;
+	/** The lines that have failed or have to wait. Refused ones can be told from the list itself. */
+	readonly setAside: () => readonly UnusableLine[];
+	/** Warnings besides the failures. */
+	readonly warnings: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
 }
@@ -90,7 +96,11 @@ function processExists(pid: number): boolean {
 	}
 }
 
-function statusOf({ workers, progress, pauses, resultCount, failures }: StatusFileOptions, running: boolean) {
+function statusOf(options: StatusFileOptions, running: boolean) {
+	const { workers, progress, pauses, resultCount, failures } = options;
+	const recentFailures = [...failures]
+		.filter(([, { at }]) => performance.now() - at < FAILURE_SHOWN_MS)
+		.map(([what, { cause }]) => `${what} failed within the last hour: ${cause}`);
 	return {
 		program: { name: "gimps-node", version: VERSION },
 		pid: process.pid,
@@ -100,9 +110,9 @@ function statusOf({ workers, progress, pauses, resultCount, failures }: StatusFi
 		paused: pauses.reason ?? null,
 		results: resultCount(),
 		secondsToGo: progress.secondsToGo() ?? null,
-		warnings: [...failures]
-			.filter(([, { at }]) => performance.now() - at < FAILURE_SHOWN_MS)
-			.map(([what, { cause }]) => `${what} failed within the last hour: ${cause}`),
+		computing: running && options.isComputing(),
+		setAside: options.setAside(),
+		warnings: [...recentFailures, ...options.warnings()],
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,
 			...describe(running ? progress.latest(i + 1) : undefined, progress.latestSquarings(i + 1)),

@@ -9,11 +9,13 @@ import { createPauses } from "../../daemon/control/pauses.ts";
 import { noteJob } from "../../daemon/control/slurm-queue.ts";
 import { runOnPrime } from "../../daemon/compute/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
-import { maxPower } from "../../engine/proof-power.ts";
+import { maxPower, MIN_ACCEPTED_POWER } from "../../engine/proof-power.ts";
 import { describeShortage } from "../../engine/requirements.ts";
 import type { TestAssignment } from "../../gimps/assignment.ts";
-import { AutoPrimeNet } from "../../gimps/autoprimenet.ts";
+import { storedPreference } from "../../gimps/autoprimenet.ts";
 import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
+import { warningAboutPreference } from "../../gimps/primenet-rules.ts";
+import { PrimeNetSession } from "../../gimps/primenet-session.ts";
 import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
@@ -34,12 +36,6 @@ import { checkFolder } from "./folder-report.ts";
 import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
 import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
-
-/**
- * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which
- * `gimps-node verify` can check.
- */
-const MIN_ACCEPTED_POWER = 5;
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 /** `unsaved` is the engine's latest line about work that was not saved since a pause began. */
@@ -124,8 +120,10 @@ async function work(
 	const { log } = progress;
 	const dataDir = join(dir, DATA_DIR);
 	let resultCount = 0;
+	/** The number of tests that wait for disk space before they begin. */
+	let preparingCount = 0;
 
-	// 1. Open the folder, and find the client of GIMPS's server if it is needed.
+	// 1. Open the folder.
 	const folder = new WorkFolder({
 		folder: dir,
 		dataDir,
@@ -133,17 +131,19 @@ async function work(
 		log,
 		deleteSaves: (exponent) => engine.forgetFinishedTests(exponent),
 	});
-	const client =
-		config.primenet || giveBackExponent !== null ? await findAutoPrimeNet(config, credit, problems, log) : undefined;
 
-	// 2. Create the workers. Their callbacks use `pauses` and `writeStatus`, which exist by the time
-	//    they start in step 4.
-	const workers = new Workers({
+	// 2. Create the workers, and the session with GIMPS's server if it is needed. Their callbacks use
+	//    `pauses` and `writeStatus`, which exist by the time they start in step 4.
+	const workers: Workers = new Workers({
 		workers: config.workers,
 		exitWhenDone,
 		credit,
 		engine,
-		proofFor: (test, stop) => proofFor(test, config, { folder, log, signal: stop }),
+		proofFor: (test, stop) => {
+			preparingCount++;
+			return proofFor(test, config, { folder, log, signal: stop }).finally(() => preparingCount--);
+		},
+		needsProofs: config["proof-power"] !== 0,
 		checkRequirements: async (exponent) => {
 			const shortage = await describeShortage(exponent, { dataDir, workers: config.workers });
 			if (shortage !== undefined) log(shortage);
@@ -155,12 +155,15 @@ async function work(
 		onProgress: (worker, step) => {
 			progress.show(worker, step);
 			writeMlucasProgress(dir, step);
+			client?.onProgress(step.exponent);
 		},
 		onStep: progress.show,
 		onFailure: (cause) => problems.failures.set("An assignment", { at: performance.now(), cause }),
 		onIdle: () => client?.requestWork(),
+		whyNot: (certificate) => client?.whyNot(certificate),
 		onResult: (worker, result) => {
 			resultCount++;
+			client?.onResult(Number(result["exponent"]));
 			progress.clear(worker);
 			removeMlucasProgress(dir, Number(result["exponent"]));
 			writeStatus(true);
@@ -169,6 +172,10 @@ async function work(
 			runOnPrime(config["on-prime"], Number(result["exponent"]), (reason) => log(`--on-prime failed: ${reason}`));
 		},
 	});
+	const needsServer = config.primenet || giveBackExponent !== null;
+	const client = needsServer
+		? await openSession(config, credit, problems, { folder, workers, engine, signal, log })
+		: undefined;
 	progress.track(
 		() => workers.queue,
 		(exponent) => engine.estimateSeconds(exponent),
@@ -206,6 +213,9 @@ async function work(
 		progress,
 		pauses,
 		resultCount: () => resultCount,
+		isComputing: () => workers.computing > preparingCount,
+		setAside: () => workers.blocked,
+		warnings: () => client?.warnings ?? [],
 		failures: problems.failures,
 		log,
 	});
@@ -215,9 +225,14 @@ async function work(
 		// A job that runs AutoPrimeNet itself shares its folder with no other, and nobody would see it wait.
 		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
+		// A killed process leaves its lines hidden.
+		await folder.setAside(new Set());
 		onState("running");
 		if (client === undefined) return await workers.run();
 		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
+		const warning = warningAboutPreference(config.workpref ?? storedPreference(dir) ?? "");
+		if (warning !== undefined) log(`warning: ${warning}`);
+		await client.begin();
 		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {
 			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched
@@ -230,7 +245,7 @@ async function work(
 			const isDone = await workers.run();
 			await client.stop();
 			// New results are sent by the next exchange, which may also bring new work.
-			if (resultCount > countBefore) continue;
+			if (resultCount > countBefore || (await client.awaitOtherWork())) continue;
 			if (hasReachedServer) return isDone;
 			throw new CommandError(
 				"could not ask GIMPS's server for work, for the reason above: nothing is lost, start again later",
@@ -248,17 +263,25 @@ async function work(
 		pauses.stop();
 		writeStatus(false);
 		process.off("SIGUSR1", pauses.toggle);
-		await client?.stop();
+		await client?.close();
 	}
 }
 
-function findAutoPrimeNet(
+interface SessionDependencies {
+	readonly folder: WorkFolder;
+	readonly workers: Workers;
+	readonly engine: Engine;
+	readonly signal: AbortSignal;
+	readonly log: Log;
+}
+
+function openSession(
 	config: WorkConfig,
 	{ user, computer }: Credit,
 	{ failures }: Problems,
-	log: Log,
-): Promise<AutoPrimeNet> {
-	const { dir, workers, workpref, autoprimenet } = config;
+	{ engine, ...dependencies }: SessionDependencies,
+): Promise<PrimeNetSession> {
+	const { dir, workers, workpref, autoprimenet, hours } = config;
 	const flags = {
 		"--username": user,
 		// --hostname in version 1, --computer-name in version 2.
@@ -268,7 +291,10 @@ function findAutoPrimeNet(
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
 	const onFailure = (cause: string): void => void failures.set("AutoPrimeNet", { at: performance.now(), cause });
-	return AutoPrimeNet.find({ folder: dir, dataDir: join(dir, DATA_DIR), file: autoprimenet, flags, log, onFailure });
+	const hoursPerDay = hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24;
+	const testSeconds = (exponent: number): number => (engine.estimateSeconds(exponent) * 24) / hoursPerDay;
+	const dataDir = join(dir, DATA_DIR);
+	return PrimeNetSession.open({ ...dependencies, dataDir, file: autoprimenet, flags, onFailure, testSeconds });
 }
 
 async function proofFor(
@@ -297,10 +323,10 @@ async function proofFor(
 }
 
 /** Gives an assignment back to the server. Throws CommandError if that fails. */
-async function giveBack(exponent: number, folder: WorkFolder, client: AutoPrimeNet): Promise<true> {
+async function giveBack(exponent: number, folder: WorkFolder, client: PrimeNetSession): Promise<true> {
 	const isListed = async (): Promise<boolean> => (await folder.read()).mentions(exponent);
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
-	await client.run("--unreserve", String(exponent));
+	await client.unreserve(exponent);
 	if (await isListed()) {
 		throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
 	}

@@ -13,7 +13,7 @@ import {
 	writeFileSync,
 } from "node:fs";
 import { tmpdir } from "node:os";
-import { delimiter, join } from "node:path";
+import { join } from "node:path";
 import { promisify } from "node:util";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { attempt } from "../../../src/common/attempt.ts";
@@ -25,34 +25,19 @@ import { runGimpsNode } from "../gimps-node.ts";
 import { until } from "../../helpers/until.ts";
 import { littleEndian } from "../../engine/proof/reference-proof.ts";
 import cofactors from "../../engine/vectors/cofactors.json" with { type: "json" };
-import { type FakeServer, type FakeServerOptions, startFakeServer } from "../../gimps/primenet-server.ts";
+import {
+	type FakeServer,
+	type FakeServerOptions,
+	REAL_CLIENTS,
+	redirectingScript,
+	startFakeServer,
+} from "../../gimps/primenet-server.ts";
 
-const REAL_CLIENTS = (process.env["AUTOPRIMENET"] ?? "").split(delimiter).filter(Boolean);
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: work --primenet, as there is no python3\n");
 if (REAL_CLIENTS.length === 0) {
 	process.stderr.write("skipped: work --primenet with AutoPrimeNet itself, as AUTOPRIMENET names no autoprimenet.py\n");
 }
-
-/**
- * Returns a script that runs an unchanged AutoPrimeNet. All its requests go to the fake server, and
- * no connection leaves this machine.
- */
-const redirectingScript = (file: string, url: string): string => `
-import re, runpy, socket, requests
-send = requests.Session.send
-def send_to_test(session, request, **named):
-    request.url = re.sub("^https?://[^/]+/", ${JSON.stringify(url)}, request.url)
-    return send(session, request, **named)
-requests.Session.send = send_to_test
-look_up = socket.getaddrinfo
-def look_up_here(host, *more, **named):
-    if host not in ("127.0.0.1", "::1", "localhost"):
-        raise OSError("this test looks up no other machine: " + str(host))
-    return look_up(host, *more, **named)
-socket.getaddrinfo = look_up_here
-runpy.run_path(${JSON.stringify(file)}, run_name="__main__")
-`;
 
 /**
  * Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same
@@ -302,7 +287,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			"sends each result, proof and certificate once, and the progress, whatever the server answers",
 			{ timeout: 300_000 },
 			async () => {
-				const faults = [3, 30, "lost", 43] as const;
+				const faults = [3, 30, "lost", 32] as const;
 				const injected: (number | string)[] = [];
 				const { calls, proofs } = await startServerFor(
 					{
@@ -313,7 +298,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 						fault: ({ t, cert }) => {
 							const next = faults[injected.length];
 							const isDue =
-								next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 43 ? t === "ap" : t === "ar";
+								next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 32 ? t === "ap" : t === "ar";
 							if (next !== undefined && isDue) injected.push(next);
 							return isDue ? next : undefined;
 						},
@@ -331,6 +316,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 					cn: "lab7",
 				});
 				expect(calls.some(({ t }) => t === "ap")).toBe(true);
+				expect(Number(calls.find(({ cert }) => cert !== undefined)?.["max"])).toBeLessThanOrEqual(400_000_000);
 			},
 		);
 
@@ -410,7 +396,8 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		it.each(["153", "104"])("asks for numbers of 100 million digits with --workpref %s", async (preference) => {
 			const { calls } = await startServerFor({ work: [], certificates: [], startValue: () => Buffer.alloc(0) }, real);
 			expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
-			// AutoPrimeNet turns every request for first Lucas-Lehmer tests into one for PRP tests.
+			// With 104 AutoPrimeNet also asks for a PRP test, but lists it as a Lucas-Lehmer test.
+			expect(output.includes("earn no credit")).toBe(preference === "104");
 			expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: "153" }));
 		});
 
@@ -425,16 +412,21 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 			);
 		});
 
-		it("returns work that this program cannot do", { timeout: 100_000 }, async () => {
+		it("returns work that this program cannot do: by itself if it has fetched it, and else on request", async () => {
 			const tooLarge = prp("A", 400_000_009);
 			const { calls } = await startServerFor(
-				{ work: [tooLarge], certificates: [], startValue: () => Buffer.alloc(0) },
+				{ work: [tooLarge, prp("B", 9_697)], certificates: [], startValue: () => Buffer.alloc(0) },
 				real,
 			);
-			expect(await start("--exit-when-done")).toBe(1);
-			expect(output).toMatch(/left alone: PRP=.*too large.*; .*--give-back/);
-			expect(await start("--give-back", String(tooLarge.n)), output).toBe(0);
-			expect(calls.filter(({ t }) => t === "au").map(({ k }) => k)).toEqual([tooLarge.k]);
+			const ecm = `ECM2=${id("C")},1,2,1277,-1,50000,5000000,3\n`;
+			writeFileSync(join(folder, "worktodo.txt"), ecm);
+			const sent = (kind: string) => calls.filter(({ t }) => t === kind).map(({ k }) => k);
+			expect(await start("--exit-when-done"), output).toBe(0);
+			expect([sent("au"), sent("ar")]).toEqual([[id("A")], [id("B")]]);
+			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe(ecm);
+			expect(output).not.toContain("Illegal line");
+			expect(await start("--give-back", "1277"), output).toBe(0);
+			expect(sent("au")).toEqual([id("A"), id("C")]);
 			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("");
 		});
 

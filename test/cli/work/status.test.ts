@@ -29,6 +29,9 @@ describe("the status of a work folder", async () => {
 			pauses: { reason: undefined },
 			resultCount: () => 0,
 			failures: new Map(),
+			isComputing: () => true,
+			setAside: () => [],
+			warnings: () => [],
 			log: expect.unreachable,
 		})(false);
 		return (JSON.parse(readFileSync(files[0]!, "utf8")) as { pidScope: string }).pidScope;
@@ -70,6 +73,30 @@ describe("the status of a work folder", async () => {
 		});
 	});
 
+	it.each([
+		[{ computing: true }, "working\nworker 1 M89 LL 12.50 %\n"],
+		[{ computing: false, workers: [{ worker: 1 }] }, "running, but idle\nworker 1 is idle\n"],
+		[{ workers: [{ worker: 1 }] }, "running, but idle\n"],
+		[{ paused: "until gimps-node resume" }, "paused until gimps-node resume\nworker 1 M89 LL 12.50 %, paused\n"],
+		[{ paused: "game is running", workers: [{ worker: 1 }] }, "paused: game is running\nworker 1 is paused\n"],
+	])("says what the work does with the status %j", async (fields, expected) => {
+		put("gimps-data/status.json", JSON.stringify({ ...JSON.parse(status(process.pid)), ...fields }));
+		expect(await workReport(folder, false)).toContain(`${folder}: ${expected}`);
+	});
+
+	it("lists each line that is set aside with its reason, also after the work has stopped", async () => {
+		const dropped = (p: number) => `; dropped by the server (work no longer needed): Test=${"A".repeat(32)},${p}`;
+		const lines = ["ECM2=1,2,1277,-1,50000,0,3", "Test=89", dropped(107), dropped(127), "Test=N/A,127"];
+		put("worktodo.txt", lines.join("\n"));
+		const setAside = ["Test=89", "Test=61"].map((line) => ({ line, reason: "too little memory" }));
+		put("gimps-data/status.json", JSON.stringify({ ...JSON.parse(status(2 ** 30)), setAside }));
+		expect((await workReport(folder, false)).match(/^set aside .*/gm)).toEqual([
+			"set aside ECM2=1,2,1277,-1,50000,0,3: this program does not do ECM2",
+			"set aside Test=89: too little memory",
+			expect.stringMatching(/A,107: .*"work no longer needed".* write Test=N\/A,107 to worktodo.add$/),
+		]);
+	});
+
 	it("finds a prime after a byte order mark, and lists no numbers of other forms", async () => {
 		const results = [
 			'{"status":"P","exponent":127}',
@@ -107,6 +134,9 @@ describe("the status of a work folder", async () => {
 				["A save", { at: performance.now(), cause: "no room" }],
 				["An assignment", { at: performance.now() - 3_600_001, cause: "long ago" }],
 			]),
+			isComputing: () => true,
+			setAside: () => [],
+			warnings: () => [],
 			log: expect.unreachable,
 		});
 		const written = (): unknown[] => files.map((file) => JSON.parse(readFileSync(file, "utf8")));

@@ -1,0 +1,225 @@
+// Decides what `gimps-node work` does about the answers of GIMPS's server, PrimeNet, and about lines
+// of worktodo.txt that it cannot do. The codes are those of Prime95's primenet.h, and the reactions
+// follow its commonc.c where AutoPrimeNet does not. primenet-session.ts carries them out. Pure.
+
+/** One answer of the server, as bin/start-autoprimenet.py reports it. */
+export interface Answer {
+	/**
+	 * "uc" registers the computer, "po" sets its options, "ga" gets an assignment, "ra" registers one,
+	 * "ap" reports progress, "ar" reports a result, and "au" gives an assignment back. "cert" is "ga"
+	 * for a certificate. Undefined if the wrapper could not see the request.
+	 */
+	readonly request?: string | undefined;
+	/** 0 for success. */
+	readonly code: number;
+	/** The id of the assignment, in upper case. */
+	readonly id?: string | undefined;
+	readonly exponent?: number | undefined;
+}
+
+export type Reaction =
+	| { readonly type: "none" }
+	| { readonly type: "fetched"; readonly id: string; readonly exponent: number }
+	| { readonly type: "drop"; readonly id: string; readonly reason: string }
+	| { readonly type: "warn"; readonly warning: string };
+
+interface Code {
+	readonly meaning: string;
+	/** Whether repeating the request cannot succeed. */
+	readonly isFinal?: true;
+	/** Whether the server no longer expects a result for the assignment. */
+	readonly endsAssignment?: true;
+	/** What the owner must do. The other errors pass, or AutoPrimeNet deals with them. */
+	readonly remedy?: string;
+}
+
+const UPDATE = "update AutoPrimeNet and gimps-node";
+
+const CODES: Readonly<Record<number, Code>> = {
+	3: { meaning: "server busy" },
+	4: { meaning: "invalid version", remedy: UPDATE },
+	5: { meaning: "invalid transaction", remedy: UPDATE },
+	// Prime95 discards a result after this answer. We keep sending it, since an update may help.
+	7: { meaning: "invalid parameter", remedy: UPDATE },
+	9: { meaning: "access denied", remedy: "check --user, and your account on mersenne.org" },
+	11: { meaning: "database corrupt" },
+	13: { meaning: "database full or broken" },
+	21: { meaning: "invalid user", remedy: "give --user your name on mersenne.org, or ANONYMOUS" },
+	30: { meaning: "computer not registered" },
+	31: { meaning: "obsolete client", remedy: UPDATE },
+	32: { meaning: "stale information about the computer" },
+	33: {
+		meaning: "computer identity mismatch",
+		remedy: "delete the lines ComputerGUID and HardwareGUID from prime.ini or autoprimenet.ini, and start again",
+	},
+	34: { meaning: "computer configuration mismatch" },
+	40: { meaning: "no assignment", isFinal: true },
+	43: { meaning: "invalid assignment key", isFinal: true, endsAssignment: true },
+	44: { meaning: "invalid assignment type", isFinal: true },
+	45: { meaning: "invalid result type", isFinal: true },
+	46: { meaning: "invalid work type", isFinal: true, remedy: "choose another --workpref" },
+	47: { meaning: "work no longer needed", isFinal: true, endsAssignment: true },
+	48: { meaning: "invalid residue", isFinal: true },
+};
+const UNKNOWN_CODE: Code = { meaning: "an unknown error", remedy: "see autoprimenet.log" };
+
+export function isFinal(code: number): boolean {
+	return CODES[code]?.isFinal === true;
+}
+
+export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
+	if (code === 0) {
+		const isFetched = (request === "ga" || request === "cert") && id !== undefined && exponent !== undefined;
+		return isFetched ? { type: "fetched", id, exponent } : { type: "none" };
+	}
+	// Certificates are optional, and the server usually has none.
+	if (request === "cert") return { type: "none" };
+	const { meaning, endsAssignment, remedy } = CODES[code] ?? UNKNOWN_CODE;
+	const answered = `GIMPS's server has answered "${meaning}" (error ${code})`;
+	if (endsAssignment && request === undefined) {
+		const advice = "autoprimenet.log names the assignment: stop the work, and delete its line";
+		return { type: "warn", warning: `${answered}; ${advice}` };
+	}
+	// After a refused result, as in Prime95, only the next report of progress ends the rest of its line.
+	if (endsAssignment && id !== undefined && (request === "ap" || request === "au")) {
+		return { type: "drop", id, reason: meaning };
+	}
+	return remedy === undefined ? { type: "none" } : { type: "warn", warning: `${answered}: ${remedy}` };
+}
+
+/** This many useless assignments without a result in between cause a warning, and the first pause. */
+const MAX_USELESS = 3;
+/** The pause doubles each time. Its limit is the interval at which AutoPrimeNet asks for work anyway. */
+const PAUSE_MS = { min: 15_000, max: 3_600_000 } as const;
+/** The warning outlasts a pause by this time, in which the next assignment arrives. */
+const WARNING_MS = 600_000;
+/** An assignment that the server ends this soon after sending it counts as useless. */
+const FRESH_MS = 600_000;
+const FORGET_USELESS_MS = 24 * 3_600_000;
+/** Each attempt delays the next request for work, and the server lets the assignment expire anyway. */
+const MAX_GIVE_BACK_ATTEMPTS = 3;
+
+export interface Fetched {
+	readonly id: string;
+	readonly exponent: number;
+}
+
+/**
+ * Tracks which assignments may be given back, and slows the requests for work while they bring
+ * nothing of use. None of this outlasts the process, because another program may begin an assignment
+ * before the next start. Times are in milliseconds.
+ */
+export class Intake {
+	/** What this process has fetched, with the remaining attempts to give it back: none once it is begun. */
+	readonly #fetched = new Map<string, { readonly exponent: number; readonly at: number; attempts: number }>();
+	/** The lines that cannot be done, by their id or else their text. Undefined until the list has been seen. */
+	#unusable: ReadonlySet<string> | undefined;
+	#idsAtStart: ReadonlySet<string> = new Set();
+	#useless = 0;
+	#lastUselessAt = Number.NEGATIVE_INFINITY;
+
+	/** Takes the ids of the lines that are listed before anything is fetched. */
+	onStart(ids: readonly string[]): void {
+		this.#idsAtStart = new Set(ids);
+	}
+
+	onFetched(now: number, { id, exponent }: Fetched): void {
+		for (const [other, { at, attempts }] of this.#fetched) {
+			if (attempts === 0 && now - at > FRESH_MS) this.#fetched.delete(other);
+		}
+		this.#fetched.set(id, { exponent, at: now, attempts: MAX_GIVE_BACK_ATTEMPTS });
+	}
+
+	onProgress(exponent: number): void {
+		for (const fetched of this.#fetched.values()) if (fetched.exponent === exponent) fetched.attempts = 0;
+	}
+
+	onResult(exponent: number): void {
+		this.onProgress(exponent);
+		this.#useless = 0;
+	}
+
+	/** Old assignments may all expire at once, as after a holiday. That must not delay the new ones. */
+	onDropped(now: number, id: string): void {
+		const fetched = this.#fetched.get(id);
+		if (fetched !== undefined && now - fetched.at <= FRESH_MS) this.#countUseless(now);
+		this.#fetched.delete(id);
+	}
+
+	/**
+	 * Takes all lines that cannot be done. Returns whether one is new. Lines that arrive together count
+	 * as useless once. Those that were there at the start, or have no id, are not the server's fault.
+	 */
+	onUnusable(now: number, lines: readonly { readonly line: string; readonly id: string | undefined }[]): boolean {
+		const added = lines.filter(({ line, id }) => this.#unusable?.has(id ?? line) === false);
+		this.#unusable = new Set(lines.map(({ line, id }) => id ?? line));
+		if (added.some(({ id }) => id !== undefined && !this.#idsAtStart.has(id))) this.#countUseless(now);
+		return added.length > 0;
+	}
+
+	/** The assignments to give back now, unless the caller finds a save of theirs. Counts an attempt. */
+	takeGiveBacks(): Fetched[] {
+		const chosen: Fetched[] = [];
+		for (const [id, fetched] of this.#fetched) {
+			if (fetched.attempts === 0 || this.#unusable?.has(id) !== true) continue;
+			chosen.push({ id, exponent: fetched.exponent });
+			fetched.attempts--;
+		}
+		return chosen;
+	}
+
+	/** How long the next request for work has to wait. */
+	pauseMs(now: number): number {
+		return Math.max(0, this.#pausedUntil() - now);
+	}
+
+	warning(now: number): string | undefined {
+		if (now >= this.#pausedUntil() + WARNING_MS) return undefined;
+		return `GIMPS's server has sent work that could not be used ${this.#useless} times in a row, so work is requested less often: check --workpref, and the reasons in the log`;
+	}
+
+	#countUseless(now: number): void {
+		if (now - this.#lastUselessAt > FORGET_USELESS_MS) this.#useless = 0;
+		this.#useless++;
+		this.#lastUselessAt = now;
+	}
+
+	#pausedUntil(): number {
+		if (this.#useless < MAX_USELESS) return Number.NEGATIVE_INFINITY;
+		return this.#lastUselessAt + Math.min(PAUSE_MS.max, PAUSE_MS.min * 2 ** (this.#useless - MAX_USELESS));
+	}
+}
+
+/** Certificates expire within days. Their requests aim lower, because the length is not known in advance. */
+const CERTIFICATE_SECONDS = { requested: 24 * 3_600, accepted: 3 * 24 * 3_600 } as const;
+/** A proof of power 8 leaves this share of its test to the certificate. Most proofs have a higher power. */
+const CERTIFICATE_SHARE = 2 ** -8;
+const EXPONENT_STEP = 10_000_000;
+
+/** Estimates how long a whole test takes on this machine, including the hours in which it does not work. */
+export type TestSeconds = (exponent: number) => number;
+
+/** The largest exponent for which certificates are requested; 0 for none. */
+export function certificateLimit(testSeconds: TestSeconds, maxExponent: number): number {
+	let limit = maxExponent;
+	while (limit > 0 && testSeconds(limit) * CERTIFICATE_SHARE > CERTIFICATE_SECONDS.requested) limit -= EXPONENT_STEP;
+	return Math.max(0, limit);
+}
+
+/** Undefined if this machine finishes the certificate in time. */
+export function whyTooLong(
+	{ exponent, squarings }: Readonly<Record<"exponent" | "squarings", number>>,
+	testSeconds: TestSeconds,
+): string | undefined {
+	const seconds = (testSeconds(exponent) * squarings) / exponent;
+	if (seconds <= CERTIFICATE_SECONDS.accepted) return undefined;
+	return `it would take this machine ${Math.round(seconds / 86_400)} days, and expire before that`;
+}
+
+/** AutoPrimeNet asks the server for a PRP test with these preferences, but lists it as a Lucas-Lehmer test. */
+const PRP_INSTEAD: Readonly<Record<string, string>> = { 100: "150", 102: "152", 104: "153" };
+
+export function warningAboutPreference(preference: string): string | undefined {
+	if (!Object.hasOwn(PRP_INSTEAD, preference)) return undefined;
+	return `--workpref ${preference} yields first Lucas-Lehmer tests, which earn no credit and have no proof: use --workpref ${PRP_INSTEAD[preference]} for PRP tests of the same numbers`;
+}

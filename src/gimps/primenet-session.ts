@@ -1,0 +1,248 @@
+// Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what
+// primenet-rules.ts decides.
+//
+// AutoPrimeNet counts every assignment in worktodo.txt as work in hand, and reports progress for it.
+// So while this session lasts, each line that cannot be done is a comment ("set aside"). It becomes
+// an ordinary line again when it can be done or the session ends, so that other programs find it.
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as sleep } from "node:timers/promises";
+import { attempt } from "../common/attempt.ts";
+import { excerpt } from "../common/printable-name.ts";
+import { EngineError } from "../engine/engine.ts";
+import { MAX_TRANSFORM_EXPONENT } from "../engine/limits.ts";
+import { hasPrime95Save } from "../engine/prime95-import.ts";
+import { testsFolder } from "../engine/saves/saves.ts";
+import { isSystemError } from "../platform/file-error.ts";
+import { rmSync } from "../platform/retrying-files.ts";
+import { type CertAssignment, idOfLine, serverId } from "./assignment.ts";
+import { AutoPrimeNet, type AutoPrimeNetOptions } from "./autoprimenet.ts";
+import * as rules from "./primenet-rules.ts";
+import { takeOverFromPrime95 } from "./upload-state.ts";
+import type { WorkFolder } from "./work-folder.ts";
+import type { Workers } from "./workers.ts";
+
+const REVIEW_INTERVAL_MS = 1_000;
+/** With --exit-when-done, a longer pause ends the work instead. */
+const MAX_AWAITED_PAUSE_MS = 30_000;
+/** A lasting cause recurs within this time, since AutoPrimeNet talks to the server every hour. */
+const WARNING_SHOWN_MS = 2 * 3_600_000;
+
+interface SessionOptions extends Omit<AutoPrimeNetOptions, "folder" | "onAnswer" | "certificateLimit" | "beforeStart"> {
+	readonly folder: WorkFolder;
+	readonly workers: Pick<Workers, "readUnusable" | "abandon">;
+	readonly testSeconds: rules.TestSeconds;
+	readonly signal: AbortSignal;
+}
+
+export class PrimeNetSession {
+	readonly #options: SessionOptions;
+	readonly #intake = new rules.Intake();
+	#client!: AutoPrimeNet;
+	/** The assignments that the server has ended and that are still listed: the reason for each id. */
+	readonly #ended = new Map<string, string>();
+	/** When each warning about an answer was last caused, as a time of performance.now(). */
+	readonly #warnings = new Map<string, number>();
+	/** The id of the line that AutoPrimeNet must see, because it is giving it back. */
+	#givingBack: string | undefined;
+	/** Whether a line has turned out useless since AutoPrimeNet last read the list. */
+	#needsOtherWork = false;
+	#hasLostLine = false;
+	#loggedPause: string | undefined;
+	#stopped = new AbortController();
+	#watching: Promise<void> = Promise.resolve();
+	#lastReview: Promise<void> = Promise.resolve();
+
+	private constructor(options: SessionOptions) {
+		this.#options = options;
+	}
+
+	/** Rejects with EngineError if the user has to install AutoPrimeNet or Python. */
+	static async open(options: SessionOptions): Promise<PrimeNetSession> {
+		const session = new PrimeNetSession(options);
+		session.#client = await AutoPrimeNet.find({
+			...options,
+			folder: options.folder.path,
+			onAnswer: (answer) => session.#onAnswer(answer),
+			certificateLimit: () => rules.certificateLimit(options.testSeconds, MAX_TRANSFORM_EXPONENT),
+			beforeStart: () => session.#prepare(),
+		});
+		return session;
+	}
+
+	get warnings(): string[] {
+		const now = performance.now();
+		const recent = [...this.#warnings].filter(([, at]) => now - at < WARNING_SHOWN_MS).map(([warning]) => warning);
+		return [...recent, this.#intake.warning(now) ?? []].flat();
+	}
+
+	/** Call this once the folder is recovered, and before work is fetched. */
+	async begin(): Promise<void> {
+		const { folder, log, signal } = this.#options;
+		await takeOverFromPrime95(folder.path, { signal, log });
+		const { assignments } = await folder.read();
+		this.#intake.onStart(assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
+	}
+
+	/** Keeps AutoPrimeNet running, and follows its answers, until stop() is called. */
+	start(): void {
+		this.#stopped = new AbortController();
+		this.#client.start();
+		this.#watching = this.#watch(this.#stopped.signal);
+	}
+
+	async stop(): Promise<void> {
+		this.#stopped.abort();
+		await this.#client.stop();
+		await this.#watching;
+	}
+
+	/** Ends the session, and restores the lines that were set aside. */
+	async close(): Promise<void> {
+		await this.stop();
+		await this.#unlessFilesFail(async () => {
+			await this.#dropEnded();
+			await this.#options.folder.setAside(new Set());
+		});
+	}
+
+	/** Sends all results and fetches work, once. Returns whether the server was reached. */
+	async exchange(): Promise<boolean> {
+		this.#hasLostLine = false;
+		const hasReachedServer = await this.#client.exchange();
+		await this.#prepare();
+		return hasReachedServer;
+	}
+
+	/**
+	 * Whether a line has turned out useless since the last exchange() began, so that another one may
+	 * bring work. Waits for the pause that is due. Rejects with EngineError if that is long.
+	 */
+	async awaitOtherWork(): Promise<boolean> {
+		await this.#prepare();
+		if (!this.#hasLostLine) return false;
+		const now = performance.now();
+		const pauseMs = this.#intake.pauseMs(now);
+		if (pauseMs > MAX_AWAITED_PAUSE_MS) throw new EngineError(this.#intake.warning(now));
+		const { signal } = this.#options;
+		await sleep(pauseMs, undefined, { signal }).catch(() => signal.throwIfAborted());
+		return true;
+	}
+
+	/** Call this while a worker has nothing to do. */
+	requestWork(): void {
+		if (this.#intake.pauseMs(performance.now()) === 0) this.#client.requestWork({ isUrgent: this.#needsOtherWork });
+	}
+
+	/** Has AutoPrimeNet return the first line for this exponent to the server, and remove it. */
+	async unreserve(exponent: number): Promise<void> {
+		await this.#client.run("--unreserve", String(exponent));
+	}
+
+	onProgress(exponent: number): void {
+		this.#intake.onProgress(exponent);
+	}
+
+	onResult(exponent: number): void {
+		this.#intake.onResult(exponent);
+	}
+
+	/** Why this certificate should not be begun, if it should not. */
+	whyNot(certificate: CertAssignment): string | undefined {
+		const reason = serverId(certificate) && rules.whyTooLong(certificate, this.#options.testSeconds);
+		return reason && !this.#hasOwnSave(`M${certificate.exponent}-cert-`) ? reason : undefined;
+	}
+
+	#onAnswer(answer: rules.Answer): void {
+		const reaction = rules.reactionTo(answer);
+		if (reaction.type === "fetched") this.#intake.onFetched(performance.now(), reaction);
+		if (reaction.type === "drop") this.#ended.set(reaction.id, reaction.reason);
+		if (reaction.type !== "warn") return;
+		if (!this.#warnings.has(reaction.warning)) this.#options.log(reaction.warning);
+		this.#warnings.set(reaction.warning, performance.now());
+	}
+
+	async #watch(signal: AbortSignal): Promise<void> {
+		while (await sleep(REVIEW_INTERVAL_MS, true, { signal }).catch(() => false)) {
+			if (!this.#options.folder.isLocked) await this.#review();
+			if (this.#needsOtherWork) this.requestWork();
+		}
+	}
+
+	/** Leaves AutoPrimeNet only the lines that can be done. It must not be running meanwhile. */
+	async #prepare(): Promise<void> {
+		await this.#review();
+		for (const fetched of this.#intake.takeGiveBacks()) await this.#unlessFilesFail(() => this.#giveBack(fetched));
+		this.#needsOtherWork = false;
+	}
+
+	async #giveBack({ id, exponent }: rules.Fetched): Promise<void> {
+		const { folder, log, signal } = this.#options;
+		// AutoPrimeNet is told only the exponent, so it could pick another line that has it.
+		const lines = (await folder.read()).forExponents([exponent]);
+		const isShared = lines.some((line) => serverId(line)?.toUpperCase() !== id);
+		if (isShared || this.#hasOwnSave(`M${exponent}-`) || hasPrime95Save(folder.path, exponent)) return;
+		this.#givingBack = id;
+		try {
+			await this.#review();
+			signal.throwIfAborted();
+			log(`M${exponent}: giving it back to GIMPS's server, since it cannot be done here and nobody has begun it`);
+			await this.unreserve(exponent);
+		} finally {
+			this.#givingBack = undefined;
+			await this.#review();
+		}
+		if (!(await folder.read()).mentions(exponent)) rmSync(join(folder.path, `M${exponent}.cert`), { force: true });
+	}
+
+	/** Brings the list in line with what the server has ended and what cannot be done. One runs at a time. */
+	#review(): Promise<void> {
+		const { folder, workers, log } = this.#options;
+		const review = async (): Promise<void> => {
+			await this.#dropEnded();
+			const lines = (await workers.readUnusable()).map(({ line }) => ({ line, id: idOfLine(line) }));
+			const hidden = lines.filter(({ id }) => id === undefined || id !== this.#givingBack);
+			await folder.setAside(new Set(hidden.map(({ line }) => line)));
+			const now = performance.now();
+			if (this.#intake.onUnusable(now, lines)) this.#onLostLine();
+			const warning = this.#intake.warning(now);
+			if (warning !== undefined && warning !== this.#loggedPause) log(warning);
+			this.#loggedPause = warning;
+		};
+		this.#lastReview = this.#lastReview.then(() => this.#unlessFilesFail(review));
+		return this.#lastReview;
+	}
+
+	async #dropEnded(): Promise<void> {
+		const { folder, workers, log } = this.#options;
+		for (const [id, reason] of this.#ended) {
+			const dropped = await folder.drop(id, reason);
+			this.#ended.delete(id);
+			// The answer may be about a line that has been finished meanwhile.
+			if (dropped === undefined) continue;
+			if (dropped.assignment !== undefined) workers.abandon(dropped.assignment);
+			log(`worktodo.txt: stopped and commented out: ${excerpt(dropped.line)} (${dropped.reason})`);
+			this.#intake.onDropped(performance.now(), id);
+			this.#onLostLine();
+		}
+	}
+
+	#onLostLine(): void {
+		this.#needsOtherWork = true;
+		this.#hasLostLine = true;
+	}
+
+	#hasOwnSave(prefix: string): boolean {
+		const names = attempt(() => readdirSync(testsFolder(this.#options.dataDir)), []);
+		return names.some((name) => name.startsWith(prefix));
+	}
+
+	/** If the files cannot be used, tests continue, and the next worker that needs a line reports the error. */
+	async #unlessFilesFail(action: () => Promise<void>): Promise<void> {
+		try {
+			await action();
+		} catch (error) {
+			if (!(this.#options.signal.aborted || isSystemError(error) || error instanceof EngineError)) throw error;
+		}
+	}
+}

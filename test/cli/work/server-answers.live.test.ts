@@ -1,0 +1,216 @@
+// How work --primenet follows the answers of GIMPS's server. A small client of our own stands in for
+// AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a drawn series
+// of events. The server is a fake on this machine.
+import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import * as fc from "fast-check";
+import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { isPrime } from "../../../src/engine/limits.ts";
+import { END, P, prpSave, START, x } from "../../engine/saves/prime95-file.ts";
+import {
+	type FakeServer,
+	type FakeServerOptions,
+	type Fields,
+	REAL_CLIENTS,
+	redirectingScript,
+	startFakeServer,
+} from "../../gimps/primenet-server.ts";
+import { CLI } from "../../helpers/daemon-process.ts";
+import { SEED } from "../../helpers/seed.ts";
+import { until } from "../../helpers/until.ts";
+import { runGimpsNode } from "../gimps-node.ts";
+
+const hasPython = spawnSync("python3", ["--version"]).status === 0;
+if (!hasPython) process.stderr.write("skipped: the answers of GIMPS's server, as there is no python3\n");
+if (REAL_CLIENTS.length === 0) {
+	process.stderr.write("skipped: a drawn series of answers, as AUTOPRIMENET names no autoprimenet.py\n");
+}
+
+/** The part of the Python package Requests in which the wrapper sees each request. */
+const SMALL_REQUESTS = `
+import types, urllib.parse, urllib.request
+class Session:
+    def request(self, method, url, params):
+        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
+        return types.SimpleNamespace(ok=True, content=opener.open(url + "?" + urllib.parse.urlencode(params)).read())
+`;
+
+/** Like AutoPrimeNet, it fetches only into a list without assignments, and ignores the answers to its reports. */
+const smallClient = (url: string): string => `
+import os, re, sys, time, requests
+os.chdir(sys.argv[sys.argv.index("--workdir") + 1])
+def ask(**params):
+    text = requests.Session().request("GET", "${url}v5server/", params=params).content.decode()
+    return dict(line.partition("=")[::2] for line in text.split("\\n"))
+read = lambda: open("worktodo.txt").read()
+listed = lambda: re.findall(r"^(\\w+=(\\w{32}),1,2,(\\d+),.*\\n)", read(), re.M)
+if "--unreserve" in sys.argv:
+    line, key, _ = next(each for each in listed() if each[2] == sys.argv[-1])
+    ask(t="au", k=key)
+    rest = read().replace(line, "")
+    open("worktodo.txt", "w").write(rest)
+    sys.exit()
+if not listed():
+    work = ask(t="ga")
+    if "k" in work:
+        open("worktodo.txt", "a").write("PRP={k},1,2,{n},-1,99,0,3,{rt}\\n".format(**work))
+while "--timeout" not in sys.argv:
+    for _, key, _ in listed():
+        ask(t="ap", k=key)
+    time.sleep(0.5)
+`;
+
+const idOf = (n: number): string => String(n).padStart(32, "A");
+const prp = (n: number, rt = 1): Fields => ({
+	w: 150,
+	k: idOf(n),
+	A: 1,
+	b: 2,
+	n,
+	c: -1,
+	sf: 99,
+	saved: 0,
+	base: 3,
+	rt,
+});
+
+describe.skipIf(!hasPython)("work --primenet", () => {
+	let folder = "";
+	let output = "";
+	let child: ChildProcess | undefined;
+	let ended: Promise<number | null> = Promise.resolve(null);
+	let server: FakeServer | undefined;
+
+	beforeEach(() => {
+		[folder, output] = [mkdtempSync(join(tmpdir(), "answers-")), ""];
+		mkdirSync(join(folder, "library"));
+		put("worktodo.txt", "");
+	});
+	afterEach(async () => {
+		await stop();
+		await server?.close();
+		rmSync(folder, { recursive: true, force: true, maxRetries: 5, retryDelay: 200 });
+	});
+
+	const put = (name: string, content: string | Buffer): void => writeFileSync(join(folder, name), content);
+	const read = (name: string): string =>
+		existsSync(join(folder, name)) ? readFileSync(join(folder, name), "utf8") : "";
+	const status = async (): Promise<string> =>
+		(await runGimpsNode(["status", "--dir", folder], { dataDir: folder })).out;
+	const idsOf = (kind: string): unknown[] =>
+		server!.calls.filter(({ t, fault }) => t === kind && !fault).map(({ k }) => k);
+
+	async function serve(options: Partial<FakeServerOptions>, real?: string): Promise<void> {
+		server = await startFakeServer({ work: [], certificates: [], startValue: () => Buffer.alloc(0), ...options });
+		put("autoprimenet.py", real === undefined ? smallClient(server.url) : redirectingScript(real, server.url));
+		if (real === undefined) put("library/requests.py", SMALL_REQUESTS);
+	}
+
+	function start(...args: readonly string[]): void {
+		const command = [CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args];
+		const started = spawn(process.execPath, command, { env: { ...process.env, PYTHONPATH: join(folder, "library") } });
+		for (const stream of [started.stdout, started.stderr]) {
+			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
+		}
+		child = started;
+		ended = new Promise((resolve) => void started.on("close", resolve));
+	}
+
+	async function stop(signal: NodeJS.Signals = "SIGINT"): Promise<void> {
+		child?.kill(signal);
+		await ended;
+	}
+
+	it("gets past lines that it cannot do, gives back only its own, and leaves the others as they were", async () => {
+		await serve({ work: [prp(4_421, 4), prp(4_441)] });
+		const ofPrime95 = [
+			`ECM2=${idOf(1)},1,2,1277,-1,50000,5000000,3`,
+			`PRP=${idOf(2)},1,2,${P},-1,99,0`,
+			`Cert=${idOf(3)},1,2,86243,-1,500`,
+			`Cert=${idOf(4)},1,2,332192831,-1,300000000`,
+		];
+		const list = `[Worker #1]\n${ofPrime95.join("\n")}\n`;
+		put("worktodo.txt", list);
+		put("p0001279", prpSave(22, START, START, [x(START), x(START)], END, { parts: 2 }));
+		start("--workpref", "104");
+		await until("the usable line is done", () => read("results.json.txt").includes('"exponent":4441'));
+		expect(idsOf("au")).toEqual([idOf(4_421)]);
+		expect(output).toContain("earn no credit");
+		expect(read("prime.ini")).toMatch(/CertMaxExponent = \d+/);
+		expect(await status()).toMatch(/but idle\n[^]*not do ECM2\n.*2 parts.*\n.*its start value.*\n.*expire before/);
+		await stop();
+		expect(read("worktodo.txt")).toBe(list);
+	});
+
+	it("stops a test that is no longer needed, keeps its save, and fetches other work", async () => {
+		const p = 1_257_787;
+		const isEnded = (k?: string): boolean => k === idOf(p) && existsSync(join(folder, `p${p}.stat`));
+		await serve({ work: [prp(p), prp(4_441)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
+		start();
+		await until("the next line is done", () => read("results.json.txt").includes('"exponent":4441'));
+		expect(read("worktodo.txt")).toContain(
+			`; dropped by the server (work no longer needed): PRP=${idOf(p)},1,2,${p},-1,99,0,3,1\n`,
+		);
+		expect(readdirSync(join(folder, "gimps-data", "tests"))).toContain(`M${p}-prp.save`);
+		expect(idsOf("au")).toEqual([]);
+		put("worktodo.add", `${/write (\S+) to worktodo.add/.exec(await status())![1]}\n`);
+		await until("it continues", () => /"resumedAt":[1-9]/.test(read("gimps-data/status.json")));
+	});
+
+	it("pauses and warns if the server keeps sending what it cannot do", async () => {
+		await serve({ work: [4_421, 4_441, 4_447, 4_451].map((p) => prp(p, 4)) });
+		start();
+		await until("it warns", () => output.includes("3 times in a row"));
+		expect(await status()).toMatch(/^warning .*requested less often/m);
+	});
+
+	it("warns of an error that AutoPrimeNet only logs, and keeps the user's lower limit of certificates", async () => {
+		put("autoprimenet.py", 'import time\nprint("PrimeNet error 47: Work no longer needed")\ntime.sleep(600)\n');
+		put("prime.ini", "[PrimeNet]\nCertMaxExponent = 1000\n");
+		start();
+		await until("it warns", () => output.includes("autoprimenet.log names the assignment"));
+		expect(read("prime.ini")).toContain("CertMaxExponent = 1000\n");
+	});
+
+	it("restores the lines that a killed process has hidden", async () => {
+		put(
+			"worktodo.txt",
+			"; set aside by gimps-node: ECM2=1,2,1277,-1,50000,0,3\r\n; set aside by gimps-node: Test=61\r\n",
+		);
+		await runGimpsNode(["work", "--dir", folder, "--exit-when-done"], { dataDir: folder });
+		expect(read("worktodo.txt")).toBe("ECM2=1,2,1277,-1,50000,0,3\r\n");
+		expect(read("results.json.txt")).toContain('"exponent":61');
+	});
+
+	it.each(REAL_CLIENTS)("lives through a drawn series of events with %s", { timeout: 900_000 }, async (real) => {
+		const kinds = fc.constantFrom("good", "good", "good", "type 4", "ECM", "ended");
+		const drawn = await fc.sample(kinds, { seed: SEED, numRuns: 10, unbiased: true });
+		const primes = (from: number) => Array.from({ length: 300 }, (_, i) => from + i).filter(isPrime);
+		const [small, large] = [primes(10_000), primes(3_000_000)];
+		const offers = [...drawn, "good"].map((kind, i) => {
+			const work = prp((kind === "ended" ? large : small)[i]!, kind === "type 4" ? 4 : 1);
+			return { kind, work: kind === "ECM" ? { ...work, w: 5, B1: 50_000, B2: 5_000_000, CR: 3 } : work };
+		});
+		const ids = (...wanted: string[]) =>
+			offers.filter(({ kind }) => wanted.includes(kind)).map(({ work }) => work["k"]);
+		const troubles = fc.constantFrom(3, 13, 32, "lost" as const, ...Array.from({ length: 30 }, () => undefined));
+		const faults = await fc.sample(troubles, { seed: SEED, numRuns: 150, unbiased: true });
+		const fault: FakeServerOptions["fault"] = ({ t, k = "" }) =>
+			t === "ap" && ids("ended").includes(k) ? [43, 47][ids("ended").indexOf(k) % 2] : faults.shift();
+		await serve({ work: offers.map(({ work }) => work), fault }, real);
+		start("--workers", "2");
+		for (const [i, signal] of (["SIGKILL", "SIGINT"] as const).entries()) {
+			await until("there are more results", () => idsOf("ar").length > i, 400_000);
+			await stop(signal);
+			start("--workers", "2");
+		}
+		await until("all results have arrived", () => idsOf("ar").length >= ids("good").length, 600_000);
+		await stop();
+		expect(new Set(idsOf("ar")), output).toEqual(new Set(ids("good")));
+		expect(idsOf("ar")).toHaveLength(ids("good").length);
+		expect(ids("type 4", "ECM")).toEqual(expect.arrayContaining(idsOf("au")));
+		for (const id of ids("ended")) expect(read("worktodo.txt")).toContain(id);
+	});
+});
