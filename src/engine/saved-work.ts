@@ -1,6 +1,8 @@
 // Lists the begun tests in a data folder without starting an engine, so that `status` can describe a
 // folder that is idle, or that another host uses.
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../common/attempt.ts";
 import type { RunKind } from "./engine.ts";
 import { namesIn, readSummary, savedTests } from "./saves/saved-tests.ts";
 import { testsFolder, VERIFICATION_PREFIX } from "./saves/saves.ts";
@@ -12,6 +14,11 @@ export async function savedShares(dataDir: string): Promise<Map<number, number>>
 		shares.set(exponent, Math.max(done, shares.get(exponent) ?? 0));
 	}
 	return shares;
+}
+
+/** Whether any file of work on this exponent exists, or with "cert" one of a certificate. */
+export function hasBegun(dataDir: string, exponent: number, work: "cert" | "" = ""): boolean {
+	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(`M${exponent}-${work}`));
 }
 
 export interface SavedRun {

@@ -4,15 +4,13 @@
 // AutoPrimeNet counts every assignment in worktodo.txt as work in hand, and reports progress for it.
 // So while this session lasts, each line that cannot be done is a comment ("set aside"). It becomes
 // an ordinary line again when it can be done or the session ends, so that other programs find it.
-import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
-import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { EngineError } from "../engine/engine.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../engine/limits.ts";
 import { hasPrime95Save } from "../engine/prime95-import.ts";
-import { testsFolder } from "../engine/saves/saves.ts";
+import { hasBegun } from "../engine/saved-work.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { type CertAssignment, idOfLine, serverId } from "./assignment.ts";
@@ -150,7 +148,7 @@ export class PrimeNetSession {
 	/** Why this certificate should not be begun, if it should not. */
 	whyNot(certificate: CertAssignment): string | undefined {
 		const reason = serverId(certificate) && rules.whyTooLong(certificate, this.#options.testSeconds);
-		return reason && !this.#hasOwnSave(`M${certificate.exponent}-cert-`) ? reason : undefined;
+		return reason && !hasBegun(this.#options.dataDir, certificate.exponent, "cert") ? reason : undefined;
 	}
 
 	#onAnswer(answer: rules.Answer): void {
@@ -177,11 +175,11 @@ export class PrimeNetSession {
 	}
 
 	async #giveBack({ id, exponent }: rules.Fetched): Promise<void> {
-		const { folder, log, signal } = this.#options;
+		const { folder, dataDir, log, signal } = this.#options;
 		// AutoPrimeNet is told only the exponent, so it could pick another line that has it.
 		const lines = (await folder.read()).forExponents([exponent]);
 		const isShared = lines.some((line) => serverId(line)?.toUpperCase() !== id);
-		if (isShared || this.#hasOwnSave(`M${exponent}-`) || hasPrime95Save(folder.path, exponent)) return;
+		if (isShared || hasBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
 		this.#givingBack = id;
 		try {
 			await this.#review();
@@ -230,11 +228,6 @@ export class PrimeNetSession {
 	#onLostLine(): void {
 		this.#needsOtherWork = true;
 		this.#hasLostLine = true;
-	}
-
-	#hasOwnSave(prefix: string): boolean {
-		const names = attempt(() => readdirSync(testsFolder(this.#options.dataDir)), []);
-		return names.some((name) => name.startsWith(prefix));
 	}
 
 	/** If the files cannot be used, tests continue, and the next worker that needs a line reports the error. */
