@@ -28,6 +28,7 @@ export async function checkRedialAfterRestart(site: Site): Promise<void> {
 export async function checkQuickHealing(site: Site): Promise<void> {
 	const first = site.nodes[0]!;
 	const announcer = await PlainPeer.dial(first.port, ANNOUNCER_ID);
+	await announcer.ping();
 	const repair = site.cutOff([first]);
 	await site.expect(`${first.name} is alone`, async () =>
 		(await first.state())!.links.every(({ peer }) => site.nodes.every(({ port }) => port !== peer)),

@@ -32,7 +32,7 @@ describe("a result of a trusted key", () => {
 		for (const author of [ann!, node.author("eve")]) author.lease([400_000], 600);
 		while (node.now < start + 50 * SECOND) node.jump(8 * SECOND);
 		ann!.publish(ll(A));
-		node.pass(3 * SECOND);
+		node.pass(5 * SECOND);
 		ann!.publish(ll(B));
 		expect(node.tests).toEqual([B]);
 	});
