@@ -10,7 +10,9 @@ import { until } from "../../helpers/until.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-const ONE_WORKER = ["--workers", "1"];
+/** Smaller exponents need no compute process. */
+const ON_ENGINE = ["--from", "2200"];
+const ONE_WORKER = ["--workers", "1", ...ON_ENGINE];
 
 async function allGone(pids: readonly number[]): Promise<void> {
 	if (HAS_PROC) expect(pids).not.toEqual([]);
@@ -27,7 +29,7 @@ function children(parent: DaemonProcess): number[] {
  */
 async function cluster(options: { tied: boolean }): Promise<DaemonProcess> {
 	const port = await freePorts(2);
-	const args = ["--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", bed.folder()];
+	const args = ["--nodes", "2", "--base-port", String(port), "--http", "0", "--data-dir", bed.folder(), ...ON_ENGINE];
 	const started = bed.run(["cluster", ...args, "--generate-every", "0.3", "--throttle", "25", "--nice", "0"], options);
 	await until("the dashboard is up", () => {
 		if (started.hasEnded) throw new Error(started.stderr);
@@ -85,7 +87,18 @@ describe("a node", () => {
 			const where = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 			// The node is first stopped before it has any result.
 			await (await bed.run([...where, "--workers", "0"]).listening()).end("SIGTERM");
-			const node = bed.run([...where, ...ONE_WORKER, "--nice", "0", "--from", "2", "--to", "4400", "--exit-when-done"]);
+			const node = bed.run([
+				...where,
+				"--workers",
+				"1",
+				"--nice",
+				"0",
+				"--from",
+				"2",
+				"--to",
+				"4400",
+				"--exit-when-done",
+			]);
 			expect(await node.ended).toEqual({ code: 0, signal: null });
 			// With the default pause all finds would be ten seconds apart. The shortest gap is checked,
 			// because a busy machine may stretch the others.

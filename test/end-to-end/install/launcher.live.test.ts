@@ -19,7 +19,8 @@ const program = [OLD_NODE, `${ROOT}bin/gimps-node.js`] as const;
 
 async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	const port = String(await freePorts());
-	const args = ["--port", port, "--data-dir", bed.folder(), "--generate-every", "0.3", "--nice", "0"];
+	// Smaller exponents need no compute process.
+	const args = ["--port", port, "--data-dir", bed.folder(), "--from", "2200", "--nice", "0"];
 	const launcher = bed.run(args, { program, tied: false });
 	await launcher.logged("prime found");
 	return { launcher, pids: HAS_PROC ? descendants(launcher.pid) : [] };
