@@ -242,8 +242,9 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 function publishSelf({ config, self, node }: Parts, { ownStatus, members }: Reports): void {
 	// A default name may be that of the computer, which is not published without being asked for.
 	const publishedName = node.database.summaries.get(self.key)?.name ?? "";
-	if (config.name !== null && config.name.trim() !== publishedName)
+	if (config.name !== null && config.name.trim() !== publishedName) {
 		node.driver.feed({ type: "named", name: self.name });
+	}
 	ownStatus.publish();
 	members.update();
 }

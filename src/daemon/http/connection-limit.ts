@@ -25,7 +25,7 @@ export class ConnectionLimit {
 		const bySource = Map.groupBy(this.#sources.keys(), (each) => this.#sources.get(each));
 		let largest = bySource.get(source)!;
 		for (const sockets of bySource.values()) if (sockets.length > largest.length) largest = sockets;
-		const surplus = largest.at(-1)!;
+		const surplus = largest.at(-1) ?? socket;
 		this.release(surplus);
 		surplus.destroy();
 		return false;
