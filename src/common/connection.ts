@@ -52,7 +52,7 @@ export type LinkInfo = ConnectionInfo & { readonly link: number; readonly loopba
  * A reason to keep a connection when there are too many: it delivered something new and valid, or
  * it answered a PING in afterMs.
  */
-export type Credit = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
+export type LinkQuality = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
 
 /** The reason for the end of a link whose other end has said that it has no room for it. */
 export const PEER_IS_FULL = "the peer is full";

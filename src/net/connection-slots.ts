@@ -14,7 +14,7 @@
 // - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or
 //   a crowd that is too large would keep evicting itself.
 import { networkOf, reachOf, sourceOf } from "../common/address.ts";
-import type { ConnectionInfo, Credit } from "../common/connection.ts";
+import type { ConnectionInfo, LinkQuality } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
 import { Greylist } from "./greylist.ts";
 import { FIRST_MESSAGE_GRACE_MS, type TransportLimits } from "./limits.ts";
@@ -127,11 +127,11 @@ export class ConnectionSlots {
 		this.#silent.leave(link);
 	}
 
-	credit(link: number, credit: Credit, nowMs: number): void {
+	noteQuality(link: number, quality: LinkQuality, nowMs: number): void {
 		const slot = this.#slots.get(link);
 		if (slot === undefined) return;
-		if (credit.kind === "useful") slot.usefulAtMs = nowMs;
-		else slot.minPingMs = Math.min(slot.minPingMs, credit.afterMs);
+		if (quality.kind === "useful") slot.usefulAtMs = nowMs;
+		else slot.minPingMs = Math.min(slot.minPingMs, quality.afterMs);
 	}
 }
 

@@ -5,7 +5,7 @@
 // hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, isLoopback, keyOfAddress, type Reach, reachOf } from "../common/address.ts";
-import type { ConnectionInfo, Credit, LinkInfo } from "../common/connection.ts";
+import type { ConnectionInfo, LinkQuality, LinkInfo } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
 import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
@@ -157,8 +157,8 @@ export class Transport {
 	}
 
 	/** Records a reason to keep the link when another must be closed to make room. */
-	credit(link: number, credit: Credit): void {
-		this.#slots.credit(link, credit, performance.now());
+	noteQuality(link: number, quality: LinkQuality): void {
+		this.#slots.noteQuality(link, quality, performance.now());
 	}
 
 	/** Closes the link after writing what is queued, within the flush timeout. No line() follows. */

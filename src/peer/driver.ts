@@ -49,7 +49,7 @@ export interface Observer<Output> {
 
 type ConnectionOutput = Extract<
 	NodeOutput,
-	{ readonly type: "send" | "dial" | "trust" | "credit" | "close-link" | "ban" }
+	{ readonly type: "send" | "dial" | "trust" | "link-quality" | "close-link" | "ban" }
 >;
 
 interface Dependencies<Output extends AnyOutput> {

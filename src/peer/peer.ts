@@ -109,7 +109,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 			"close-link": ({ link, reason }) => conditioner.hangUp(link, reason),
 			dial: ({ address, learnedFrom, udpAddress }) => transport.dial(address, learnedFrom, udpAddress),
 			trust: ({ link }) => transport.trust(link),
-			credit: ({ link, credit }) => transport.credit(link, credit),
+			"link-quality": ({ link, quality }) => transport.noteQuality(link, quality),
 			ban: ({ host, forMs }) => transport.ban(host, performance.now() + forMs),
 		},
 		handlers,

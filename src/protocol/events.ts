@@ -2,7 +2,7 @@
 // inputs and outputs, and the events that it reports. It builds on the interface of the base
 // protocol in base/events.ts. A "link" is one connection to a peer, identified by a number.
 import type { Reach } from "../common/address.ts";
-import type { Credit, LinkInfo } from "../common/connection.ts";
+import type { LinkQuality, LinkInfo } from "../common/connection.ts";
 import type { SharedPayload } from "./messages/shared.ts";
 import type { UserRespond } from "./custom-respond.ts";
 import type * as Base from "./base/events.ts";
@@ -166,7 +166,7 @@ export type NodeOutput =
 	 */
 	| { readonly type: "close-link"; readonly link: number; readonly reason: string }
 	/** Records a reason to keep this link when there are too many. */
-	| { readonly type: "credit"; readonly link: number; readonly credit: Credit }
+	| { readonly type: "link-quality"; readonly link: number; readonly quality: LinkQuality }
 	/** Refuse new connections from this host for forMs. */
 	| { readonly type: "ban"; readonly host: string; readonly forMs: number }
 	/**

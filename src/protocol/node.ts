@@ -460,7 +460,7 @@ export class Node {
 			// The link that delivered this news is less likely to be closed when there are too many.
 			const forwarder = this.links.linkTo(output.facts.forwarder);
 			if (forwarder !== undefined) {
-				this.#emit({ type: "credit", link: forwarder.opened.link, credit: { kind: "useful" } });
+				this.#emit({ type: "link-quality", link: forwarder.opened.link, quality: { kind: "useful" } });
 			}
 		}
 	}

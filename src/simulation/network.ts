@@ -135,7 +135,7 @@ export class SimulatedNode implements Host {
 				"close-link": ({ link, reason }) => connections.hangUp(link, reason),
 				"await-drain": ignore,
 				trust: ignore,
-				credit: ignore,
+				"link-quality": ignore,
 				ban: ignore,
 			},
 			engine: {

@@ -101,7 +101,7 @@ function openTab(url: string, peers: readonly number[], name: string): () => voi
 			connections: {
 				dial,
 				trust: ignore,
-				credit: ignore,
+				"link-quality": ignore,
 				ban: ignore,
 				send: ({ to, message }) => to.forEach(({ link }) => sockets.get(link)?.send(JSON.stringify(wireForm(message)))),
 				"close-link": ({ link }) => sockets.get(link)?.close(),

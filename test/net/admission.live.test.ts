@@ -134,9 +134,9 @@ describe("inbound links", () => {
 	it("stay if they are useful or fast, and so does the older half of the others", async () => {
 		const listener = await listen();
 		const links = listener.connectAll(unrelatedHosts(LIMIT));
-		listener.transport.credit(links[15]!, { kind: "useful" });
+		listener.transport.noteQuality(links[15]!, { kind: "useful" });
 		for (const [index, afterMs] of [400, 9, 3].entries()) {
-			listener.transport.credit(links[12 + index]!, { kind: "answers", afterMs });
+			listener.transport.noteQuality(links[12 + index]!, { kind: "answers", afterMs });
 		}
 		expect(listener.closedFor("203.0.0.1")).toEqual([links[12]]);
 		for (let index = 1; index < 5; index++) {

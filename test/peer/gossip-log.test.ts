@@ -26,7 +26,14 @@ function startNode(storage?: Storage) {
 	const gossipLog = new GossipLog({ log, clock, status: () => core.status() });
 	const driver = new Driver<NodeInput, NodeOutput>(core, {
 		clock,
-		connections: { send: ignore, dial: ignore, trust: ignore, credit: ignore, ban: ignore, "close-link": ignore },
+		connections: {
+			send: ignore,
+			dial: ignore,
+			trust: ignore,
+			"link-quality": ignore,
+			ban: ignore,
+			"close-link": ignore,
+		},
 		handlers: {},
 		storage,
 		observer: {

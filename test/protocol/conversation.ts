@@ -173,7 +173,7 @@ function formatOutput(output: NodeOutput, prefix: string): string[] {
 		return [`\t${prefix}to the search, from ${output.from.peer}: ${msg_type} ${JSON.stringify(data)}`];
 	}
 	// This has no effect on the conversation.
-	if (output.type === "credit") return [];
+	if (output.type === "link-quality") return [];
 	if (output.type === "dial") {
 		return [
 			`\t${prefix}dial address=${output.address}${output.learnedFrom === null ? "" : ` learned-from=${output.learnedFrom}`}`,

@@ -451,7 +451,7 @@ export class SimulatedDaemon implements Host {
 				},
 				dial: ({ address }) => this.isUp && connections.dial(this, address),
 				trust: () => {},
-				credit: () => {},
+				"link-quality": () => {},
 				"await-drain": ({ link }) => {
 					const { incarnation } = this;
 					clock.after(

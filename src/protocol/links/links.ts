@@ -169,7 +169,11 @@ export class Links extends Map<number, PeerLink> {
 		// When there are too many links, the network layer prefers to keep those with a short round
 		// trip.
 		if (message?.msg_type === "PONG" && link.onPong(now)) {
-			this.#emit({ type: "credit", link: link.opened.link, credit: { kind: "answers", afterMs: link.roundTripMs } });
+			this.#emit({
+				type: "link-quality",
+				link: link.opened.link,
+				quality: { kind: "answers", afterMs: link.roundTripMs },
+			});
 		}
 		return true;
 	}

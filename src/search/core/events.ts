@@ -49,7 +49,7 @@ export type Input =
 export type Output = ConnectionOutput | StorageOutput | SignatureOutput | EngineOutput | ProofOutput | ReportOutput;
 
 export type ConnectionOutput =
-	| Only<NodeOutput, "send" | "dial" | "trust" | "credit" | "close-link" | "ban">
+	| Only<NodeOutput, "send" | "dial" | "trust" | "link-quality" | "close-link" | "ban">
 	| Only<SharedOutput, "await-drain">;
 
 /**

@@ -344,7 +344,7 @@ export type SharedOutput =
 	 * The peer on this link delivered a batch of a trusted key, which is a reason to keep the link
 	 * open.
 	 */
-	| { readonly type: "credit"; readonly link: number; readonly credit: { readonly kind: "useful" } }
+	| { readonly type: "link-quality"; readonly link: number; readonly quality: { readonly kind: "useful" } }
 	/** Stores the next piece of a proof file. Position 0 starts the file afresh. */
 	| { readonly type: "store-piece"; readonly hash: string; readonly at: number; readonly bytes: string }
 	/**

@@ -629,7 +629,9 @@ export class SharedSearch {
 		if (notices.length > 0) scheduler.begun.update(now);
 		// The batch is stored now, and a restart would not draw the checks from it again.
 		this.#agenda.store(now, { isUrgent: false });
-		if (evidence.trust.isTrusted(journal.number)) this.#emit({ type: "credit", link, credit: { kind: "useful" } });
+		if (evidence.trust.isTrusted(journal.number)) {
+			this.#emit({ type: "link-quality", link, quality: { kind: "useful" } });
+		}
 	}
 
 	/**

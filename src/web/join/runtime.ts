@@ -60,6 +60,6 @@ export function feedLater(input: Input): void {
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),
 	trust: () => {},
-	credit: () => {},
+	"link-quality": () => {},
 	ban: () => {},
 };

@@ -1,4 +1,4 @@
-// Tests who is blamed for violations, which links earn credit, and what happens on a link before
+// Tests who is blamed for violations, which links count as good, and what happens on a link before
 // its peer has proved a key.
 import { describe, expect, it } from "vitest";
 import { addressOfKey } from "../../../src/common/address.ts";
@@ -74,11 +74,11 @@ it("an invalid first line ends a dialled link over TCP, with its hint, but not o
 	expect(reasons(node)).toEqual([[1, "no node there: it speaks HTTP"]]);
 });
 
-it("a link earns credit with each faster answer to a PING, and with news of the largest prime", () => {
+it("the quality of a link rises with each faster answer to a PING, and with news of the largest prime", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.open({ direction: "dialled" });
-	const credits = (): unknown[] => node.of("credit").map(({ link, credit }) => ({ link, ...credit }));
-	expect(credits()).toEqual([{ link: ann.link, kind: "answers", afterMs: 0 }]);
+	const qualities = (): unknown[] => node.of("link-quality").map(({ link, quality }) => ({ link, ...quality }));
+	expect(qualities()).toEqual([{ link: ann.link, kind: "answers", afterMs: 0 }]);
 	const bob = node.connect();
 	bob.answersPings = false;
 	for (const afterMs of [30, 30, 20]) {
@@ -89,21 +89,21 @@ it("a link earns credit with each faster answer to a PING, and with news of the 
 		node.now += afterMs - 5;
 		times(2, () => bob.send("PONG"));
 	}
-	expect(credits()).toEqual([{ link: bob.link, kind: "answers", afterMs: 20 }]);
+	expect(qualities()).toEqual([{ link: bob.link, kind: "answers", afterMs: 20 }]);
 	node.clear();
 	bob.send("PRIME", 13);
 	node.feed({ type: "verdict", exponent: 13, verdict: "prime", outcome: null });
 	ann.send("PRIME", 13);
-	expect(credits()).toEqual([bob, ann].map(({ link }) => ({ link, kind: "useful" })));
+	expect(qualities()).toEqual([bob, ann].map(({ link }) => ({ link, kind: "useful" })));
 });
 
 it("an answer that is no faster, or that answers no PING, earns nothing", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.connect();
 	ann.send("PONG");
-	expect(node.of("credit")).toEqual([]);
+	expect(node.of("link-quality")).toEqual([]);
 	node.pass(11 * SECOND);
-	expect(node.of("credit")).toHaveLength(1);
+	expect(node.of("link-quality")).toHaveLength(1);
 });
 
 it("a peer is evicted after more than 10 s of silence, and its link is closed", () => {

@@ -70,7 +70,7 @@ class Fixture {
 					},
 					dial: noop,
 					trust: noop,
-					credit: noop,
+					"link-quality": noop,
 					"await-drain": noop,
 					"close-link": noop,
 					ban: noop,

@@ -149,7 +149,7 @@ describe("a key", () => {
 
 	it("earns credit for the link that delivers its batches only if it is trusted", () => {
 		const node = new ScriptedNode({ searches: false });
-		const useful = (): object[] => node.of("credit").filter(({ credit }) => credit.kind === "useful");
+		const useful = (): object[] => node.of("link-quality").filter(({ quality }) => quality.kind === "useful");
 		node.author("eve").publish(ll(A));
 		expect(useful()).toEqual([]);
 		node.trusted("ann");

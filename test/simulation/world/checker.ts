@@ -235,8 +235,8 @@ export class Checker {
 			else if (output.type === "cancel") this.#onCancelled(output.exponent, input);
 			else if (output.type === "check") this.#claimTests.add(output.exponent);
 			else if (output.type === "record") this.#onCredit(now, output);
-			else if (output.type === "credit" && output.credit.kind === "answers") {
-				assert(output.credit.afterMs <= now - this.#startedAt, "a round trip is too long");
+			else if (output.type === "link-quality" && output.quality.kind === "answers") {
+				assert(output.quality.afterMs <= now - this.#startedAt, "a round trip is too long");
 			} else if (output.type === "store") this.#unwritten.push(output.change);
 			else if (output.type === "event") this.#onEvent(output, mayFind);
 		}
