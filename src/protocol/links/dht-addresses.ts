@@ -139,7 +139,7 @@ export class DhtAddresses {
 	}
 
 	hasPartedFrom(id: number): boolean {
-		return this.entries.values().some(({ address, lastLink }) => lastLink === "dropped" && idOf(address) === id);
+		return [...this.entries.values()].some(({ address, lastLink }) => lastLink === "dropped" && idOf(address) === id);
 	}
 
 	onRedundant(address: string): void {

@@ -303,7 +303,7 @@ export class TcpAddresses {
 		const isLearned = entry.kind === "learned";
 		const holdsUp = ({ isInUse, id, kind }: Entry): boolean =>
 			isInUse && id === entry.id && (isLearned || kind === "configured");
-		if (entry.id !== null && this.entries.values().some(holdsUp)) return false;
+		if (entry.id !== null && [...this.entries.values()].some(holdsUp)) return false;
 		if (isLearned && entry.isUnproven && !this.#allowUnprovenDial(now)) return false;
 		entry.state = entry.state === "lost" ? "redialling" : "dialling";
 		entry.dialledAt = now;
@@ -324,7 +324,7 @@ export class TcpAddresses {
 	}
 
 	get hasLostAny(): boolean {
-		return this.entries.values().some(({ state }) => state === "lost" || state === "redialling");
+		return [...this.entries.values()].some(({ state }) => state === "lost" || state === "redialling");
 	}
 
 	/** Whether the dial under way is one to a lost address that this node does not need for its own links. */
@@ -335,7 +335,7 @@ export class TcpAddresses {
 
 	/** Whether the last link to this node ended because one of the two had too many. */
 	hasPartedFrom(id: number): boolean {
-		return this.entries.values().some((entry) => entry.id === id && ["dropped", "full"].includes(entry.state));
+		return [...this.entries.values()].some((entry) => entry.id === id && ["dropped", "full"].includes(entry.state));
 	}
 
 	// The results of dials
