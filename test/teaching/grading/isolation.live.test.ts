@@ -59,8 +59,12 @@ async function judge(path: string): Promise<[string, object][]> {
 	await command.ended;
 	// The line at which an endless loop is stopped is a matter of timing.
 	const output = command.stdout.replaceAll(/(line":|Line |line )\d+/g, "$10");
-	const { files } = JSON.parse(output) as { files: { file: string }[] };
-	return files.map(({ file, ...row }) => [basename(file).replace(/^\d+ /, ""), row]);
+	const { files } = JSON.parse(output) as { files: Record<"file" | "student" | "feedback", string>[] };
+	// These two fields have the name of the file, which is numbered in the class.
+	return files.map(({ file, student: _student, feedback: _feedback, ...row }) => [
+		basename(file).replace(/^\d+ /, ""),
+		row,
+	]);
 }
 
 test("each row of a class equals that of its file graded alone", { timeout: 900_000 }, async () => {
