@@ -47,7 +47,7 @@ const SPLITTING = {
  * milliseconds to find the files of a small package.
  */
 const BUNDLED_PACKAGES = [
-	"@zip.js/zip.js/lib/zip-core-native.js",
+	"@zip.js/zip.js/lib/zip-core-custom.js",
 	"ansi-escapes",
 	"eventsource-parser",
 	"postal-mime",

@@ -1,12 +1,6 @@
 // Reads one zip archive with zip.js: its directory, its files, and the archives inside it. Every
 // failure becomes an ArchiveError that names the cause.
-import {
-	ERR_ENCRYPTED,
-	ERR_UNSUPPORTED_COMPRESSION,
-	type FileEntry,
-	Reader,
-	ZipReader,
-} from "@zip.js/zip.js/lib/zip-core-native.js";
+import { type FileEntry, Reader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
 import { foldersOf, isClutter, isRoster, isZip } from "./file-source.ts";
 import { ARCHIVE_LIMITS as LIMITS, MAX_DEPTH, MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
@@ -40,12 +34,6 @@ const LOCAL_HEADER = { signature: "PK\u0003\u0004", bytes: 30, nameLengthAt: 26,
 const METHODS = { stored: 0, deflate: 8, deflate64: 9 };
 
 const DAMAGED = "the archive is damaged";
-const ENCRYPTED = "the archive is encrypted";
-const UNKNOWN_METHOD = "the archive has a compression method other than Deflate";
-const CAUSES = new Map([
-	[ERR_ENCRYPTED, ENCRYPTED],
-	[ERR_UNSUPPORTED_COMPRESSION, UNKNOWN_METHOD],
-]);
 const READER_OPTIONS = {
 	useWebWorkers: false,
 	checkCrc32: true,
@@ -58,9 +46,9 @@ const READER_OPTIONS = {
 /** The paths of its files begin with `path`. */
 export async function openArchive(bytes: Bytes, path: string): Promise<Archive> {
 	const archive = await listFiles(bytes, path).catch(explain);
-	const files = [...archive.files.values()];
-	if (files.length > 0 && files.every(({ encrypted }) => encrypted)) throw new ArchiveError(ENCRYPTED);
-	if (files.length > 0 && !files.some(hasKnownMethod)) throw new ArchiveError(UNKNOWN_METHOD);
+	const obstacles = [...archive.files.values()].map(obstacleOf);
+	const [first] = obstacles;
+	if (first !== undefined && !obstacles.includes(undefined)) throw new ArchiveError(first);
 	return archive;
 }
 
@@ -155,6 +143,8 @@ function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 
 /** Fails as soon as the data exceeds the size that the archive has declared. */
 async function unpackRanges(entry: FileEntry, ranges: readonly Range[]): Promise<Bytes> {
+	const obstacle = obstacleOf(entry);
+	if (obstacle !== undefined) throw new ArchiveError(obstacle);
 	const unpack = async (onChunk: (chunk: Uint8Array) => void): Promise<void> => {
 		let remaining = entry.uncompressedSize;
 		const write = (chunk: Uint8Array): void => {
@@ -172,12 +162,17 @@ function refuseLink({ symlink }: FileEntry): void {
 	if (symlink) throw new ArchiveError("it is a link, and not a file");
 }
 
-function hasKnownMethod({ compressionMethod }: FileEntry): boolean {
-	return Object.values(METHODS).includes(compressionMethod);
+/** Why a file cannot be unpacked, even if it is intact. */
+function obstacleOf({ encrypted, compressionMethod: method }: FileEntry): string | undefined {
+	if (encrypted) return "the archive is encrypted";
+	if (method === METHODS.stored || method === METHODS.deflate) return undefined;
+	const name =
+		method === METHODS.deflate64 ? "the compression method Deflate64" : "a compression method other than Deflate";
+	return `the archive has ${name}; unpack it, and grade again`;
 }
 
 function explain(error: Error): never {
 	if (error instanceof ArchiveError) throw error;
 	if (error instanceof NotKeptError) throw exceeds(`${inMb(LIMITS.keptBytes)} in memory`);
-	throw new ArchiveError(CAUSES.get(error.message) ?? DAMAGED, { cause: error });
+	throw new ArchiveError(DAMAGED, { cause: error });
 }

@@ -1,12 +1,12 @@
 // The grades of a class as the page shows them: whether the grading is still running, the table,
 // and the downloads. Each row opens to the text for its student.
-import { TextReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js/lib/zip-core-native.js";
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { feedbackFiles, feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { countOutcomes } from "../../teaching/grading/grade-class.ts";
 import { formatRowsAsCsv, remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
 import { plural } from "../common/format.ts";
 import { TableHead } from "../common/ui.tsx";
+import { zipTexts } from "./zip-texts.ts";
 
 export interface Progress {
 	readonly stage: "reading" | "grading" | "done" | "stopped" | "failed";
@@ -73,17 +73,15 @@ function Downloads({ rows }: { readonly rows: readonly Row[] }) {
 			<a class="download" href={`data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`} download="grades.csv">
 				Download the table as CSV
 			</a>
-			<button class="download" onClick={() => void saveFeedback(rows)}>
+			<button class="download" onClick={() => saveFeedback(rows)}>
 				Download a text for each student
 			</button>
 		</>
 	);
 }
 
-async function saveFeedback(rows: readonly Row[]): Promise<void> {
-	const writer = new ZipWriter(new Uint8ArrayWriter(), { useWebWorkers: false, level: 0 });
-	for (const [name, text] of feedbackFiles(rows)) await writer.add(name, new TextReader(text));
-	const href = URL.createObjectURL(new Blob([await writer.close()], { type: "application/zip" }));
+function saveFeedback(rows: readonly Row[]): void {
+	const href = URL.createObjectURL(zipTexts(feedbackFiles(rows), new Date()));
 	Object.assign(document.createElement("a"), { href, download: "feedback.zip" }).click();
 	setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_START_MS);
 }

@@ -3,6 +3,7 @@ import { TextReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js/lib/zip-
 import { expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { readChosenFiles } from "../../../src/web/grading/chosen-files.ts";
+import { zipTexts } from "../../../src/web/grading/zip-texts.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
 import { type Files, zipOf } from "./handed-in.ts";
@@ -21,7 +22,7 @@ async function read(files: Files) {
 	return (await readClass(files)).works.map(({ solutions }) => solutions[0]!.submission);
 }
 
-/** Sets the compression method of each file. Short data in Deflate is also valid Deflate64. */
+/** Sets the compression method of each file. */
 async function withMethod(method: number, files: Files): Promise<Buffer> {
 	const zip = await zipOf(files);
 	zip.writeUInt16LE(method, 8);
@@ -81,6 +82,7 @@ test.each<[string, () => Promise<Uint8Array>, string]>([
 	["too much code", () => declaring(1e6, numbered(51, ".py")), "limit of 50 MB"],
 	["a large archive", () => declaring(2.1e9, numbered(1, ".zip")), "limit of 2000 MB"],
 	["compressed with bzip2", () => withMethod(12, WORK), "compression method"],
+	["compressed with Deflate64", () => withMethod(9, WORK), "Deflate64; unpack it"],
 	["only a link", link, "it is a link"],
 	["too many folders", () => zipOf(numbered(7_000, "/a".repeat(15)), false), "limit of 100000 entries"],
 	["nested too deeply", () => nested(4), "limit of 4 nested"],
@@ -107,8 +109,16 @@ test.each([
 	]);
 });
 
-test("Deflate64, which Windows uses for large folders, is read", async () => {
-	expect(await read({ "c/ann.zip": await withMethod(9, WORK), "c/bob.py": "" })).toMatchObject([{ code: CODE }, {}]);
+test("the page's zip of texts can be read again", async () => {
+	const texts = new Map([
+		["M\u00FCller.py", CODE],
+		["bob.py", "# \u2713"],
+	]);
+	const zip = new Uint8Array(await zipTexts(texts, new Date()).arrayBuffer());
+	expect(await read({ "c.zip": zip })).toMatchObject([
+		{ code: "# \u2713" },
+		{ file: "c.zip/M\u00FCller.py", code: CODE },
+	]);
 });
 
 test("names in an unknown code page get one note", async () => {
