@@ -2,9 +2,10 @@
 // command, or a Web Worker of the page. supervise.ts is the other side.
 import { evaluate, type Outcome } from "../exercise/evaluate.ts";
 import { feedbackOn } from "../exercise/feedback.ts";
-import { createPython, loadCode, type Runtime } from "../exercise/load-code.ts";
+import type { loadJavaScript } from "../exercise/load-javascript.ts";
+import { createPython, loadSource, type LoadText } from "../exercise/load-source.ts";
 import type { CallInput } from "../exercise/program.ts";
-import type { LoadedFunction } from "../exercise/loaded-function.ts";
+import { type LoadedFunction, PYTHON_FILE } from "../exercise/loaded-function.ts";
 import type { Routine } from "../exercise/rules.ts";
 import { LOAD_TIMEOUT_MS, type Pyodide, type Python } from "../../daemon/respond/python/python-respond.ts";
 import type { ReadUsage } from "../../daemon/respond/work-clock.ts";
@@ -34,6 +35,7 @@ export type WorkerMessage =
 
 interface Dependencies {
 	readonly startInterpreter: () => Promise<Pyodide>;
+	readonly loadJavaScript: typeof loadJavaScript;
 	readonly post: (message: WorkerMessage) => void;
 	/** The processor time of this thread. A browser does not tell it. */
 	readonly readUsage?: ReadUsage;
@@ -75,12 +77,8 @@ export class SubmissionChecker {
 	}
 
 	async #evaluate({ submission, wantsHints, failedRoutines }: Job): Promise<Outcome> {
-		const { code, language, helpers } = submission;
-		let runtime: Runtime = { language: "js", helpers };
-		if (language === "py") {
-			const { python } = (this.#interpreter = await this.#startPython());
-			runtime = { language, python, folder: python.createFolder(helpers) };
-		}
+		const { code, language } = submission;
+		const loadText = await this.#prepareLanguage(submission);
 		const onCall = (call: CallInput | null): void => {
 			// Each case imports the file again. The variables of earlier cases must not count as its memory.
 			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
@@ -92,11 +90,18 @@ export class SubmissionChecker {
 			language,
 			load: async (text) => {
 				onCall(null);
-				return withFailing(failedRoutines, await loadCode(text, runtime));
+				return withFailing(failedRoutines, await loadSource({ code: text, language }, loadText));
 			},
 			observer: { onCall, onReturn: () => {} },
 			skips: wantsHints ? ["simulation"] : ["simulation", "repair"],
 		});
+	}
+
+	async #prepareLanguage({ language, helpers }: Submission): Promise<LoadText> {
+		if (language === "js") return (text) => this.#dependencies.loadJavaScript(text, helpers);
+		const { python } = (this.#interpreter = await this.#startPython());
+		const folder = python.createFolder(helpers);
+		return (text) => python.load(text, PYTHON_FILE, folder);
 	}
 
 	async #startPython(): Promise<Interpreter> {

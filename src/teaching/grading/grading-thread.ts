@@ -15,7 +15,10 @@ const { job, snapshot } = workerData as ThreadData;
 const post = parentPort!.postMessage.bind(parentPort);
 
 /** Python does not need the TypeScript compiler, which is most of this thread's code. */
-const compiler = job?.submission.language === "js" ? await import("../../daemon/respond/link.ts") : undefined;
+const javaScript =
+	job?.submission.language === "js"
+		? { ...(await import("../../daemon/respond/link.ts")), ...(await import("../exercise/load-javascript.ts")) }
+		: undefined;
 
 if (job === undefined) giveBack(await makeSnapshot());
 else {
@@ -26,7 +29,14 @@ else {
 	const interpreter = snapshot && (await startFromSnapshot(snapshot));
 	if (snapshot !== undefined) giveBack(snapshot);
 	const startInterpreter = async () => interpreter!;
-	await new SubmissionChecker({ startInterpreter, post, readUsage, findSyntaxErrorLine }).check(job);
+	const checker = new SubmissionChecker({
+		startInterpreter,
+		loadJavaScript: (code, helpers) => javaScript!.loadJavaScript(code, helpers),
+		post,
+		readUsage,
+		findSyntaxErrorLine,
+	});
+	await checker.check(job);
 }
 
 /** Moves the buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
@@ -37,7 +47,7 @@ function giveBack(python: PythonSnapshot): void {
 /** V8 names the line of a syntax error in a script, but not in a module. */
 function findSyntaxErrorLine(code: string): number | null {
 	try {
-		void new Script(`() => {${compiler!.toCommonJs(code, "file")}\n}`, { filename: "file" });
+		void new Script(`() => {${javaScript!.toCommonJs(code, "file")}\n}`, { filename: "file" });
 		return null;
 	} catch (error) {
 		return Number(/^file:(\d+)/.exec((error as Error).stack ?? "")?.[1]) || null;

@@ -1,5 +1,6 @@
 // Loads a visitor's code in a worker, and starts Python when it is first needed.
-import { createPython, loadCode } from "../../teaching/exercise/load-code.ts";
+import { loadCode } from "../../teaching/exercise/load-code.ts";
+import { createPython } from "../../teaching/exercise/load-source.ts";
 import type { LoadedFunction } from "../../teaching/exercise/loaded-function.ts";
 import type { Python } from "../../daemon/respond/python/python-respond.ts";
 import { InterpreterError, type PythonFiles } from "./python-files.ts";

@@ -1,4 +1,5 @@
 // What the exercise's worker (../exercise/worker.ts) does for the grading of files (sandbox.ts).
+import { loadJavaScript } from "../../teaching/exercise/load-javascript.ts";
 import { type Job, SubmissionChecker, type WorkerMessage } from "../../teaching/grading/grade-submission.ts";
 import type { PythonFiles } from "../exercise/python-files.ts";
 import { startPyodide, withSnapshot } from "../exercise/start-pyodide.ts";
@@ -25,7 +26,7 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 	if (await canFetch()) {
 		return post({ type: "broken", reason: "This browser does not keep submissions off the network" });
 	}
-	await new SubmissionChecker({ startInterpreter: () => startPyodide(python!), post }).check(job);
+	await new SubmissionChecker({ startInterpreter: () => startPyodide(python!), loadJavaScript, post }).check(job);
 }
 
 /** The policy forbids every URL. One in memory shows that it is in force, without any traffic. */

@@ -6,7 +6,8 @@ import { evaluate, type Outcome } from "../../../src/teaching/exercise/evaluate.
 import { type Feedback, feedbackOn } from "../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
-import { createPython, loadCode } from "../../../src/teaching/exercise/load-code.ts";
+import { loadCode } from "../../../src/teaching/exercise/load-code.ts";
+import { createPython } from "../../../src/teaching/exercise/load-source.ts";
 import type { LoadedFunction } from "../../../src/teaching/exercise/loaded-function.ts";
 import { isLong } from "../../helpers/long.ts";
 
