@@ -8,28 +8,18 @@
 // the final value (the residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
 import { checksumOfResult } from "../../engine/checksums.ts";
-import type {
-	Engine,
-	OverallProgress,
-	ResidueResult,
-	Stage,
-	TestKind,
-	TestOptions,
-	TestProgress,
-	TestResult,
-	TriedElsewhere,
-} from "../../engine/engine.ts";
+import type { Engine, TestKind, TestResult, TriedElsewhere } from "../../engine/engine.ts";
 import type { TestingState } from "../logging/observations.ts";
 import type { Input } from "../../search/core/events.ts";
-import { VERSION } from "../../platform/version.ts";
 import type { Verdict } from "../../protocol/base/events.ts";
 import { MAX_CHECK_SECONDS } from "../../protocol/limits.ts";
 import { isKnownMersenne, passesLucasLehmer, LARGEST_EXPONENT, MIN_ENGINE_EXPONENT } from "../../search/exponents.ts";
 import { FailurePause } from "../../search/failure-pause.ts";
-import type { Provenance } from "../../search/provenance.ts";
 import type { Proof } from "../../search/payloads.ts";
 import type { ResidueOutcome, TestOutcome } from "../../search/shared/events.ts";
 import type { ProofFiles } from "./proofs/proof-files.ts";
+import { type RunningTest, testingState, trackProgress } from "./running-test.ts";
+import { outcomeOf } from "./test-outcome.ts";
 import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 /**
@@ -39,16 +29,6 @@ import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 const CLAIM_TIMEOUT_MS = 300_000;
 /** A shorter test reports its progress within a second or so. */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
-
-interface RunningTest {
-	readonly exponent: number;
-	/**
-	 * The engine's latest reports: on the current stage (such as factoring or squaring), and on all
-	 * stages together.
-	 */
-	stageProgress?: TestProgress;
-	overallProgress?: OverallProgress;
-}
 
 interface SearchTest extends RunningTest {
 	readonly abort: AbortController;
@@ -330,65 +310,6 @@ export class EngineAdapter {
 			this.#claimTests.delete(test);
 		}
 	}
-}
-
-function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onOverall"> {
-	return {
-		onProgress: (progress) => (test.stageProgress = progress),
-		onOverall: (progress) => (test.overallProgress = progress),
-	};
-}
-
-function outcomeOf(result: TestResult, proof: Proof | undefined): TestOutcome {
-	if ("factor" in result) {
-		return { kind: "factor", factor: result.factor, ...(result.b1 !== undefined && { b1: result.b1 }) };
-	}
-	const { kind, res64, shift, isUnconfirmed } = result;
-	const published = proof && { proof, provenance: provenanceOf(result) };
-	return { kind, res64, shift, ...published, ...(isUnconfirmed && { isUnconfirmed }) };
-}
-
-function provenanceOf({ programLine, transformLength, errors, failedChecks = 0 }: ResidueResult): Provenance {
-	return programLine === undefined ? { version: VERSION, transformLength, errors, failedChecks } : { programLine };
-}
-
-/** Describes a running test for GET /state. Returns null before the engine's first report. */
-function testingState(
-	{ exponent, stageProgress, overallProgress }: RunningTest,
-	purpose: "search" | "claim",
-): TestingState | null {
-	if (stageProgress === undefined && overallProgress === undefined) return null;
-	// The search for small factors has only an overall report. Clients divide by `iterations`, so we
-	// give the number of squarings that will follow.
-	const { iteration, iterations, msPerIteration } = stageProgress ?? {
-		iteration: 0,
-		iterations: exponent,
-		msPerIteration: 0,
-	};
-	const eta =
-		stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
-	// A small exponent has only reports on its stage, which then stand for the whole test.
-	// "confirmation" is the second run that a prime needs.
-	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
-	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
-		stage,
-		done: iteration / iterations,
-		secondsToGo: eta,
-	};
-	return {
-		exponent,
-		purpose,
-		iteration,
-		iterations,
-		ms_per_iteration: msPerIteration,
-		eta: Number(eta.toFixed(1)),
-		stage: overall.stage,
-		step: overall.step ?? null,
-		stage_done: Number((overall.stageDone ?? overall.done).toFixed(6)),
-		done: Number(overall.done.toFixed(6)),
-		to_go: Number(overall.secondsToGo.toFixed(1)),
-		...(overallProgress?.program !== undefined && { program: overallProgress.program }),
-	};
 }
 
 /**

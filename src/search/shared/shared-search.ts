@@ -1,50 +1,36 @@
 // The search that many nodes share, as one state machine without I/O. search/core/core.ts feeds it inputs
-// and passes on its outputs; events.ts describes both. This class mainly routes each input to the
-// part concerned, and passes results between the parts:
-// - Scheduler reserves blocks of exponents by announcing leases, and RunningTests hands the tests
-//   to the engine.
-// - Journals publishes this node's results in a signed log, and replicates the logs of other keys.
-// - Evidence decides which results and keys to trust, and which results to check by testing them
-//   again. Proofs checks proof files instead where it can.
-// - Finders decides who is credited with a prime, and Termination when the node may exit.
-// - Agenda stores the work that a restart must continue, and StartUp restores what was stored.
-// - Mistakes retires the key of a node that has computed a wrong residue.
+// and passes on its outputs; events.ts describes both. This class routes each input to the
+// part concerned, and starts and stops the tests. parts.ts lists and creates the parts, and
+// result-handler.ts acts on new results. StartUp restores what was stored, and Termination decides
+// when the node may exit.
 import { SoloSearch, type SoloInput } from "../alone.ts";
-import { type Batch, recordsOf } from "../batch.ts";
+import { recordsOf } from "../batch.ts";
 import { nameToWire } from "../journal-summaries.ts";
-import type { JournalsOutput } from "../journals/dependencies.ts";
 import { MAX_UNTRUSTED_BYTES_PER_KEY } from "../journals/journal-table.ts";
-import { Journals } from "../journals/journals.ts";
-import { CONFIRMATIONS_FOR_TRUST, isLongTest, journalCapacity, MIN_SHARED_EXPONENT } from "../limits.ts";
+import type { Journals } from "../journals/journals.ts";
+import { CONFIRMATIONS_FOR_TRUST, isLongTest, MIN_SHARED_EXPONENT } from "../limits.ts";
 import { statusToWire } from "../member-status.ts";
-import { isNotice } from "../notices.ts";
 import { proofToWire, type SharedPayload } from "../payloads.ts";
-import { claimsPrime, type ListedFactor, packFactors } from "../record.ts";
-import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
-import { Agenda } from "./agenda.ts";
-import type { Consequences } from "./checks/consequences.ts";
+import type { Agenda } from "./agenda.ts";
 import {
 	type Ask,
-	event,
-	type Journal,
 	type Partner,
 	type RestoredSearch,
 	type SharedInput,
 	type SharedOutput,
 	type SharedSearchDependencies,
 	type SharedSearchOptions,
-	type TestOutcome,
 } from "./events.ts";
-import { Evidence } from "./checks/evidence.ts";
-import { Finders } from "./credit/finders.ts";
-import { Mistakes } from "./checks/mistakes.ts";
+import type { Evidence } from "./checks/evidence.ts";
+import type { Finders } from "./credit/finders.ts";
+import type { Mistakes } from "./checks/mistakes.ts";
 import { nextTest } from "./work/next-test.ts";
-import type { PartDependencies } from "./part-dependencies.ts";
-import { ProofRelay } from "./proofs/proof-relay.ts";
-import { Proofs } from "./proofs/proofs.ts";
-import { RunningTests } from "./work/running-tests.ts";
-import { Scheduler } from "./work/scheduler.ts";
-import { republish } from "./republish.ts";
+import type { ProofRelay } from "./proofs/proof-relay.ts";
+import type { Proofs } from "./proofs/proofs.ts";
+import type { RunningTests } from "./work/running-tests.ts";
+import type { Scheduler } from "./work/scheduler.ts";
+import { createParts } from "./parts.ts";
+import { ResultHandler } from "./result-handler.ts";
 import { StartUp } from "./start-up.ts";
 import { Termination } from "./termination.ts";
 import { OWN } from "./checks/trust.ts";
@@ -70,9 +56,8 @@ export class SharedSearch {
 	readonly finders: Finders;
 	readonly proofs: Proofs;
 	readonly #relay: ProofRelay;
-	/** The part that downloads proof files: a node without workers checks only those of primes. */
 	readonly #proofTaker: Proofs | ProofRelay;
-	readonly #republish: (batches: readonly Batch[]) => void;
+	readonly #results: ResultHandler;
 	readonly mistakes: Mistakes;
 	readonly #agenda: Agenda;
 	readonly #secondsPerTest: (exponent: number) => number;
@@ -117,61 +102,31 @@ export class SharedSearch {
 		this.options = options;
 		this.#secondsPerTest = dependencies.secondsPerTest;
 		this.#clockLagMs = dependencies.clockLagMs ?? (() => 0);
-		const unixMs = this.#unixMs;
-		this.journals = new Journals(options.key, {
-			...dependencies,
-			unixMs,
-			capacity: journalCapacity(options),
-			ask: this.#ask,
-			emit: (output) => this.#onJournalsOutput(output),
-			isConfirmed: ({ number }) => this.evidence.trust.confirmed(number) > 0,
-		});
-		const common: PartDependencies = {
-			...dependencies,
-			options,
-			unixMs,
-			ask: this.#ask,
-			emit: this.#emit,
-			journals: this.journals,
-			hasBeenOnline: (now, forMs) => now >= this.#onlineSince + forMs,
-			activeKeys: () => this.scheduler.leases.active,
-			activeTrustedCount: () => this.scheduler.activeTrustedCount,
-		};
-		this.evidence = new Evidence({
-			...common,
-			isRetired: (key) => this.mistakes.isRetired(key),
-			isReservedByOthers: (now, exponent) => this.scheduler.reservations.rivalsOf(now, exponent).length > 0,
-		});
-		this.tests = new RunningTests(common);
-		this.scheduler = new Scheduler({
-			...common,
-			evidence: this.evidence,
-			tests: this.tests,
-			hasProof: (exponent) => this.proofs.isOffered(exponent),
-		});
-		this.finders = new Finders({
-			residueCount: (key) => this.evidence.knowledge.table.residueCountOf(key),
-			...common,
-			trust: this.evidence.trust,
-			leases: this.scheduler.leases,
-			isTestedHere: (exponent) => this.evidence.isTestedHere(exponent),
-		});
 		const isOutOfWork = (): boolean =>
 			to !== null && this.isSearching && this.takesNewTests && this.tests.size === 0 && this.scheduler.own.isEmpty;
-		this.proofs = new Proofs({ ...common, evidence: this.evidence, isOutOfWork });
-		this.#relay = new ProofRelay({ ...common, evidence: this.evidence });
-		this.#proofTaker = options.workers > 0 ? this.proofs : this.#relay;
-		this.#republish = (batches) =>
-			republish(this.#now, batches, {
-				...common,
-				evidence: this.evidence,
-				hasRoomForListedFactors: () => this.hasRoomForListedFactors,
-				apply: (now, consequences) => this.#apply(now, consequences),
-			});
-		this.mistakes = new Mistakes({ ...common, evidence: this.evidence });
-		const { evidence, finders, mistakes, proofs } = this;
-		const { begun, reservations } = this.scheduler;
-		this.#agenda = new Agenda({ ...common, begun, evidence, finders, mistakes, proofs, reservations });
+		const parts = createParts(options, dependencies, {
+			ask: this.#ask,
+			emit: this.#emit,
+			unixMs: this.#unixMs,
+			hasBeenOnline: (now, forMs) => now >= this.#onlineSince + forMs,
+			isOutOfWork,
+			onJournalsOutput: (output) => this.#results.onJournalsOutput(this.#now, output),
+		});
+		this.journals = parts.journals;
+		this.evidence = parts.evidence;
+		this.tests = parts.tests;
+		this.scheduler = parts.scheduler;
+		this.finders = parts.finders;
+		this.proofs = parts.proofs;
+		this.mistakes = parts.mistakes;
+		this.#relay = parts.relay;
+		this.#proofTaker = parts.proofTaker;
+		this.#agenda = parts.agenda;
+		this.#results = new ResultHandler(parts, {
+			isLoaded: () => this.#isLoaded,
+			hasRoomForListedFactors: () => this.hasRoomForListedFactors,
+			stopTests: (now) => this.#stopTests(now),
+		});
 		const smallRange = { from: Math.max(3, from), to: Math.min(MIN_SHARED_EXPONENT - 1, to ?? MIN_SHARED_EXPONENT) };
 		this.#smallDoneUpTo = smallRange.from - 1;
 		this.small = new SoloSearch({ ...smallRange, testsAtOnce }, (exponent, isPrime) => {
@@ -180,14 +135,9 @@ export class SharedSearch {
 			this.evidence.checks.doubleChecks.update();
 		});
 		this.#termination = new Termination({
-			...common,
-			evidence,
-			proofs,
-			proofTaker: this.#proofTaker,
+			...parts,
 			hasOpenQuestions: () => this.#callbacks.size > 0,
-			scheduler: this.scheduler,
 			small: this.small,
-			tests: this.tests,
 			isLeaving: () => this.isLeaving,
 			isOutOfWork,
 			isStopped: () => this.#mode === "stopped",
@@ -335,7 +285,7 @@ export class SharedSearch {
 				return this.#agenda.store(now, { isUrgent: true });
 			case "tested":
 				if (input.exponent < MIN_SHARED_EXPONENT) return this.#feedSmallSearch(input);
-				return this.#onTested(now, input.exponent, input.outcome);
+				return this.#results.onTested(now, input.exponent, input.outcome);
 			case "test-failed":
 				this.#feedSmallSearch(input);
 				if (tests.has(input.exponent)) scheduler.begun.onFailed(now, input.exponent);
@@ -348,9 +298,9 @@ export class SharedSearch {
 			case "claim-test-started":
 				return tests.onClaimTestStarted(input.exponent);
 			case "claim-tested":
-				return this.#onClaimTested(now, input.exponent, input.outcome);
+				return this.#results.onClaimTested(now, input.exponent, input.outcome);
 			case "factors-listed":
-				return this.#publishListedFactors(now, input.factors);
+				return this.#results.publishListedFactors(now, input.factors);
 			case "named":
 				return journals.writer.add(now, nameToWire(input.name));
 			case "status-changed":
@@ -367,7 +317,7 @@ export class SharedSearch {
 				return this.#onMessage(now, input.from, input.message);
 			case "proof-checked": {
 				const consequences = this.#proofTaker.onChecked(now, input.exponent, input.verdict);
-				return consequences && this.#apply(now, consequences);
+				return consequences && this.#results.apply(now, consequences);
 			}
 			case "download-proof": {
 				const journal = journals.table.find(input.key);
@@ -451,9 +401,9 @@ export class SharedSearch {
 		this.#startUp = null;
 		this.#isLoaded = true;
 		this.#nextTickAt = now;
-		this.#apply(now, startUp.results.finish(now, recordsOf({ records: startUp.restored.unwritten })));
+		this.#results.apply(now, startUp.results.finish(now, recordsOf({ records: startUp.restored.unwritten })));
 		startUp.finish(now);
-		if (startUp.results.ownMistake !== null) this.#onMistake(now, startUp.results.ownMistake);
+		if (startUp.results.ownMistake !== null) this.#results.onMistake(now, startUp.results.ownMistake);
 	}
 
 	// Tests
@@ -504,161 +454,5 @@ export class SharedSearch {
 			if (output.type === "found") this.#mode = "paused";
 			if (output.type !== "search-ended" && output.type !== "event") this.#emit(output);
 		}
-	}
-
-	// Results
-
-	#onTested(now: number, exponent: number, outcome: TestOutcome): void {
-		const reason = this.tests.onEnded(exponent, { hasResult: true });
-		if (reason === undefined) return;
-		this.scheduler.begun.onTested(exponent);
-		if (reason === "confirmation") return this.#onSecondRun(now, exponent, outcome);
-		if (reason === "own-block") this.scheduler.own.yieldedBlock = undefined;
-		this.scheduler.own.onResolved(now, exponent);
-		const consequences = this.evidence.onTested(now, { ...outcome, exponent }, reason);
-		this.scheduler.reservations.deleteIfEnded(now, OWN, exponent);
-		this.#apply(now, consequences);
-		if (outcome.kind === "factor" || this.mistakes.isFound) return;
-		if (outcome.proof !== undefined && consequences.newResults > 0) {
-			this.proofs.own.add(now, { ...outcome.proof, exponent });
-		}
-		if (outcome.isUnconfirmed !== true) return;
-		this.#emit(event("prime-proved", { exponent }));
-		this.journals.writer.write(now);
-		this.scheduler.begun.restore([{ exponent, reason: "confirmation", kind: outcome.kind, done: 0 }]);
-		this.#agenda.store(now, { isUrgent: true });
-	}
-
-	/** The second run of a prime that this node has published with its proof. */
-	#onSecondRun(now: number, exponent: number, outcome: TestOutcome): void {
-		const result = { ...outcome, exponent };
-		this.#apply(now, this.evidence.onTested(now, result, "confirmation"));
-		if (claimsPrime(result)) this.#emit(event("second-run-agrees", { exponent }));
-		else this.#onMistake(now, exponent);
-	}
-
-	/**
-	 * The protocol has tested a prime that a peer announced. If it can, the search uses that result
-	 * like one of its own checks of a claimed prime.
-	 */
-	#onClaimTested(now: number, exponent: number, outcome: TestOutcome | null): void {
-		const isUsed = outcome !== null && this.#isLoaded && this.options.workers > 0 && exponent >= MIN_SHARED_EXPONENT;
-		this.tests.onClaimTestEnded(exponent, isUsed);
-		if (!isUsed) return;
-		// The engine may have taken an equal result from the last save of the earlier test.
-		const result = { ...outcome, exponent };
-		if (!this.evidence.isTestedHere(exponent) || this.evidence.isContradictedHere(result)) {
-			this.#apply(now, this.evidence.onTested(now, result, "claim"));
-		}
-	}
-
-	/** Publishes those factors from an imported list whose exponents would otherwise need a test. */
-	#publishListedFactors(now: number, factors: readonly ListedFactor[]): void {
-		const useful = factors.filter(
-			({ exponent, factor }) => factor.length <= MAX_FACTOR_DIGITS && !this.evidence.isResolved(exponent),
-		);
-		this.#addListedFactors(now, useful);
-		this.journals.writer.flush(now);
-	}
-
-	#addListedFactors(now: number, factors: readonly ListedFactor[]): void {
-		const records = factors.map(
-			({ exponent, factor }) => ({ kind: "factor", exponent, factor, isListed: true }) as const,
-		);
-		this.#apply(now, this.evidence.addOwnResults(now, records));
-		for (const list of packFactors(factors)) this.journals.writer.add(now, list);
-	}
-
-	/** Adjusts this node's own work to new results, and reports primes. */
-	#apply(now: number, consequences: Consequences): void {
-		const { resolved, postponed, trusted, rejected, primes, isEvidence, ownMistake } = consequences;
-		const { finders, journals, scheduler, tests } = this;
-		for (const exponent of postponed) if (!tests.has(exponent)) scheduler.own.removeExponent(exponent);
-		for (const key of trusted) this.#emit(event("key-known", { key: journals.table.get(key).key }));
-		for (const key of rejected) scheduler.leases.forget(key);
-		if (rejected.length > 0) this.proofs.onKeysRejected(now, rejected);
-		for (const exponent of resolved) {
-			if (scheduler.begun.mustFinish(exponent)) continue;
-			scheduler.own.onResolved(now, exponent);
-			tests.cancel(exponent, "settled");
-		}
-		scheduler.begun.cancelNeedlessChecks();
-		if (this.#isLoaded) this.evidence.checks.doubleChecks.update();
-		if (ownMistake !== null) {
-			// The next key tests these primes again.
-			for (const { exponent } of primes) this.evidence.checks.add(exponent, "prime");
-			return this.#onMistake(now, ownMistake);
-		}
-		for (const { exponent, isFound, claimant, isRestored = false } of primes) {
-			const statement = isRestored ? null : finders.onPrimeProved(exponent, isFound);
-			if (statement !== null) journals.writer.add(now, statement);
-			this.#emit(isFound ? { type: "found", exponent } : { type: "confirmed", exponent, claimant });
-		}
-		if (isEvidence) journals.writer.write(now);
-	}
-
-	#onMistake(now: number, exponent: number): void {
-		if (this.mistakes.isFound) return;
-		this.mistakes.onFound(now, exponent);
-		this.#stopTests(now);
-	}
-
-	#onJournalsOutput(output: JournalsOutput): void {
-		if (output.type === "batch") this.#onBatch(this.#now, output.journal, output.batch, output.link);
-		else if (output.type === "forked") this.#apply(this.#now, this.evidence.onFork(this.#now, output.journal));
-		else if (output.type === "former-batches") this.#republish(output.batches);
-		else if (output.type === "deleted") this.#onJournalsDeleted(output.journals);
-		else this.#emit(output);
-	}
-
-	#onBatch(now: number, journal: Journal, batch: Batch, link: number): void {
-		const { evidence, finders, options, scheduler } = this;
-		const needsNoCheck = options.workers === 0 || this.journals.formerKeys.includes(journal.key);
-		if (needsNoCheck && evidence.trust.isUntrusted(journal.number)) evidence.review.trustUnchecked([journal.number]);
-		const consequences = evidence.addBatch(now, journal, batch);
-		scheduler.leases.onResults(now, journal.number, consequences.newResults);
-		if (journal.trust !== "rejected") this.#adoptFactors(now, batch);
-		this.#apply(now, consequences);
-		finders.onBatch(now, journal, batch);
-		const notices = batch.records.filter(isNotice).map((record) => ({ key: journal.number, time: batch.time, record }));
-		for (const [exponent] of batch.records) scheduler.reservations.deleteIfEnded(now, journal.number, exponent);
-		for (const notice of notices) {
-			scheduler.reservations.onNotice(now, notice);
-			this.#proofTaker.onNotice(now, notice);
-		}
-		if (notices.length > 0) scheduler.begun.update(now);
-		// The batch is stored now, and a restart would not draw the checks from it again.
-		this.#agenda.store(now, { isUrgent: false });
-		if (evidence.trust.isTrusted(journal.number)) {
-			this.#emit({ type: "link-quality", link, quality: { kind: "useful" } });
-		}
-	}
-
-	/**
-	 * Publishes the verified factors that end tests of this node as its own too. Otherwise new keys
-	 * could end a test again and again, since a factor stops counting when its key is rejected.
-	 */
-	#adoptFactors(now: number, batch: Batch): void {
-		for (const record of recordsOf(batch)) {
-			const { exponent } = record;
-			if (record.kind !== "factor" || !this.scheduler.begun.has(exponent) || this.evidence.isTestedHere(exponent)) {
-				continue;
-			}
-			// A shorter test ends before anybody can interfere.
-			if (this.#secondsPerTest(exponent) >= 1) this.#addListedFactors(now, [record]);
-		}
-	}
-
-	#onJournalsDeleted(journals: readonly Journal[]): void {
-		const numbers = journals.map(({ number }) => number);
-		const consequences = this.evidence.review.forget(this.#now, numbers);
-		this.proofs.forget(journals);
-		for (const number of numbers) {
-			this.scheduler.leases.forget(number);
-			this.scheduler.gossip.forget(number);
-			this.scheduler.reservations.forget(number);
-			this.finders.forget(number);
-		}
-		this.#apply(this.#now, consequences);
 	}
 }

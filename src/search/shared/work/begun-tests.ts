@@ -2,27 +2,15 @@
 // and are continued before anything new is started, whatever has become of the lease. A long
 // test ends only by its own result, a factor, or a proof that this node has checked.
 //
-// For a long test the node writes a reservation into its journal (reservations.ts), and repeats it
-// as the test advances. If two keys have reserved one exponent, the one that has done less gives
-// way. Both compare the same two records, so they reach the same decision. A record may be days
-// old, so a node that is further than the other's record first publishes its progress. It does so
-// again only if its lead is too large to be due to the age of that record: otherwise two nodes that
-// work in shifts would overtake each other forever.
+// A long test is reserved, and gives way if another key has done more of it (own-reservations.ts).
 import { dropOldest } from "../../../common/drop-oldest.ts";
-import { blockOf, weight } from "../../blocks.ts";
-import {
-	DAY_MS,
-	isLongTest,
-	LEASE_PROPAGATION_MS,
-	MAX_CHECK_FRONTIER_RATIO,
-	MIN_SHARED_EXPONENT,
-} from "../../limits.ts";
-import { reservationToWire } from "../../notices.ts";
+import { DAY_MS, isLongTest, MAX_CHECK_FRONTIER_RATIO, MIN_SHARED_EXPONENT } from "../../limits.ts";
 import { event, type SavedTest } from "../events.ts";
 import type { Evidence } from "../checks/evidence.ts";
 import type { OwnBlocks } from "./own-blocks.ts";
+import { OwnReservations, type Progress, REPEAT } from "./own-reservations.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
-import { MAX_RESERVATIONS_PER_KEY, type Reservation, type Reservations } from "./reservations.ts";
+import type { Reservation, Reservations } from "./reservations.ts";
 import type { RunningTests } from "./running-tests.ts";
 import type { BegunTest, Test } from "../stored-agenda.ts";
 import { OWN } from "../checks/trust.ts";
@@ -59,11 +47,6 @@ const MAX_FAILED_STARTS = 1_024;
  */
 export const MIN_COUNTED_WORK_SECONDS = 30;
 /**
- * A reservation is repeated when the progress has doubled or grown by `step`, within these
- * intervals. Prime95 too reports at least weekly.
- */
-const REPEAT = { step: 1 / 20, minMs: 3_600_000, maxMs: 7 * DAY_MS };
-/**
  * Anybody can claim to be further. So between two results a node stops giving way once it has left
  * this share of a test to others, and it never leaves a test that is this far.
  */
@@ -75,6 +58,7 @@ export const MAX_LEFT_TESTS = 4;
 
 export class BegunTests {
 	readonly #dependencies: Dependencies;
+	readonly #published: OwnReservations;
 	readonly #entries = new Map<number, Entry>();
 	/** The exponents whose tests have failed with no work in them, and since when. */
 	readonly #failedStarts = new Map<number, { readonly since: number; readonly retryAt: number }>();
@@ -85,6 +69,7 @@ export class BegunTests {
 
 	constructor(dependencies: Dependencies) {
 		this.#dependencies = dependencies;
+		this.#published = new OwnReservations(dependencies);
 	}
 
 	restore(tests: readonly BegunTest[]): void {
@@ -317,8 +302,8 @@ export class BegunTests {
 			if (entry.isLeft === true && this.#isFree(now, entry)) entry.isLeft = undefined;
 			if (entry.isLeft === true || !reservations.isReservable(OWN, exponent)) continue;
 			if (entry.reason === "own-block" && this.#isOutdone(now, entry)) this.#giveWay(now, entry);
-			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#isReservationDue(now, entry)) {
-				this.#reserve(now, entry);
+			else if (isLongTest(exponent, secondsPerTest(exponent)) && this.#published.isDue(now, this.#progressOf(entry))) {
+				this.#published.reserve(now, this.#progressOf(entry));
 			}
 		}
 		// While the journal is fetched back, the result of a test may be in its next batch.
@@ -326,7 +311,7 @@ export class BegunTests {
 			const entry = this.#entries.get(exponent);
 			// Other nodes need not trust the key whose result has ended the test.
 			if ((entry === undefined || entry.isLeft === true) && !evidence.isTestedHere(exponent)) {
-				this.#write(now, exponent, null);
+				this.#published.release(now, exponent);
 			}
 		}
 		if (journals.writer.pendingCount > pendingBefore) journals.writer.write(now);
@@ -422,43 +407,25 @@ export class BegunTests {
 		return done * this.#dependencies.secondsPerTest(exponent) < MIN_COUNTED_WORK_SECONDS ? 0 : done;
 	}
 
-	#isReservationDue(now: number, entry: Entry): boolean {
-		const { reservations, unixMs } = this.#dependencies;
-		const written = reservations.of(OWN, entry.exponent);
-		// The progress falls if a save is lost.
-		if (written === undefined || entry.done < written.done / 2) return true;
-		// The clock may have been set back.
-		const age = Math.abs(unixMs(now) - written.writtenAt);
-		const hasAdvanced = this.#countedShare(entry) > written.done + Math.min(written.done, REPEAT.step);
-		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);
-	}
-
 	/**
 	 * Whether this node has to give way. Publishes its progress first, if that could change the
 	 * outcome.
 	 */
 	#isOutdone(now: number, entry: Entry): boolean {
-		const { journals, reservations, unixMs } = this.#dependencies;
-		const { exponent } = entry;
-		const { ignoresUntil = Number.NEGATIVE_INFINITY } = entry;
-		const rivals = reservations.rivalsOf(now, exponent).filter(({ writtenAt }) => writtenAt > ignoresUntil);
-		const [share, written] = [this.#countedShare(entry), reservations.of(OWN, exponent)?.done ?? 0];
-		const needsAnswer = ({ done }: Reservation): boolean =>
-			entry.hasAnswered === true ? written <= done && share > done + REPEAT.step : share > done;
-		if (rivals.some(needsAnswer)) {
+		const progress = this.#progressOf(entry);
+		const { exponent, ignoresUntil = Number.NEGATIVE_INFINITY } = entry;
+		const allRivals = this.#dependencies.reservations.rivalsOf(now, exponent);
+		const rivals = allRivals.filter(({ writtenAt }) => writtenAt > ignoresUntil);
+		if (this.#published.needsAnswer(progress, rivals, entry.hasAnswered === true)) {
 			entry.hasAnswered = true;
-			this.#reserve(now, entry);
+			this.#published.reserve(now, progress);
 		}
 		if (Math.max(this.lostShare, entry.done) >= MAX_LOST_SHARE || this.#hasWaitedEnough(now, entry)) return false;
-		const own = reservations.of(OWN, exponent) ?? { done: this.#countedShare(entry), since: unixMs(now) };
-		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, blockOf(exponent).start);
-		// Leases that have crossed are decided by the weight (conflicts.ts), and the same key must win
-		// here.
-		const leadMs = (since: number): number =>
-			Math.abs(own.since - since) > LEASE_PROPAGATION_MS ? own.since - since : 0;
-		const isAhead = ({ key, done, since }: Reservation): boolean =>
-			(done - own.done || leadMs(since) || weightOf(key) - weightOf(OWN)) > 0;
-		return rivals.some(isAhead);
+		return this.#published.isAnyAhead(now, progress, rivals);
+	}
+
+	#progressOf(entry: Entry): Progress {
+		return { exponent: entry.exponent, done: entry.done, counted: this.#countedShare(entry) };
 	}
 
 	#giveWay(now: number, entry: Entry): void {
@@ -467,23 +434,5 @@ export class BegunTests {
 		this.lostShare += Math.max(entry.done, MIN_LOST_SHARE);
 		if (this.#countedShare(entry) === 0) this.#entries.delete(entry.exponent);
 		else Object.assign(entry, { isLeft: true, isRunning: false, hasAnswered: undefined });
-	}
-
-	/**
-	 * Tests beyond the limit stay unreserved, because each would displace another one's reservation.
-	 */
-	#reserve(now: number, entry: Entry): void {
-		const { reservations } = this.#dependencies;
-		if (reservations.of(OWN, entry.exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY) {
-			return;
-		}
-		this.#write(now, entry.exponent, this.#countedShare(entry));
-	}
-
-	#write(now: number, exponent: number, done: number | null): void {
-		const { journals, reservations, unixMs } = this.#dependencies;
-		const record = reservationToWire(exponent, done);
-		journals.writer.add(now, record);
-		reservations.onNotice(now, { key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
 	}
 }

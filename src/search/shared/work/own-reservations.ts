@@ -1,0 +1,91 @@
+// The reservations that this node publishes for its long tests (begun-tests.ts), and the rule for
+// two keys that have reserved the same exponent.
+//
+// The node writes a reservation into its journal, and repeats it as the test advances. Of two keys,
+// the one that has done less gives way. Both compare the same two records, so they reach the same
+// decision. A record may be days old, so a node that is further than the other's record first
+// publishes its progress. It does so again only if its lead is too large to be due to the age of that
+// record: otherwise two nodes that work in shifts would overtake each other forever.
+import { blockOf, weight } from "../../blocks.ts";
+import { DAY_MS, LEASE_PROPAGATION_MS } from "../../limits.ts";
+import { reservationToWire } from "../../notices.ts";
+import type { PartDependencies } from "../part-dependencies.ts";
+import { MAX_RESERVATIONS_PER_KEY, type Reservation, type Reservations } from "./reservations.ts";
+import { OWN } from "../checks/trust.ts";
+
+/**
+ * A reservation is repeated when the progress has doubled or grown by `step`, within these
+ * intervals. Prime95 too reports at least weekly.
+ */
+export const REPEAT = { step: 1 / 20, minMs: 3_600_000, maxMs: 7 * DAY_MS };
+
+/** How far a test is, from 0 to 1. */
+export interface Progress {
+	readonly exponent: number;
+	readonly done: number;
+	/** The same, or 0 if the test has only just begun. */
+	readonly counted: number;
+}
+
+type Dependencies = Pick<PartDependencies, "journals" | "unixMs"> & { readonly reservations: Reservations };
+
+export class OwnReservations {
+	readonly #dependencies: Dependencies;
+
+	constructor(dependencies: Dependencies) {
+		this.#dependencies = dependencies;
+	}
+
+	isDue(now: number, { exponent, done, counted }: Progress): boolean {
+		const { reservations, unixMs } = this.#dependencies;
+		const written = reservations.of(OWN, exponent);
+		// The progress falls if a save is lost.
+		if (written === undefined || done < written.done / 2) return true;
+		// The clock may have been set back.
+		const age = Math.abs(unixMs(now) - written.writtenAt);
+		const hasAdvanced = counted > written.done + Math.min(written.done, REPEAT.step);
+		return age >= (hasAdvanced ? REPEAT.minMs : REPEAT.maxMs);
+	}
+
+	/** Whether publishing this node's progress could change who continues. */
+	needsAnswer({ exponent, counted }: Progress, rivals: readonly Reservation[], hasAnswered: boolean): boolean {
+		const written = this.#dependencies.reservations.of(OWN, exponent)?.done ?? 0;
+		return rivals.some(({ done }) => (hasAnswered ? written <= done && counted > done + REPEAT.step : counted > done));
+	}
+
+	/** The further test wins, then the earlier reservation, and then the key with the higher weight. */
+	isAnyAhead(now: number, { exponent, counted }: Progress, rivals: readonly Reservation[]): boolean {
+		const { journals, reservations, unixMs } = this.#dependencies;
+		const own = reservations.of(OWN, exponent) ?? { done: counted, since: unixMs(now) };
+		const weightOf = (key: number): number => weight(journals.table.get(key).keyHash, blockOf(exponent).start);
+		// Leases that have crossed are decided by the weight (conflicts.ts), and the same key must win
+		// here.
+		const leadMs = (since: number): number =>
+			Math.abs(own.since - since) > LEASE_PROPAGATION_MS ? own.since - since : 0;
+		return rivals.some(
+			({ key, done, since }) => (done - own.done || leadMs(since) || weightOf(key) - weightOf(OWN)) > 0,
+		);
+	}
+
+	/**
+	 * Tests beyond the limit stay unreserved, because each would displace another one's reservation.
+	 */
+	reserve(now: number, { exponent, counted }: Progress): void {
+		const { reservations } = this.#dependencies;
+		if (reservations.of(OWN, exponent) === undefined && reservations.own.length >= MAX_RESERVATIONS_PER_KEY) {
+			return;
+		}
+		this.#write(now, exponent, counted);
+	}
+
+	release(now: number, exponent: number): void {
+		this.#write(now, exponent, null);
+	}
+
+	#write(now: number, exponent: number, done: number | null): void {
+		const { journals, reservations, unixMs } = this.#dependencies;
+		const record = reservationToWire(exponent, done);
+		journals.writer.add(now, record);
+		reservations.onNotice(now, { key: OWN, time: Math.floor(unixMs(now) / 1_000), record });
+	}
+}
