@@ -53,7 +53,8 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 			const { studentCount: students, notes } = found;
 			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
 		} else process.stdout.write(`${(isDetailed ? detailsOf(rows[0]!, paint) : tableOf(rows, paint)).join("\n")}\n`);
-		if (feedback !== undefined) writeFeedback(feedback, rows);
+		// A folder with the texts of only some students could be handed back by mistake.
+		if (feedback !== undefined && !signal.aborted) writeFeedback(feedback, rows);
 		process.exitCode = passed ? 0 : 1;
 		if (!signal.aborted) return;
 		process.stderr.write('Stopped. The rows of the remaining students say "Not graded".\n');

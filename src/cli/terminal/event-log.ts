@@ -34,7 +34,7 @@ const LOCAL_ADDRESS = /^(127\.0\.0\.1|localhost):/;
 /** The view of an assignment shows errors below the advice, and a reset follows each new version. */
 const SHOWN_WITH_ADVICE = ["respond-failed", "respond-reloaded"] as const;
 /** What a reset means in an assignment. */
-const STARTED_AFRESH = "started afresh with the latest version of your file";
+const STARTED_AFRESH = "started afresh with your file";
 
 export class EventLog {
 	/** Oldest first. */

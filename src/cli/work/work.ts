@@ -228,10 +228,10 @@ async function work(
 		// A killed process leaves its lines hidden.
 		await folder.setAside(new Set());
 		onState("running");
+		const warning = warningAboutPreference(config.workpref ?? (client && storedPreference(dir)) ?? "");
+		if (warning !== undefined) log(`warning: ${warning}`);
 		if (client === undefined) return await workers.run();
 		if (giveBackExponent !== null) return await giveBack(giveBackExponent, folder, client);
-		const warning = warningAboutPreference(config.workpref ?? storedPreference(dir) ?? "");
-		if (warning !== undefined) log(`warning: ${warning}`);
 		await client.begin();
 		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {

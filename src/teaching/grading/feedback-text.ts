@@ -28,17 +28,22 @@ export function feedbackText(row: Row): string {
 	return `${paragraphs.map((lines) => lines.map(sanitize).join("\n")).join("\n\n")}\n`;
 }
 
-/** The texts by the names of their files, which are valid and distinct on every system. */
+/**
+ * The texts by the names of their files, which are valid and distinct on every system. Those of
+ * students with the same name end with the path of their submission, which tells them apart.
+ */
 export function feedbackFiles(rows: readonly Row[]): Map<string, string> {
 	const files = new Map<string, string>();
 	const taken = new Set<string>();
+	const byStudent = Map.groupBy(rows, ({ student }) => student.toLowerCase());
 	for (const row of rows) {
 		const allowed = sanitize(row.student.normalize().toWellFormed()).replaceAll(/[<>:"/\\|?*]|^\./g, "_");
 		const start = Array.from(allowed).slice(0, MAX_NAME_CHARACTERS).join("");
 		let name = `${start}-feedback.txt`;
 		for (let count = 2; taken.has(name.toLowerCase()); count++) name = `${start}-${count}-feedback.txt`;
 		taken.add(name.toLowerCase());
-		files.set(name, feedbackText(row));
+		const hasNamesake = byStudent.get(row.student.toLowerCase())!.length > 1;
+		files.set(name, feedbackText(row) + (hasNamesake ? `\nSubmission: ${sanitize(row.file)}\n` : ""));
 	}
 	return files;
 }

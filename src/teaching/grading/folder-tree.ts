@@ -82,7 +82,7 @@ export async function explainMissingWork(entries: readonly Entry[], read: ReadFi
 	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
 	const sentences = ["The folder has no .py, .ts or .js file with a function respond."];
 	if (entries.some(hasClone)) sentences.push("The files that came with the repository do not count.");
-	if (unread !== undefined) sentences.push(`${unread.name} was not read: ${unread.problem}.`);
+	if (unread !== undefined) sentences.unshift(`${unread.name} was not read: ${unread.problem}.`);
 	return { file: entry.path, reason: sentences.join(" ") };
 }
 

@@ -15,7 +15,25 @@ import { type Entry, explainMissingWork, isSolution, isSource, leavesOf } from "
 import { MAX_SOLUTIONS } from "./limits.ts";
 import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
-export type OwnFile = ReturnType<typeof filesOf>[number];
+/** A file of a student. A platform has often renamed it, and added the numbers below to its name. */
+export interface OwnFile extends Entry {
+	/** Its path within the student's work, as it was before the upload. */
+	readonly name: string;
+	/** That path in lower case, without the mark of a copy such as " (2)". */
+	readonly plain: string;
+	/** What the names of all versions of a file have in common: "respond" for respond_v2.py. */
+	readonly series: string;
+	/** The number in such a name, or 0. */
+	readonly version: number;
+	/** Whom the platform names as its owner. */
+	readonly student: string | undefined;
+	/** Higher for a later attempt. 0 unless the platform dates attempts, as Blackboard does. */
+	readonly attempt: number;
+	/** Higher for a later upload. 0 unless the platform numbers uploads, as Canvas does. */
+	readonly upload: number;
+	/** Whether the same attempt has a later version of this file. */
+	readonly isSuperseded: boolean | undefined;
+}
 
 export interface Student {
 	readonly name: string;
@@ -60,7 +78,7 @@ const LIKELIEST_FIRST: Ranking = [
 ];
 
 /** A file's `name` becomes its path within the student's work, without what a platform has added. */
-export function filesOf(entries: readonly Entry[], platforms: readonly Platform[], folderName = "") {
+export function filesOf(entries: readonly Entry[], platforms: readonly Platform[], folderName = ""): OwnFile[] {
 	const files = entries.flatMap((entry) => {
 		const ownName = entry.children === null ? entry.name : folderName;
 		const { original = ownName, student, attempt = 0, upload = 0 } = parsePlatformName(entry.name, platforms) ?? {};

@@ -133,7 +133,7 @@ test("each student gets a text, and earlier texts are not overwritten", async ()
 	const read = (name: string): string => readFileSync(join(texts, `${name}-feedback.txt`), "utf8");
 	expect(readdirSync(texts)).toHaveLength(3);
 	expect(read("Ann")).toMatch(/^Feedback for Ann\nFile: Ann\.js\n[^]*\u2713 5\.[^]*\u2717 6\.[^]*Hint/);
-	expect(read("ann-2")).toContain("Result: finished");
+	expect(read("ann-2")).toMatch(/Result: finished[^]*\nSubmission: .*ann/);
 	expect(read("Bob")).toMatch(/not graded\n\n.*damaged/);
 	expect(await judge("--feedback", texts, folder)).toMatchObject({
 		code: 2,
