@@ -3,6 +3,9 @@ import { expect, test } from "vitest";
 import type { WireRecord } from "../../../src/search/record.ts";
 import { JournalsUnderTest } from "./journals-under-test.ts";
 
+// A record on the wire is [exponent, kind, ...]. "L" is a Lucas-Lehmer test with its residue and shift,
+// and "K" a list of factors (docs/protocol/extensions.md).
+
 test("a wrong result that was saved during a recovery is not left for the next key", () => {
 	const node = new JournalsUnderTest({ needsRecovery: true });
 	const { writer } = node.journals;
@@ -14,6 +17,7 @@ test("a wrong result that was saved during a recovery is not left for the next k
 
 test("a stop writes the results that wait behind long lists of factors", () => {
 	const node = new JournalsUnderTest();
+	// Three lists of 28 KB do not fit into one batch.
 	const list: WireRecord = [11, "K", 11, "0 1 ".repeat(7_000)];
 	const result: WireRecord = [5_003, "L", "1111111111111111", 1];
 	for (const record of [list, list, list, result]) node.journals.writer.add(0, record);
@@ -37,7 +41,8 @@ test.for([
 
 test("during a recovery, many results are saved together", () => {
 	const node = new JournalsUnderTest({ needsRecovery: true });
-	for (let count = 0; count < 502; count++) node.journals.writer.add(0, [3, "X"]);
+	const moreThanABatch = 502;
+	for (let count = 0; count < moreThanABatch; count++) node.journals.writer.add(0, [3, "X"]);
 	node.sleep(2_000);
-	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([502]);
+	expect(node.outputsOfType("store").map(({ change }) => change.unwritten?.length)).toEqual([moreThanABatch]);
 });

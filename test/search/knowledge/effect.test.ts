@@ -1,3 +1,5 @@
+// What a new result means, given the earlier results for its exponent. Each case lists its records as
+// [key, result], where keys are numbers: 1 is the node's own, 2 to 5 are trusted, and 6 up are not.
 import { describe, expect, it } from "vitest";
 import { DUPLICATE, type Effect } from "../../../src/search/knowledge/evaluation.ts";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";

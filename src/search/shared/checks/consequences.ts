@@ -1,13 +1,13 @@
 // What new results mean for the rest of the search. evidence.ts and review.ts collect this, and
-// shared-search.ts acts on it.
+// result-handler.ts acts on it.
 
 interface VerifiedPrime {
 	readonly exponent: number;
 	/** Whether this node is to announce it as its own find. */
 	readonly isFound: boolean;
-	/** The key that is credited until a PRIME names the finder. */
+	/** The key that counts as the finder until a PRIME message names one. */
 	readonly claimant: string | undefined;
-	/** Set if an earlier run has verified it, and has written what it witnessed. */
+	/** Set if this node verified it before a restart. It has then already published who the finder is. */
 	readonly isRestored?: true;
 }
 
@@ -21,11 +21,11 @@ export class Consequences {
 	readonly rejected: number[] = [];
 	readonly primes: VerifiedPrime[] = [];
 	/**
-	 * How many of the results were new to this node. A fetched result counts only if there was no
-	 * other to compare it with.
+	 * How many of the results were new to this node. A result from another key counts only if it is
+	 * the first one for its exponent.
 	 */
 	newResults = 0;
-	/** Set if this node's new result contradicts another key, so that a crash must not lose it. */
+	/** Set if this node's new result contradicts another key's. It is then written at once. */
 	isEvidence = false;
 	/** An exponent for which one of this node's own residues is certainly wrong. */
 	ownMistake: number | null = null;

@@ -123,7 +123,9 @@ it("expects the end at the pace of the latest results, and before those at that 
 		{ exponent, done: 0, seconds: Number.NaN },
 	];
 	const progress = { now: 1_000, left: [{ exponent, count: 100 }], batches: [], workingMachines: 2, running };
-	expect(timeLeft(progress)).toEqual({ seconds: expect.closeTo(49_750), isFirstGuess: true });
+	// Half of a running test is done, so 99.5 tests are left. Two machines take 1,000 s for each.
+	const testsLeft = 99.5;
+	expect(timeLeft(progress)).toEqual({ seconds: expect.closeTo((testsLeft * 1_000) / 2), isFirstGuess: true });
 	expect(timeLeft({ ...progress, left: [{ exponent, count: 2 }] })?.seconds).toBe(1_000);
 	expect(timeLeft({ ...progress, running: [] })).toBeNull();
 	const batches = Array.from({ length: 11 }, (_, index) => ({
@@ -131,7 +133,11 @@ it("expects the end at the pace of the latest results, and before those at that 
 		tested: [exponent],
 		factored: [exponent],
 	}));
-	expect(timeLeft({ ...progress, batches })).toEqual({ seconds: expect.closeTo(4_975), isFirstGuess: false });
+	// The batches resolve two exponents every 100 s.
+	expect(timeLeft({ ...progress, batches })).toEqual({
+		seconds: expect.closeTo((testsLeft * 100) / 2),
+		isFirstGuess: false,
+	});
 });
 
 it("takes a lease for a sign of life only if it may be newer than the last connection", () => {
