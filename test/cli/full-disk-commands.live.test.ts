@@ -63,7 +63,7 @@ it.skipIf(skipReason !== undefined)("status shows work that cannot write its sta
 		// A status file that was being replaced while the disk filled up has freed a block.
 		small.fill();
 	});
-	expect(shown).toMatch(/^0 folder +\.: until gimps-node resume/);
+	expect(shown).toMatch(/^0 folder +\.: paused until gimps-node resume/);
 });
 
 it.skipIf(skipReason !== undefined)("a pause that cannot be stored holds, and the answer says how long", async () => {
