@@ -18,22 +18,23 @@ if (!hasJq) {
 }
 
 test.skipIf(!hasJq)(
-	"the command of docs/running/monitoring.md follows a PRIME through four nodes, as shown there",
+	"the command of docs/running/monitoring.md follows a PRIME through three nodes, as shown there",
 	async () => {
 		const section = readFileSync(`${ROOT}docs/running/monitoring.md`, "utf8").split("## Follow a PRIME")[1]!;
 		const [, command, , shown] = section.split(/```(?:sh)?\n/);
-		const firstPort = await freePorts(4);
-		const start = (index: number, args: readonly string[]) => {
+		const firstPort = await freePorts(3);
+		const start = (index: number, peers: readonly number[], args: readonly string[] = []) => {
 			const identity = ["--port", String(firstPort + index), "--id", String(5_001 + index)];
-			const next = index < 3 ? ["--peers", String(firstPort + index + 1)] : [];
-			return bed.node([...identity, ...next, "--links", "0", "--stale-after", "600", ...args]);
+			const dialled = peers.length > 0 ? ["--peers", peers.map((peer) => firstPort + peer).join()] : [];
+			return bed.node([...identity, ...dialled, "--links", "0", "--stale-after", "600", ...args]);
 		};
-		const [last, third, second] = [await start(3, []), await start(2, []), await start(1, [])];
-		await Promise.all([third.logged("link opened", { peer: 5_004 }), second.logged("link opened", { peer: 5_003 })]);
+		// In a chain each node has only one way to receive the PRIME, so the output is always the same.
+		const [last, second] = [await start(2, []), await start(1, [2])];
+		await second.logged("link opened", { peer: 5_003 });
 		// 2^13 - 1 is the fifth prime, so the finder has its link by then.
-		const finder = await start(0, ["--workers", "1", "--to", "13", "--generate-every", "1"]);
+		const finder = await start(0, [1], ["--workers", "1", "--to", "13", "--generate-every", "1"]);
 		const folder = bed.folder();
-		for (const [index, node] of [finder, second, third, last].entries()) {
+		for (const [index, node] of [finder, second, last].entries()) {
 			await node.logged("gossip", { exponent: 13 });
 			writeFileSync(join(folder, `${5_001 + index}.log`), node.log.map((line) => JSON.stringify(line)).join("\n"));
 		}
