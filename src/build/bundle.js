@@ -28,6 +28,11 @@ const ENTRY_POINTS = [
  */
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /**
+ * Only commands that draw on a terminal may load this code. It needs three packages, and
+ * ansi-escapes opens stdin as it loads.
+ */
+const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
+/**
  * How bundles are split. Node needs a millisecond for each file, so modules that at least four
  * commands use share a file: one for those that every node loads, and one for the others.
  */
@@ -35,7 +40,7 @@ const SPLITTING = {
 	"cli/main.ts": {
 		groups: [
 			{ debugName: "common", name: (id, graph) => (loadedByNode(graph).has(id) ? "common" : null), minShareCount: 4 },
-			{ name: "tools", minShareCount: 4 },
+			{ name: "tools", test: (id) => !FULL_SCREEN.test(id), minShareCount: 4 },
 		],
 	},
 	"engine/process/compute-main.ts": true,
