@@ -8,6 +8,8 @@ import { createServer, type Server } from "node:net";
 const LOWEST = 7_200;
 const RANGES = 8;
 const PORTS_PER_RANGE = 349;
+/** A cluster's dashboard and a class's page open ports in this range unless a test gives them others. */
+const DEFAULT_PORTS = { lowest: 8_080, highest: 8_099 };
 
 /** Vitest may evaluate this module again for each file of a worker. */
 const worker = globalThis as { portRange?: Promise<number> };
@@ -38,6 +40,7 @@ async function claimRange(): Promise<number> {
 }
 
 async function isFree(port: number): Promise<boolean> {
+	if (port >= DEFAULT_PORTS.lowest && port <= DEFAULT_PORTS.highest) return false;
 	const server = await listen(port);
 	server?.close();
 	return server !== undefined;
