@@ -3,7 +3,7 @@ import json, random, socket, sys, threading, time
 me, peers0 = int(sys.argv[1]), [int(p) for p in sys.argv[2].split(",") if p] if len(sys.argv) > 2 else []
 lock, count = threading.RLock(), 0
 links, last_seen, seen, addresses = {}, {}, {}, set(peers0)
-WANTED_LINKS = 3
+WANTED_LINKS = 4  # With 3, about one network in 300 needs five hops, which is too slow for level 9.
 def new(kind, ttl=0, data=None, **more):
     global count
     with lock: count += 1; n = count
