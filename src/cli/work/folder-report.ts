@@ -128,7 +128,7 @@ export async function workReport(
 	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
 	return [
 		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
-		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, paused !== null)}`),
+		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report)}`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		...setAside
@@ -146,13 +146,13 @@ export async function workReport(
 	].join("\n");
 }
 
-function describeActivity({
-	paused,
-	computing,
-}: {
+interface Activity {
 	readonly paused: string | null;
 	readonly computing: boolean;
-}): string {
+	readonly workers: WorkStatus["workers"];
+}
+
+function describeActivity({ paused, computing }: Activity): string {
 	if (paused !== null) return `paused${paused.startsWith("until ") ? "" : ":"} ${paused}`;
 	return computing ? "working" : "running, but idle";
 }
@@ -172,9 +172,15 @@ function describeIdle(occupant: Occupant | undefined): string {
 
 function describeWorker(
 	{ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number],
-	isPaused: boolean,
+	{ paused, computing, workers }: Activity,
 ): string {
-	if (exponent === undefined) return isPaused ? "is paused" : "is idle";
+	const isPaused = paused !== null;
+	if (exponent === undefined) {
+		if (isPaused) return "is paused";
+		// A computation needs some seconds until its first report.
+		const isStarting = computing && workers.every((worker) => worker.exponent === undefined);
+		return isStarting ? "has no progress to show yet" : "is idle";
+	}
 	const progress = `M${exponent} ${kind} ${percent?.toFixed(2)} %`;
 	if (isPaused) return `${progress}, paused`;
 	return secondsToGo === undefined ? progress : `${progress}, ${duration(secondsToGo)} to go`;

@@ -75,6 +75,7 @@ describe("the status of a work folder", async () => {
 
 	it.each([
 		[{ computing: true }, "working\nworker 1 M89 LL 12.50 %\n"],
+		[{ computing: true, workers: [{ worker: 1 }] }, "working\nworker 1 has no progress to show yet\n"],
 		[{ computing: false, workers: [{ worker: 1 }] }, "running, but idle\nworker 1 is idle\n"],
 		[{ workers: [{ worker: 1 }] }, "running, but idle\n"],
 		[{ paused: "until gimps-node resume" }, "paused until gimps-node resume\nworker 1 M89 LL 12.50 %, paused\n"],
