@@ -4,7 +4,6 @@
 import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import { basename, join } from "node:path";
-import stringWidth from "string-width";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
 import { explainFileError } from "../platform/file-error.ts";
@@ -15,16 +14,16 @@ import { type ClassWork, describeClass, DownloadError, refuseUnknownFile } from 
 import { feedbackFiles, feedbackText } from "../teaching/grading/feedback-text.ts";
 import { withoutExtension } from "../teaching/grading/file-names.ts";
 import { isZip } from "../teaching/grading/file-source.ts";
-import { countOutcomes, type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
+import { type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
 import { Grader } from "../teaching/grading/grader.ts";
 import type { Layout } from "../teaching/grading/layouts.ts";
-import { countHeld, formatRowsAsCsv, remarkOf, type Report, type Row, scoreCells } from "../teaching/grading/report.ts";
+import { countHeld, formatRowsAsCsv, remarkOf, type Report, type Row } from "../teaching/grading/report.ts";
 import type { Work } from "../teaching/grading/student-work.ts";
 import type { Submission, Unreadable } from "../teaching/grading/submissions.ts";
 import { GradingError } from "../teaching/grading/supervise.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
+import { gradesTable } from "./terminal/grades-table.ts";
 import { adviceLines, ruleLines } from "./terminal/report-lines.ts";
-import { pad } from "./terminal/screen.ts";
 import type { Paint } from "./terminal/style.ts";
 
 interface Options {
@@ -52,7 +51,11 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 		else if (format === "json") {
 			const { studentCount: students, notes } = found;
 			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
-		} else process.stdout.write(`${(isDetailed ? detailsOf(rows[0]!, paint) : tableOf(rows, paint)).join("\n")}\n`);
+		} else {
+			const columns = process.stdout.isTTY ? process.stdout.columns || undefined : undefined;
+			const lines = isDetailed ? detailsOf(rows[0]!, paint, columns) : gradesTable(rows, paint, columns);
+			process.stdout.write(`${lines.join("\n")}\n`);
+		}
 		// A folder with the texts of only some students could be handed back by mistake.
 		if (feedback !== undefined && !signal.aborted) writeFeedback(feedback, rows);
 		process.exitCode = passed ? 0 : 1;
@@ -176,22 +179,7 @@ function scoreToJson(report: Report): object {
 	};
 }
 
-function detailsOf(row: Row, paint: Paint): string[] {
-	const columns = process.stdout.isTTY ? process.stdout.columns || undefined : undefined;
+function detailsOf(row: Row, paint: Paint, columns: number | undefined): string[] {
 	const lines = [...ruleLines(row, paint), "", ...adviceLines(row, paint, Infinity, columns)];
 	return row.notice === "" ? lines : [...lines, "", sanitize(row.notice)];
-}
-
-function tableOf(rows: readonly Row[], paint: Paint): string[] {
-	const fileColumns = Math.max(4, ...rows.map(({ file }) => stringWidth(sanitize(file))));
-	const lines = rows.map((row) => {
-		const [finished, rules, bonus] = scoreCells(row);
-		const colour = isFinished(row.statuses) ? paint.green : paint.tone.error;
-		const cells = [pad(sanitize(row.file), fileColumns), colour(pad(finished, 8)), pad(rules, 6), pad(bonus, 6)];
-		return [...cells, sanitize(remarkOf(row))].join("  ").trimEnd();
-	});
-	const { finished, notGraded } = countOutcomes(rows);
-	const head = paint.bold(`${pad("file", fileColumns)}  finished  rules   bonus   remark`);
-	const total = `${finished} of ${rows.length} finished`;
-	return [head, ...lines, "", notGraded === 0 ? total : `${total}, ${notGraded} not graded`];
 }

@@ -1,0 +1,44 @@
+// The table that `gimps-node judge` prints for a class: a row for each student, and the totals. Pure.
+import stringWidth from "string-width";
+import { sanitize } from "../../common/printable-name.ts";
+import { isFinished } from "../../teaching/exercise/rules.ts";
+import { countOutcomes } from "../../teaching/grading/grade-class.ts";
+import { remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
+import { pad, wrap } from "./screen.ts";
+import type { Paint } from "./style.ts";
+
+const SCORES_HEADING = "finished  rules   bonus ";
+
+/** If a row would not fit into `columns`, the scores come first, and each remark stands below its file. */
+export function gradesTable(rows: readonly Row[], paint: Paint, columns = Infinity): string[] {
+	const wide = wideTable(rows, paint);
+	const table = wide.every((line) => stringWidth(line) <= columns) ? wide : narrowTable(rows, paint, columns);
+	const { finished, notGraded } = countOutcomes(rows);
+	const total = `${finished} of ${rows.length} finished`;
+	return [...table, "", notGraded === 0 ? total : `${total}, ${notGraded} not graded`];
+}
+
+function wideTable(rows: readonly Row[], paint: Paint): string[] {
+	const fileColumns = Math.max("file".length, ...rows.map(({ file }) => stringWidth(sanitize(file))));
+	const lineOf = (row: Row): string =>
+		[pad(sanitize(row.file), fileColumns), scoresOf(row, paint), sanitize(remarkOf(row))].join("  ").trimEnd();
+	return [paint.bold(`${pad("file", fileColumns)}  ${SCORES_HEADING}  remark`), ...rows.map(lineOf)];
+}
+
+function narrowTable(rows: readonly Row[], paint: Paint, columns: number): string[] {
+	const indent = " ".repeat(SCORES_HEADING.length + 2);
+	const linesOf = (row: Row): string[] => {
+		const remark = sanitize(remarkOf(row));
+		return [
+			...wrap(paint.bold(sanitize(row.file)), columns, `${scoresOf(row, paint)}  `),
+			...(remark === "" ? [] : wrap(remark, columns, indent)),
+		];
+	};
+	return [paint.bold(`${SCORES_HEADING}  file and remark`), ...rows.flatMap(linesOf)];
+}
+
+function scoresOf(row: Row, paint: Paint): string {
+	const [finished, rules, bonus] = scoreCells(row);
+	const colour = isFinished(row.statuses) ? paint.green : paint.tone.error;
+	return [colour(pad(finished, 8)), pad(rules, 6), pad(bonus, 6)].join("  ");
+}
