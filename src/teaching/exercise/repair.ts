@@ -17,6 +17,7 @@ export interface Repair {
 	readonly meaning: string;
 }
 
+/** A typical mistake: a pattern in the student's code, and the replacements to try. */
 interface Slip {
 	readonly pattern: RegExp;
 	/** What may have been meant. $1 and $2 are the pattern's groups. */
@@ -168,8 +169,9 @@ export async function findRepair(
 	if (evidence === null) return null;
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
-	// If one of these fails afterwards, the change may have traded one mistake for another. An error
-	// hides whether a rule holds, and a change can avoid it by skipping the line.
+	// The state of a rule is unknown if it waits for another rule, or if the student's code has thrown.
+	// If such a rule fails after a change, the change may have traded one mistake for another, or may
+	// merely skip the line that threw.
 	const isUnknown = (id: RuleId): boolean => statuses[id] === "waits" || evidence.call.error !== null;
 	const unchecked = ALL_RULES.filter(({ id }) => isUnknown(id) && stepFor(source, id) === null);
 	let best: { readonly repair: Repair; readonly holding: number } | undefined;

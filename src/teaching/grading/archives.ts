@@ -12,10 +12,10 @@ interface Totals {
 	innerBytes: number;
 }
 
-/** For the kept parts of large archives, which would take seconds to unpack again. */
+/** Limits the cache for parts of large inner archives (zip.ts), which would take seconds to unpack again. */
 const MAX_CACHED_BYTES = 300e6;
 
-/** One call at a time. */
+/** Await each call before the next, since a call closes the archives that it does not need. */
 export class FilesWithArchives {
 	/** The listed archives in which the letters of some names had to be guessed. */
 	readonly withUnknownCodePage: string[] = [];
@@ -105,7 +105,7 @@ function charge(totals: readonly Totals[], kind: keyof Totals, amount: number, l
 	for (const total of totals) total[kind] += amount;
 }
 
-/** Larger files are never unpacked. */
+/** The unpacked size of the archive's source files, without those that are too large to be graded. */
 function codeBytesOf({ files }: Archive): number {
 	const sizes = [...files].flatMap(([path, { uncompressedSize }]) =>
 		languageOf(path) === null ? [] : uncompressedSize,

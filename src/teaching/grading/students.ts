@@ -21,6 +21,10 @@ const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
 const CLASS_FOLDER = /(?<![a-z])(class|section|tutorial|submissions)(?![a-z])/i;
 const TWO_READINGS = "The names may or may not be Canvas's, so every solution has a row. Choose a layout to decide.";
 
+/**
+ * First takes the entries that a platform has named, grouped by person. Each remaining file or folder
+ * is one student, unless it is an extra (withoutExtras) or a folder of several students (holdsStudents).
+ */
 export function findStudents(root: Entry, layout: Layout): { students: Student[]; notes: string[] } {
 	const notes: string[] = [];
 	if (isOneStudent(root)) return { students: [studentOf([root])], notes };
@@ -74,13 +78,16 @@ function labelledIn({ children }: Entry, platforms: readonly Platform[]): { plat
 			const people = inside.filter((each) => each.entries.some(hasWork)).length;
 			const isWhole = inside.flatMap((each) => each.entries.flatMap(leavesOf)).length > leavesOf(entry).length / 2;
 			if (people === 0 && hasWork(entry)) return [];
+			// The names inside another folder count if two people have work there, or if they cover most of its
+			// files and it has no solution of its own.
 			return people > 1 || (isWhole && !entry.children?.some(isStandardSolution)) ? inside : [];
 		});
 	});
 }
 
 /**
- * Only Canvas's names arise by accident, as in cs_101_1001_ann.py or 2026_01_15_ann.py. In a real
+ * Whether these files really are a download from Canvas. Unlike the patterns of other platforms, that
+ * of Canvas also matches ordinary names, such as cs_101_1001_ann.py or 2026_01_15_ann.py. In a real
  * download the first part varies or the last repeats, and a user has one name and mostly one solution.
  */
 function fitsCanvas(groups: readonly Entry[][]): boolean {
@@ -138,7 +145,11 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
 	return { own: [...own], helpers: looseFiles(helpers) };
 }
 
-/** An outer folder has the work of two people. Where one `isLikely`, the names of two are enough. */
+/**
+ * Whether this folder holds several students, and is not one student's own. It does if it has solutions
+ * under two people's names, or a subfolder that holds students. If such a folder is expected here
+ * (`isLikely`, or a name such as "section"), less evidence is enough.
+ */
 function holdsStudents({ name, children, isClone }: Entry, isLikely: boolean): boolean {
 	if (children === null || isClone === true) return false;
 	const named = children.filter((entry) => ownerOf(entry) !== "");

@@ -16,7 +16,7 @@ import { A, B, C, checked, D, EXPONENTS, factor, ll, Parts, PRIME, prp, RIGHT, W
 
 type Results = Record<string, readonly WireRecord[]>;
 
-/** Ann, Dan and Joe are trusted, and all other keys are not. */
+/** A node that knows these results. It trusts Ann, Dan and Joe, and no other key; "own" is the node itself. */
 function knowing(results: Results, options?: ConstructorParameters<typeof Parts>[0]): Parts {
 	const parts = new Parts(options).trust("ann", "dan", "joe");
 	for (const [name, records] of Object.entries(results)) parts.publish(name, ...records);
@@ -27,7 +27,7 @@ describe("a fetched result", () => {
 	it.for([
 		[10 * MINUTE, 4],
 		[10 * MINUTE + SECOND, 2],
-	] as const)("that is %i ms old: of 4, %i are double-checked", ([ageMs, count]) => {
+	] as const)("in a batch of four that is %i ms old leads to %i double checks", ([ageMs, count]) => {
 		const parts = knowing({}, { doubleCheck: 1 });
 		parts.batchAgeMs = ageMs;
 		parts.publish("ann", ll(A), ll(B), ll(C), ll(D));
@@ -201,14 +201,17 @@ describe("a postponement", () => {
 	it.for<[string, number[], (parts: Parts) => unknown]>([
 		["a residue", [A], (parts) => parts.publish("ann", ll(A))],
 		["a factor", [], (parts) => parts.publish("ann", factor(A))],
-	])("that %s has ended is followed, once that no longer counts, by %j", ([, postponed, resolve]) => {
-		const parts = knowing({ eve: [ll(A)] });
-		resolve(parts);
-		expect(parts.publish("mal", ll(A, WRONG)).postponed).toEqual([]);
-		parts.reject("ann");
-		expect(parts.evidence.postponed.has(parts.now, A)).toBe(false);
-		expect(parts.publish("bob", ll(A)).postponed).toEqual(postponed);
-	});
+	])(
+		"ends with %s from a trusted key; once that key is rejected, a new result postpones %j",
+		([, postponed, resolve]) => {
+			const parts = knowing({ eve: [ll(A)] });
+			resolve(parts);
+			expect(parts.publish("mal", ll(A, WRONG)).postponed).toEqual([]);
+			parts.reject("ann");
+			expect(parts.evidence.postponed.has(parts.now, A)).toBe(false);
+			expect(parts.publish("bob", ll(A)).postponed).toEqual(postponed);
+		},
+	);
 
 	it("ends with its key's journal, and the next key with that number has a quota of its own", () => {
 		const parts = knowing({ eve: [ll(A)] });

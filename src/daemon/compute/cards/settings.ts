@@ -1,7 +1,7 @@
-// Composes the arguments and the files for one run of a program. The node chooses the work, the
-// folders and the interval of progress lines. The user's tuning is kept where it suits the exponent;
-// elsewhere, as in the self-test, the program chooses its own transform. The user's files are read
-// again for each run, and are never changed.
+// Composes the arguments and the files for one run of an external program that tests exponents: PRPLL,
+// PrMers or mprime. The node chooses the work, the folders and the interval of progress lines. The user's
+// tuning is kept where it suits the exponent; elsewhere, as in the self-test, the program chooses its own
+// transform. The user's files are read again for each run, and are never changed.
 import { existsSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
@@ -27,15 +27,15 @@ export interface Settings {
 	readonly files: Readonly<Record<string, string>>;
 }
 
-/** The programs report their progress at least this often. It divides each step of PRPLL's checks. */
+/** The programs report their progress at least this often. PRPLL's checks come at multiples of it. */
 export const REPORT_ITERATIONS = 20_000;
 /** With this in its prime.txt, mprime contacts no server, asks nothing, and ends after its work. */
 export const MPRIME_OFFLINE = "UsePrimenet=0\nStressTester=0\nExitWhenOutOfWork=1\n";
 /** Options with which PRPLL would do other work or none, or use other folders. */
 export const PRPLL_REFUSED = /^-(dir|pool|prp|ll|proof|verify|iters|workers|\w*tune|info|version|h|-help)$/i;
-/** Three bits in each word of the smallest transform of PRPLL and Aevum. */
+/** The lowest exponent of PRPLL, and of PrMers's engine Aevum: three bits in each word of their smallest transform. */
 export const MIN_TRANSFORM_EXPONENT = 786_433;
-/** PrMers has no transforms of radix 3 or 9 that suit lower exponents. */
+/** The lowest exponent that suits PrMers's transforms of radix 3 or 9, which its -pfa options select. */
 const MIN_PFA_EXPONENT = 10_627_319;
 /** A chain of links may be a loop. */
 const MAX_LINKS = 40;
