@@ -20,7 +20,7 @@ import type { NodeOptions, StoredPeer } from "../events.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../limits.ts";
 import { DhtAddresses } from "./dht-addresses.ts";
 import type { PeerLink } from "./peer-link.ts";
-import { byLastDial, TcpAddresses } from "./tcp-addresses.ts";
+import { byLastDial, MAX_LEARNED_ADDRESSES, TcpAddresses } from "./tcp-addresses.ts";
 
 /** Whether there is a link to the node with this id, or to the DHT node with this address. */
 type IsLinked = (id: number | null, address: string) => boolean;
@@ -40,6 +40,8 @@ export class AddressBook {
 	readonly dht: DhtAddresses;
 	readonly #targetTcpLinks: number;
 	readonly #join: string | null;
+	/** Stored peers that this run does not dial. A later run with other options may need them. */
+	readonly #unused: StoredPeer[] = [];
 	#tries = 0;
 	#lastTry: { readonly address: string; readonly at: number } | null = null;
 
@@ -223,7 +225,10 @@ export class AddressBook {
 
 	/** The peers to remember across a restart. */
 	addressesToStore(): StoredPeer[] {
-		return [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))];
+		const peers = [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))];
+		const addresses = new Set(peers.map(({ address }) => address));
+		const unused = this.#unused.filter(({ address }) => !addresses.has(address));
+		return [...peers, ...unused.slice(0, MAX_LEARNED_ADDRESSES)];
 	}
 
 	/** A node with --links 0 dials no remembered peer, and none is dialled in another network of the DHT. */
@@ -232,7 +237,7 @@ export class AddressBook {
 			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);
 			if (peer.dht === undefined ? isWanted : peer.dht.join === this.#join) {
 				this.#listOf(peer.address).addRestored(now, peer);
-			}
+			} else this.#unused.push(peer);
 		}
 	}
 }

@@ -449,6 +449,16 @@ describe("the address book of a node on the DHT", () => {
 		expect(dialled).toEqual([[dhtAddress(1)], [], []]);
 	});
 
+	it("keeps the stored peers that it does not dial, with --links 0 or outside their network", () => {
+		const earlier = new AddressBook({ join: "club" }, { random: () => 0.5 });
+		earlier.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
+		const stored = [{ address: "10.0.0.3:5001", id: 7 }, ...earlier.addressesToStore()];
+		const book = new AddressBook({ links: 0 }, { random: () => 0.5 });
+		book.restore(0, stored);
+		expect(book.takeDueAddresses(MINUTE_MS, noneLinked)).toEqual([]);
+		expect(book.addressesToStore()).toEqual(stored);
+	});
+
 	it.for([
 		["10.0.0.2:49741", 1],
 		["203.0.113.2:49741", 0],
