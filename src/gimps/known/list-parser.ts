@@ -87,8 +87,8 @@ export class ListParser {
 			return null;
 		}
 		const columns = this.#columns;
-		// Without a header, such a tab only indents the line.
-		const row = columns === DEFAULT_COLUMNS ? splitCells(line.trim(), delimiter) : cells;
+		// The exponent is never empty. So if it comes first, such a tab only indents the line.
+		const row = columns.get("exponent") === 0 ? splitCells(line.trim(), delimiter) : cells;
 		const hasTwoCells = row.findLastIndex((cell) => cell !== "") === 1;
 		if (columns === DEFAULT_COLUMNS && !hasTwoCells) return "not understood";
 		const cell = (name: string): string => row[columns.get(name) ?? -1] ?? "";

@@ -106,6 +106,11 @@ describe("a report of tests", () => {
 		expect(read(saved("1,234 Bad LL test results", ",", "")).facts).toEqual([]);
 	});
 
+	it("may indent its rows with tabs", () => {
+		expect(read("exponent\tfactor\n\t11\t23").facts).toEqual(read("11,23").facts);
+		expect(read("11,23").facts).toHaveLength(1);
+	});
+
 	it("of PRP tests has residues that can be compared if they are of type 1 and base 3", () => {
 		const rows = [
 			"1000003,A,x,1234567890ABCDEF,12,00000000,1,,P,2020,1,3",
