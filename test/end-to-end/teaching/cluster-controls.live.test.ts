@@ -70,6 +70,28 @@ const heldCount = async (): Promise<number> => {
 const messagesOf = async (node: number): Promise<MessageEntry[]> =>
 	(await get<LogEntry[]>(`${node}/message_log`)).filter((entry) => !("error" in entry)) as MessageEntry[];
 
+/**
+ * How long the next messages from the first node to the second take. Only PINGs and PONGs count, since
+ * others may be sent twice with the same id.
+ */
+function nextTravelTimesMs(count: number): Promise<number[]> {
+	const since = Date.now() / 1_000;
+	const exchanged = async (node: number, other: number, isReceived: boolean): Promise<MessageEntry[]> =>
+		(await messagesOf(node)).filter(
+			({ msg_type, peer, received = false, timestamp }) =>
+				["PING", "PONG"].includes(msg_type) && peer === other && received === isReceived && timestamp > since,
+		);
+	return until(`${count} messages have arrived over a link`, async () => {
+		const sent = await exchanged(first, first + 1, false);
+		const arrived = await exchanged(first + 1, first, true);
+		const times = sent.flatMap(({ msg_id, timestamp }) => {
+			const copy = arrived.find((each) => each.msg_id === msg_id);
+			return copy === undefined ? [] : (copy.timestamp - timestamp) * 1_000;
+		});
+		return times.length >= count ? times : undefined;
+	});
+}
+
 beforeAll(async () => {
 	folder = await mkdtemp(join(tmpdir(), "gimps-lab-"));
 	first = await freePorts(4);
@@ -120,22 +142,10 @@ test("with a delay each message arrives later by this time", async () => {
 	const evicted = evictions();
 	expect(await post("delay/1001")).toBe(400);
 	expect(await post(`delay/${DELAY_MS}`)).toBe(200);
-	const since = Date.now() / 1_000;
-	const delaysMs = await until("ten delayed messages have arrived over a link", async () => {
-		const sent = (await messagesOf(first)).filter(({ received, timestamp }) => received !== true && timestamp > since);
-		const arrived = (await messagesOf(first + 1)).filter(({ received, peer }) => received === true && peer === first);
-		const pairs = sent.map(({ msg_id, peer, timestamp }) => ({
-			sentAt: timestamp,
-			arrivedAt: peer === first + 1 ? arrived.find((copy) => copy.msg_id === msg_id)?.timestamp : undefined,
-		}));
-		const times = pairs.flatMap(({ sentAt, arrivedAt }) =>
-			arrivedAt === undefined ? [] : (arrivedAt - sentAt) * 1_000,
-		);
-		// The node receives the command a moment later. From then on no message is faster.
-		const delayed = times.slice(times.findIndex((ms) => ms > DELAY_MS - CLOCK_SKEW_MS));
-		return delayed.length >= 10 ? delayed : undefined;
-	});
-	expect(Math.min(...delaysMs)).toBeGreaterThan(DELAY_MS - CLOCK_SKEW_MS);
+	// The nodes receive the command a moment later. Until then a message may be slow, too, if the machine is busy.
+	const isDelayed = (ms: number): boolean => ms > DELAY_MS - CLOCK_SKEW_MS;
+	await until("the delay is in effect", async () => (await nextTravelTimesMs(4)).every(isDelayed));
+	expect((await nextTravelTimesMs(10)).filter((ms) => !isDelayed(ms))).toEqual([]);
 	expect(await post("delay/0")).toBe(200);
 	expect(evictions()).toBe(evicted);
 });
