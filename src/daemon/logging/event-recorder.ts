@@ -55,7 +55,7 @@ export class EventRecorder {
 			case "message-received":
 				return this.#onReceived(output.message, output.duplicate, unixSeconds(at));
 			case "send":
-				return this.#onSent(output.message, output.to, at);
+				return this.#onSent(output.message, output.to, unixSeconds(at));
 			// The node has accepted a prime, or a better claim to have found it.
 			case "record":
 				return messageLog.discovered({ exponent: output.exponent, finder: output.finder, timestamp: unixSeconds(at) });
@@ -83,10 +83,10 @@ export class EventRecorder {
 		if (emitsMessages) this.write("message-received", { peer, duplicate, ...summarize(message) });
 	}
 
-	#onSent(message: AnyMessage, to: readonly Recipient[], at: number): void {
+	#onSent(message: AnyMessage, to: readonly Recipient[], timestamp: number): void {
 		const { keepsMessages, emitsMessages } = this.#options;
 		for (const { peer } of to) {
-			if (keepsMessages) this.messageLog.add({ ...summarize(message), timestamp: unixSeconds(at), peer });
+			if (keepsMessages) this.messageLog.add({ ...summarize(message), timestamp, peer });
 			else this.messageLog.countSent(peer, message.msg_type);
 			if (emitsMessages) this.write("message-sent", { peer, ...summarize(message) });
 		}

@@ -61,16 +61,15 @@ export class Finds {
 			tested: false,
 			messages: [],
 		};
-		// A flood must not cost a key for each stored message.
-		const isNew = (message: MessageEntry): boolean =>
-			!before.messages.some((known) => known.timestamp === message.timestamp && entryKey(known) === entryKey(message));
+		const isNew = (message: MessageEntry): boolean => !before.messages.some((known) => isSameEntry(known, message));
+		const isFull = before.messages.length === MAX_MESSAGES;
 		const after: SeenFind = {
 			exponent,
 			finder: finder ?? before.finder,
 			// A node that was reset accepts the prime a second time. We keep the earlier time.
 			agreed: before.agreed ?? agreed,
 			tested: tested || before.tested,
-			messages: [...before.messages, ...messages.filter(isNew)].slice(0, MAX_MESSAGES),
+			messages: isFull ? before.messages : [...before.messages, ...messages.filter(isNew)].slice(0, MAX_MESSAGES),
 		};
 		const isSame = after.finder === before.finder && after.agreed === before.agreed && after.tested === before.tested;
 		if (isSame && after.messages.length === before.messages.length) return null;
@@ -132,9 +131,10 @@ function kindOf({ exponent, reports }: FindRecord): "rumour" | "prime" | "claim"
 	return [...reports.values()].some(({ agreed }) => agreed !== null) ? "prime" : "claim";
 }
 
-/** Identifies a log entry, so that one that a node reports twice is stored once. */
-function entryKey({ msg_originator, msg_id, msg_forwarder, peer, ttl, received, timestamp }: MessageEntry): string {
-	return `${msg_originator}:${msg_id} ${msg_forwarder} ${peer} ${ttl} ${received} ${timestamp}`;
+/** A log entry that a node reports twice is stored once. */
+function isSameEntry(a: MessageEntry, b: MessageEntry): boolean {
+	const isSameHop = a.peer === b.peer && a.timestamp === b.timestamp && a.received === b.received && a.ttl === b.ttl;
+	return isSameHop && a.msg_forwarder === b.msg_forwarder && announcementKey(a) === announcementKey(b);
 }
 
 /**
