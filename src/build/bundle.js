@@ -32,6 +32,8 @@ const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", 
  * ansi-escapes opens stdin as it loads.
  */
 const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
+/** Sucrase, its packages and its one user. They are larger than all other tools together. */
+const COMPILER = /[\\/](respond[\\/]link\.ts$|(sucrase|@jridgewell|ts-interface-checker|lines-and-columns)[\\/])/;
 /**
  * How bundles are split. Node needs a millisecond for each file, so modules that at least four
  * commands use share a file: one for those that every node loads, and one for the others.
@@ -40,7 +42,7 @@ const SPLITTING = {
 	"cli/main.ts": {
 		groups: [
 			{ debugName: "common", name: (id, graph) => (loadedByNode(graph).has(id) ? "common" : null), minShareCount: 4 },
-			{ name: "tools", test: (id) => !FULL_SCREEN.test(id), minShareCount: 4 },
+			{ name: "tools", test: (id) => !FULL_SCREEN.test(id) && !COMPILER.test(id), minShareCount: 4 },
 		],
 	},
 	"engine/process/compute-main.ts": true,
