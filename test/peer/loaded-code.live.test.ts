@@ -45,6 +45,7 @@ test("it loads no service installer, and none of the built-in modules for HTTP a
 	expect(sources.filter((file) => /^src\/cli\/service\/(install|systemd|launchd|task-scheduler)/.test(file))).toEqual(
 		[],
 	);
+	expect(sources).not.toContain("src/daemon/http/http.ts");
 	expect(urls).toContain("node:net");
 	expect(urls.filter((url) => /^node:(https?|dgram)$/.test(url))).toEqual([]);
 });

@@ -4,7 +4,7 @@
 // can neither read nor change anything: the Host header is checked against DNS rebinding, the
 // Origin header against request forgery.
 import { once } from "node:events";
-import { createServer, type IncomingMessage, type Server, ServerResponse } from "node:http";
+import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
 import type { Duplex } from "node:stream";
 import { isLoopback } from "../../common/address.ts";
@@ -12,6 +12,9 @@ import type { Password } from "../../common/password.ts";
 import { ConnectionLimit } from "./connection-limit.ts";
 import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
 import { refuseSharedPort, urlOf } from "./server-url.ts";
+
+/** An import would read every export, and `WebSocket` among them loads all of fetch(). */
+const http = process.getBuiltinModule("node:http");
 
 /**
  * Far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open
@@ -129,7 +132,7 @@ export async function listen(
 		const verdict = request.path.join("/") === "healthz" ? "right" : checkPassword(incoming);
 		return verdict === "right" ? answer(request) : PASSWORD_RESPONSES[verdict];
 	};
-	const server = createServer({
+	const server = http.createServer({
 		headersTimeout: HEADERS_TIMEOUT_MS,
 		connectionsCheckingInterval: TIMEOUT_CHECK_INTERVAL_MS,
 		shouldUpgradeCallback: wantsWebSocket,
@@ -191,7 +194,7 @@ function wantsWebSocket({ headers }: IncomingMessage): boolean {
 /** A response on a connection that node:http has handed over. The connection ends with it. */
 function lastResponseTo(incoming: IncomingMessage): ServerResponse {
 	const { socket } = incoming;
-	const response = new ServerResponse(incoming);
+	const response = new http.ServerResponse(incoming);
 	response.once("finish", () => socket.destroySoon());
 	try {
 		response.assignSocket(socket);

@@ -2,7 +2,7 @@
 // the terminal), this file subscribes to the events of each node, and merges them into one stream
 // for all watchers. A node in another process is read through its GET /events; if it does not
 // answer, we keep reconnecting, and it stays in the list.
-import { type IncomingMessage, type OutgoingHttpHeaders, request } from "node:http";
+import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
@@ -230,7 +230,7 @@ export async function sendRequest(
 	path: string,
 	options: { readonly method?: string; readonly headers?: OutgoingHttpHeaders; readonly signal: AbortSignal },
 ): Promise<IncomingMessage> {
-	const send = url.startsWith("https:") ? (await import("node:https")).request : request;
+	const send = process.getBuiltinModule(url.startsWith("https:") ? "node:https" : "node:http").request;
 	const headers = { ...options.headers, ...password?.headers };
 	return new Promise((resolve, reject) =>
 		send(`${url}/${path}`, { ...options, headers }, resolve)
