@@ -1,9 +1,9 @@
-// Statistics for up to 64 nodes that this node has talked to. For each: messages exchanged, when it
+// Statistics for the nodes that this node has talked to. For each: messages exchanged, when it
 // was last seen, and its protocol violations ("faults"). message-log.ts counts each message here,
 // and GET /state reports the result as "acquaintances".
+import { MAX_PEERS } from "../../protocol/base/limits.ts";
 import type { Acquaintance } from "./observations.ts";
 
-const MAX_PEERS = 64;
 const MAX_VIOLATION_KINDS = 16;
 
 type Violation = Acquaintance["faults"][number];

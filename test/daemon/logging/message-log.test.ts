@@ -117,10 +117,10 @@ test("knows which peers were evicted and have not returned; after a reset there 
 test("keeps a limited number of nodes and violations, and drops those first that were silent for the longest time", () => {
 	const messageLog = new MessageLog();
 	messageLog.add({ ...ping(1, 1_000), received: true });
-	for (let peer = 2; peer < 1_000; peer++) messageLog.add({ ...ping(peer, peer - 1_000), received: true });
+	for (let peer = 2; peer < 2_000; peer++) messageLog.add({ ...ping(peer, peer - 2_000), received: true });
 	for (let exponent = 0; exponent < 100; exponent++) messageLog.add(violation(1, `false-claim ${exponent}`, exponent));
 	const { list } = messageLog.peers;
-	expect(list.length).toBe(64);
+	expect(list.length).toBe(1_024);
 	expect(list.find(({ peer }) => peer === 1)?.faults.map(({ error }) => error)).toEqual(
 		Array.from({ length: 16 }, (_, index) => `false-claim ${84 + index}`),
 	);
