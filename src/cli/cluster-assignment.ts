@@ -6,9 +6,10 @@ import { join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
 import { atExit } from "../platform/at-exit.ts";
-import { type Assignment, writeStarter } from "../teaching/assignment.ts";
+import { type Assignment, isUnreported, writeStarter } from "../teaching/assignment.ts";
 import type { ClusterOutput } from "../cluster/cluster.ts";
 import { isFinished } from "../teaching/exercise/rules.ts";
+import type { Report } from "../teaching/grading/report.ts";
 import type { AssignmentView } from "./terminal/cluster-picture.ts";
 import { adviceLines, ruleLines, ruleSummary } from "./terminal/report-lines.ts";
 import { type Size, wrap } from "./terminal/screen.ts";
@@ -33,7 +34,8 @@ export function prepareAssignment(file: string): Readonly<Record<"respond" | "se
 /** Without a live view, each report and each new error is printed once. */
 export function printAssignment(assignment: Assignment, { report: print }: Pick<ClusterOutput, "report">): void {
 	const paint = createPaint(false);
-	assignment.onReport = (report) => print([...ruleLines(report, paint), ...adviceLines(report, paint, 1)].join("\n"));
+	assignment.onReport = (report) =>
+		print([...ruleLines(report, paint), ...adviceLines(report, paint, hintCount(report))].join("\n"));
 	assignment.onError = (error) => print(errorLine(error));
 }
 
@@ -45,13 +47,20 @@ export function viewOfAssignment(
 ): AssignmentView {
 	const checked =
 		report === null
-			? [paint.bold(`${sanitize(file)}: being checked`)]
+			? [paint.bold(`${sanitize(file)}: checking...`)]
 			: [
 					...(rows >= MIN_ROWS_FOR_RULES ? ruleLines(report, paint) : [ruleSummary(report, paint)]),
-					...adviceLines(report, paint, 1, columns),
+					...adviceLines(report, paint, hintCount(report), columns),
 				];
-	const errorLines = errors.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
-	return { file, isFinished: report !== null && isFinished(report.statuses), lines: [...checked, ...errorLines] };
+	const errorLines = errors
+		.filter((error) => isUnreported(error, report))
+		.flatMap((error) => wrap(paint.tone.error(errorLine(error)), columns));
+	return { file, lines: [...checked, ...errorLines] };
+}
+
+/** A student who is done can ask the dashboard for hints on the bonus. */
+function hintCount({ statuses }: Report): number {
+	return isFinished(statuses) ? 0 : 1;
 }
 
 function errorLine({ at, reason, nodes, is_at_load: isAtLoad }: Assignment["errors"][number]): string {

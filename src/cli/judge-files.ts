@@ -3,23 +3,28 @@
 // it still reports the students who have been graded.
 import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
-import { basename, join } from "node:path";
+import { dirname, join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError, INTERRUPTED_EXIT_CODE, untilInterrupted } from "../platform/shutdown.ts";
 import { isFinished } from "../teaching/exercise/rules.ts";
-import { readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
-import { type ClassWork, describeClass, DownloadError, refuseUnknownFile } from "../teaching/grading/download.ts";
-import { feedbackFiles, feedbackText } from "../teaching/grading/feedback-text.ts";
-import { withoutExtension } from "../teaching/grading/file-names.ts";
+import { asDownload, readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
+import {
+	type ClassWork,
+	describeClass,
+	type Download,
+	DownloadError,
+	readClass,
+	refuseUnknownFile,
+} from "../teaching/grading/download.ts";
+import { describeUpload, feedbackFiles, feedbackText } from "../teaching/grading/feedback-text.ts";
 import { isZip } from "../teaching/grading/file-source.ts";
-import { type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
+import { describeChoices, type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
 import { Grader } from "../teaching/grading/grader.ts";
 import type { Layout } from "../teaching/grading/layouts.ts";
 import { countHeld, formatRowsAsCsv, remarkOf, type Report, type Row } from "../teaching/grading/report.ts";
 import type { Work } from "../teaching/grading/student-work.ts";
-import type { Submission, Unreadable } from "../teaching/grading/submissions.ts";
 import { GradingError } from "../teaching/grading/supervise.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
 import { gradesTable } from "./terminal/grades-table.ts";
@@ -42,14 +47,16 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 	const { format, layout, feedback } = options;
 	const found = await readAll(paths, layout);
 	if (feedback !== undefined) prepareFolder(feedback);
-	for (const line of [NO_SANDBOX, ...describeClass(found)]) process.stderr.write(`${sanitize(line)}\n`);
+	printNotes([NO_SANDBOX, ...describeClass(found)]);
 	const isDetailed = format === "text" && found.works.length === 1;
 	await untilInterrupted(async (signal) => {
 		const rows = await gradeAll(found.works, isDetailed, signal);
 		const passed = rows.every(({ statuses }) => isFinished(statuses));
+		const choices = describeChoices(rows);
+		printNotes(choices);
 		if (format === "csv") process.stdout.write(formatRowsAsCsv(rows));
 		else if (format === "json") {
-			const { studentCount: students, notes } = found;
+			const [students, notes] = [found.studentCount, [...found.notes, ...choices]];
 			process.stdout.write(`${JSON.stringify({ passed, files: rows.map(toJson), students, notes })}\n`);
 		} else {
 			const columns = process.stdout.isTTY ? process.stdout.columns || undefined : undefined;
@@ -65,43 +72,40 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 	});
 }
 
+function printNotes(notes: readonly string[]): void {
+	for (const note of notes) process.stderr.write(`${sanitize(note)}\n`);
+}
+
 /** Among several paths, one that cannot be read may be a student's, and so costs only its own row. */
 async function readAll(paths: readonly string[], layout: Layout): Promise<ClassWork> {
-	const all: ClassWork[] = [];
+	const all: Download[] = [];
 	const errors: DownloadError[] = [];
 	for (const path of paths) {
+		all.at(-1)?.files.release();
 		try {
-			all.push(await readPath(path, layout));
+			all.push(await readPath(path));
 		} catch (error) {
 			if (!(error instanceof DownloadError)) throw error;
 			errors.push(error);
-			all.push(classOf({ file: error.path, reason: `It was not read: ${error.problem}.` }));
+			all.push(asDownload({ file: error.path, reason: `It was not read: ${error.problem}.` }));
 		}
 	}
 	if (errors.length === paths.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
-	const studentCount = all.reduce((sum, each) => sum + each.studentCount, 0);
-	if (studentCount === 0) {
+	const found = await readClass(all, layout);
+	if (found.studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} has no files: give a folder with .py, .ts or .js files`);
 	}
-	return { studentCount, works: all.flatMap((each) => each.works), notes: all.flatMap((each) => each.notes) };
+	return found;
 }
 
-async function readPath(path: string, layout: Layout): Promise<ClassWork> {
+async function readPath(path: string): Promise<Download> {
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats === undefined) {
 		throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
 	}
-	if (stats.isDirectory() || isZip(path)) return readDownload(path, layout);
+	if (stats.isDirectory() || isZip(path)) return readDownload(path);
 	refuseUnknownFile(path);
-	return classOf(await readSubmissionFile(path));
-}
-
-/** A class of one student, who has handed in this. */
-function classOf(submission: Submission | Unreadable): ClassWork {
-	const name = basename(submission.file);
-	const solutions = [{ submission, name, isMeant: true }];
-	const work = { student: withoutExtension(name), solutions, passedOver: [], problems: [] };
-	return { studentCount: 1, works: [work], notes: [] };
+	return asDownload(await readSubmissionFile(path));
 }
 
 async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: AbortSignal): Promise<Row[]> {
@@ -147,11 +151,14 @@ function prepareFolder(folder: string): void {
 
 function writeFeedback(folder: string, rows: readonly Row[]): void {
 	try {
-		for (const [name, text] of feedbackFiles(rows)) writeFileSync(join(folder, name), text);
+		for (const [name, text] of feedbackFiles(rows)) {
+			mkdirSync(dirname(join(folder, name)), { recursive: true });
+			writeFileSync(join(folder, name), text);
+		}
 	} catch (error) {
 		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
 	}
-	process.stderr.write(`Wrote a text for each student to ${folder}.\n`);
+	printNotes([`Wrote a feedback file for each student to ${folder}.`, ...describeUpload(rows)]);
 }
 
 function toJson(row: Row): object {
@@ -162,9 +169,12 @@ function toJson(row: Row): object {
 		error: isError ? { message: title, line } : null,
 		remark: remarkOf(row),
 		details,
-		student,
+		student: student.name,
 		other_solutions: others.map(scoreToJson),
 		feedback: feedbackText(row),
+		student_id: student.id,
+		email: student.email,
+		partners: student.partners,
 	};
 }
 

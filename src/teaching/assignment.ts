@@ -7,10 +7,12 @@ import { setTimeout as sleep } from "node:timers/promises";
 import type { AssignmentState } from "../daemon/http/contract.ts";
 import { explainFileError } from "../platform/file-error.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import { reportsError } from "./exercise/errors.ts";
 import { starterOf } from "./exercise/functions.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES } from "./exercise/rules.ts";
+import { adviceOf } from "./grading/advice.ts";
 import { readSubmissionFile } from "./grading/disk-submissions.ts";
-import { failureReport, headingOf, type Report, verdictOf } from "./grading/report.ts";
+import { countHeld, failureReport, headingOf, type Report } from "./grading/report.ts";
 import type { Submission, Unreadable } from "./grading/submissions.ts";
 import { GradingError } from "./grading/supervise.ts";
 import { Grader } from "./grading/grader.ts";
@@ -37,11 +39,29 @@ export function writeStarter(file: string): boolean {
 	}
 }
 
+/** Whether a node's error adds anything to the checker's report. That is unknown until the report exists. */
+export function isUnreported(error: NodeError, report: Report | null): boolean {
+	return report !== null && !(report.isError && reportsError(headingOf(report), error));
+}
+
+/** The same mistake produces different numbers and messages on each node, so the key omits them. */
+function keyOf({ at, reason }: Pick<NodeError, "at" | "reason">): string {
+	return `${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
+}
+
+/** The `verdict` field of the HTTP API. Programs may compare its wording. */
+function apiVerdictOf(report: Report): string {
+	if (!report.isGraded) return "not graded";
+	return isFinished(report.statuses)
+		? "finished"
+		: `${countHeld(report).required} of ${REQUIRED_RULES.length} rules hold`;
+}
+
 export class Assignment {
 	readonly file: string;
 	/** null while the latest version is being checked. */
 	report: Report | null = null;
-	/** Called for each new report, and for each error that no node has had with this version yet. */
+	/** Called for each new report, and for each new error of a node that the report does not cover. */
 	onReport: (report: Report) => void = () => {};
 	onError: (error: NodeError) => void = () => {};
 	readonly #cluster: Cluster;
@@ -62,8 +82,7 @@ export class Assignment {
 	/** Each error of the real nodes once, with the nodes that have had it. */
 	get errors(): NodeError[] {
 		const all = [...this.#errors].flatMap(([node, errors]) => errors.map((error) => ({ ...error, node })));
-		// The same mistake has other numbers and messages at each node.
-		const groups = Map.groupBy(all, ({ at, reason }) => `${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`);
+		const groups = Map.groupBy(all, keyOf);
 		return [...groups.values()].slice(0, MAX_ERRORS).map((group) => {
 			const { node: _node, ...error } = group[0]!;
 			return { ...error, nodes: [...new Set(group.map(({ node }) => node))].toSorted((a, b) => a - b) };
@@ -73,13 +92,18 @@ export class Assignment {
 	/** Checks the file now, and again whenever it or a file that it imports has changed. */
 	async watch(): Promise<never> {
 		let checked = "";
+		let seen = new Set<string>();
 		for (;;) {
+			// Collected before the file is read, so that the report is at least as new as these errors.
+			const { errors } = this;
 			const submission = await readSubmissionFile(this.file);
 			const version = JSON.stringify(submission);
 			if (version !== checked) {
 				checked = version;
 				await this.#check(submission);
 			}
+			for (const error of errors) if (!seen.has(keyOf(error)) && isUnreported(error, this.report)) this.onError(error);
+			seen = new Set(errors.map(keyOf));
 			await sleep(WATCH_INTERVAL_MS, undefined, { ref: false });
 		}
 	}
@@ -108,12 +132,8 @@ export class Assignment {
 			this.#reloaded.add(node);
 			if (this.#cluster.running.every(({ port }) => this.#reloaded.has(port))) this.resetNodes();
 		} else {
-			const countBefore = this.errors.length;
 			const { at, reason } = report;
 			this.#errors.set(node, [...earlier, { at, reason, is_at_load: report.event === "load-failed" }]);
-			if (this.errors.length > countBefore) {
-				this.onError(this.errors.find((error) => error.at === at) ?? this.errors[0]!);
-			}
 		}
 		this.#cluster.notify();
 	}
@@ -134,14 +154,19 @@ export class Assignment {
 	#state(): AssignmentState {
 		const { file, report, errors } = this;
 		if (report === null) return { file, report, errors };
-		const { statuses, isError, details, hints } = report;
+		const { statuses } = report;
+		const { heading, isError, details, hints } = adviceOf(report);
 		const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent").map((rule) => ({
 			id: rule.id,
 			text: rule.text,
 			status: statuses[rule.id],
 			is_bonus: !REQUIRED_RULES.includes(rule),
 		}));
-		const advice = { is_error: isError, heading: headingOf(report), details, hints };
-		return { file, report: { finished: isFinished(statuses), verdict: verdictOf(report), rules, ...advice }, errors };
+		const advice = { is_error: isError, heading, details, hints };
+		return {
+			file,
+			report: { finished: isFinished(statuses), verdict: apiVerdictOf(report), rules, ...advice },
+			errors,
+		};
 	}
 }

@@ -3,6 +3,7 @@ import { useEffect } from "preact/hooks";
 import { isClubMember } from "../daemon/state/describe/overview.ts";
 import type { ShownState } from "../daemon/state/reading.ts";
 import { formatDate, joinNames, plural, sum } from "./common/format.ts";
+import { shownAssignment } from "./model/assignment.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";
 import { PASSWORD_REFUSED, whyStreamIsRefused } from "./model/refusal.ts";
@@ -89,7 +90,7 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const others = nodesThatAre("awake").filter((node) => nodes.length === 1 || !isolated.includes(node));
 	const warnings = others.flatMap(({ state }) => state?.hunt?.warnings ?? []);
 	if (warnings.length > 0) notes.push(hunterState() === null ? warnings[0]! : plural(warnings.length, "warning"));
-	const { file, report, errors = [] } = cluster?.assignment ?? {};
+	const { file, report, errors = [] } = shownAssignment() ?? {};
 	if (file !== undefined) {
 		const hasError = errors.length > 0 || report?.is_error === true;
 		notes.push(hasError ? `${file} has an error` : `${file}: ${report?.verdict ?? "being checked"}`);

@@ -9,6 +9,7 @@ import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
 import { Health, hunterState, isServerLost, updateRefusal } from "./health.tsx";
 import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
+import { shownAssignment } from "./model/assignment.ts";
 import { followServer } from "./model/event-stream.ts";
 import { network } from "./model/network.ts";
 import { Assignment } from "./nodes/assignment.tsx";
@@ -33,7 +34,7 @@ function App() {
 	// yet, or has no such page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
-	const assignment = network.cluster?.assignment;
+	const assignment = shownAssignment();
 	const reporter = hunter ?? bestInformed(network.states);
 	return (
 		<>
@@ -49,8 +50,10 @@ function App() {
 							{title}
 						</a>
 					))}
-					{/* A separate page, since the content security policy of this one does not allow running the visitor's code. */}
-					{hunter === null && <a href="gossip.html#exercise">Exercise</a>}
+					{/* A separate page, since the content security policy of this one does not allow running the visitor's code. An assignment does not link to it: it edits a different file, and offers the solution. */}
+					{hunter === null && network.nodes.length > 0 && assignment == null && (
+						<a href="gossip.html#exercise">Exercise</a>
+					)}
 				</nav>
 			</header>
 			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}

@@ -49,11 +49,13 @@ test("with the starter the nodes stay apart, and a saved solution lets them meet
 	await expect
 		.poll(assignment, PATIENCE)
 		.toMatchObject({ report: { heading: expect.stringContaining(at) }, errors: [{ at }] });
-	await expect.poll(() => cluster.stderr, PATIENCE).toContain(`${at}: state.oops is not a function`);
+	await expect.poll(() => cluster.stderr, PATIENCE).toContain(`${at}: TypeError: state.oops is not a function`);
 
 	writeFileSync(file, solutionOf("js"));
 	await expect.poll(peerCounts, PATIENCE).toEqual(ids.map(() => 3));
 	await expect.poll(assignment, PATIENCE).toMatchObject({ report: { finished: true }, errors: [] });
+	await expect.poll(() => cluster.stderr, PATIENCE).toContain(`Done: 8 of 8. Hand in ${file}.`);
+	expect(cluster.stderr.match(/state\.oops is not a function/g)).toHaveLength(1);
 });
 
 test("a syntax error at the start waits for the next save", { timeout: 300_000 }, async () => {

@@ -26,7 +26,8 @@ test.skipIf(noBrowser !== null)("the advice and all nodes are on the first scree
 	page.setDefaultTimeout(PATIENCE_MS);
 	await page.goto(/dashboard: (\S+)/.exec(cluster.stderr)![1]!);
 
-	await page.getByText("drift apart on purpose").waitFor();
+	await page.getByText("These nodes run your function").waitFor();
+	expect(await page.getByRole("link", { name: "Exercise" }).count()).toBe(0);
 	const nodes = Array.from({ length: NODES }, (_, index) => page.locator(".ring circle.body").nth(index));
 	for (const part of [page.getByText(/^Remove the/), ...nodes]) {
 		const { y, height } = (await part.boundingBox())!;

@@ -53,8 +53,8 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		rmSync(folder, { recursive: true });
 	});
 
-	test("is in a file below 320 KB", () => {
-		expect(statSync(file).size).toBeLessThan(320_000);
+	test("is in a file below 340 KB", () => {
+		expect(statSync(file).size).toBeLessThan(340_000);
 	});
 
 	test("begins with nodes that forget each other, and one call that breaks the first rule", async () => {
@@ -105,10 +105,10 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 			[uncomment, finder, "Add a condition", "message.data > state.biggest_prime"],
 			[uncomment, finder],
 			[uncomment, "message.ttl - 1"],
-			[uncomment, "Add a condition", finder],
+			[uncomment, "Try the bonus rule", "Add a condition", finder],
 		];
 		for (const name of steps.flat()) await tap(name);
-		await feedback.getByText("All rules for respond hold").waitFor();
+		await feedback.getByText("The bonus rule passes too").waitFor();
 		await phone.context().close();
 	});
 
@@ -118,9 +118,19 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await page.getByRole("heading", { name: "stay in touch" }).waitFor();
 	});
 
+	test("saves unfinished work", async () => {
+		const [download] = await Promise.all([page.waitForEvent("download"), page.getByText("Save respond.js").click()]);
+		expect(download.suggestedFilename()).toBe("respond.js");
+		expect(readFileSync(await download.path(), "utf8")).toBe(await editor().inputValue());
+	});
+
 	test("steps lead to a network of 12 and then of 100, by keyboard alone", async () => {
 		const step = page.getByRole("button", { name: "Do this step for me" });
 		for (let before = 1; before < 9; before = await countPassedRules()) {
+			if (before === 8) {
+				expect(await panel().innerText()).toMatch(/^Done: 8 of 8\. Hand in respond\.js\./);
+				await page.getByRole("button", { name: "Try the bonus rule" }).press("Enter");
+			}
 			await step.focus();
 			await page.keyboard.press("Enter");
 		}

@@ -48,7 +48,8 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 
 	test("gives the same texts as the command, and refuses a damaged download", async () => {
 		const wrong = solutionOf("js").replace("message.ttl - 1", "message.ttl");
-		const files = { "ann.js": wrong, "bob.js": solutionOf("js") };
+		const moodle = "Zo\u00EB_41_assignsubmission_file";
+		const files = { "ann.js": wrong, "bob.js": solutionOf("js"), [`${moodle}/respond.js`]: wrong };
 		const downloads = writeFolder(bed.folder(), { "class.zip": await zipOf(files), "damaged.zip": "PK" });
 		const page = await browser.newPage();
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
@@ -58,15 +59,16 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		await page.getByLabel("Choose a zip").setInputFiles(join(downloads, "class.zip"));
 		const [download] = await Promise.all([
 			page.waitForEvent("download"),
-			page.getByRole("button", { name: "Download a text" }).click(),
+			page.getByRole("button", { name: "Download the feedback" }).click(),
 		]);
 		await bed.run(["judge", "--feedback", join(downloads, "texts"), join(downloads, "class.zip")]).ended;
 		const saved = readFileSync(await download.path(), "utf8");
-		for (const name of ["ann-feedback.txt", "bob-feedback.txt"]) {
+		for (const name of ["ann-feedback.txt", "bob-feedback.txt", `moodle/${moodle}_feedback.txt`]) {
+			expect(saved).toContain(name);
 			// The page's zip is not compressed.
 			expect(saved).toContain(readFileSync(join(downloads, "texts", name), "utf8"));
 		}
-		expect(await page.getByRole("rowheader").allTextContents()).toEqual(["ann", "bob"]);
+		expect(await page.getByRole("rowheader").allTextContents()).toEqual(["ann", "bob", "Zo\u00EB (41)"]);
 	});
 
 	test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {

@@ -26,7 +26,6 @@ export interface Member extends ClusterNode {
 /** The student's file in `cluster --respond`. */
 export interface AssignmentView {
 	readonly file: string;
-	readonly isFinished: boolean;
 	/** The rules, the advice and the errors. They fit the width of the terminal. */
 	readonly lines: readonly string[];
 }
@@ -50,10 +49,9 @@ export interface ClusterView {
  */
 type Frame = Size & { readonly paint: Paint; readonly now: number };
 
+const OVERFLOW = "... Enlarge the terminal or open the dashboard to see the rest.";
 const GAP = "  ";
 const INVITATION = "The nodes search for Mersenne primes. Open the address to watch them gossip.";
-/** The title, the invitation, the legend, and the empty lines above the legend and the events. */
-const FIXED_LINES = 5;
 const MIN_EVENT_LINES = 4;
 const MAX_NAME_COLUMNS = 12;
 /**
@@ -79,32 +77,39 @@ export function clusterPicture(view: ClusterView, frame: Frame): string[] {
 	const top = assignment === undefined ? searchLines(view, frame) : assignmentLines(view, assignment, frame);
 	const events = eventLines(view, frame, frame.rows - top.length - 1);
 	const lines = events.length === 0 ? top : [...top, "", ...events];
-	return lines.slice(0, frame.rows).map((line) => truncate(line, frame.columns));
+	const visible = lines.length > frame.rows ? [...lines.slice(0, frame.rows - 1), frame.paint.dim(OVERFLOW)] : lines;
+	return visible.map((line) => truncate(line, frame.columns));
+}
+
+/** Wraps a line only if it is too wide, because wrapping also removes its indentation. */
+function fit(line: string, columns: number): string[] {
+	return stringWidth(line) <= columns ? [line] : wrap(line, columns);
 }
 
 function searchLines(view: ClusterView, frame: Frame): string[] {
 	const { members, log, finds } = view;
-	const { rows, paint, now } = frame;
+	const { columns, rows, paint, now } = frame;
 	const problems = nodeLines(members, (member) => describeProblem(member, view, now)).map(paint.tone.gone);
 	const tests = members.length > MAX_NODES_WITH_TESTS ? [] : nodeLines(members, describeLongTest);
-	const takenRows = FIXED_LINES + problems.length + tests.length + Math.min(log.events.length, MIN_EVENT_LINES);
-	const primes = primeLines(view, frame).slice(-Math.max(1, rows - takenRows));
 	const marks = `${paint.green("●")} confirmed  ◐ received  ${paint.dim("○")} not received`;
 	const legend = finds.length === 0 ? [] : [`${paint.bold("Primes and finders.")} Each dot is a node: ${marks}`];
-	const health = problems.length === 0 ? "all well" : `${members.length - problems.length} well`;
-	return [titleLine(view, health, frame), paint.dim(INVITATION), "", ...legend, ...primes, ...tests, ...problems];
+	const health = `${problems.length === 0 ? "all" : members.length - problems.length} healthy`;
+	const fitAll = (lines: readonly string[]): string[] => lines.flatMap((line) => fit(line, columns));
+	const above = fitAll([titleLine(view, health, frame), paint.dim(INVITATION), "", ...legend]);
+	const below = fitAll([...tests, ...problems]);
+	const eventRows = 1 + Math.min(log.events.length, MIN_EVENT_LINES);
+	const primeRows = Math.max(1, rows - above.length - below.length - eventRows);
+	return [...above, ...fitAll(primeLines(view, frame)).slice(-primeRows), ...below];
 }
 
 /** Each node finds the small primes by itself, so a list of primes would suggest that gossip works. */
-function assignmentLines(view: ClusterView, { file, isFinished, lines }: AssignmentView, frame: Frame): string[] {
+function assignmentLines(view: ClusterView, { file, lines }: AssignmentView, frame: Frame): string[] {
 	const { members } = view;
 	const { columns, paint, now } = frame;
 	const connected = members.filter(({ state }) => Object.keys(state?.peers ?? {}).length > 0).length;
 	const task = `Open ${sanitize(file)} in your editor. It is checked again whenever you save it.`;
-	const purpose = isFinished
-		? "The nodes run your function. It keeps them together, and spreads their primes."
-		: "The nodes run your function. Until it is finished, they drift apart on purpose.";
-	return [
+	const purpose = "These nodes run your function. They keep only the peers that it marks as alive.";
+	const all = [
 		titleLine(view, `${connected} with peers`, frame),
 		...wrap(paint.tone.peer(task), columns),
 		"",
@@ -112,7 +117,9 @@ function assignmentLines(view: ClusterView, { file, isFinished, lines }: Assignm
 		"",
 		...wrap(paint.tone.peer(purpose), columns),
 		...nodeLines(members, (member) => describeAbsence(member, now) || describeNode(member, members)),
-	];
+	].flatMap((line) => fit(line, columns));
+	// Blank lines give way to the events, which include what the student prints.
+	return all.length + MIN_EVENT_LINES <= frame.rows ? all : all.filter((line) => line !== "");
 }
 
 /** A line for each node of which there is something to say. */
@@ -140,10 +147,14 @@ function eventLines({ log, members }: ClusterView, { columns, paint }: Frame, ro
 	for (const event of log.events.toReversed()) {
 		const text = describeEvent(event, log.names, paint, members.length);
 		const own = wrap(text, columns, `${paint.dim(timeOfDay(event.at))} `);
-		if (lines.length + own.length > rows) return lines.length > 0 ? lines : own.slice(0, Math.max(0, rows));
+		if (lines.length + own.length > rows) return lines.length > 0 ? lines : shorten(own, rows, columns);
 		lines.unshift(...own);
 	}
 	return lines;
+}
+
+function shorten(lines: readonly string[], rows: number, columns: number): string[] {
+	return rows < 1 ? [] : [...lines.slice(0, rows - 1), `${truncate(lines[rows - 1]!, Math.max(0, columns - 4))} ...`];
 }
 
 /**
@@ -228,7 +239,7 @@ function describeAgreement(find: Find, members: readonly Member[]): string {
 		);
 		return isWaiting
 			? `${confirmedAt.length} of ${others.length} agree`
-			: `${confirmedAt.length} agree, the others know a larger one`;
+			: `${confirmedAt.length} agree, ${others.length - confirmedAt.length} already ahead`;
 	}
 	const seconds = Math.max(...confirmedAt) - find.found;
 	return seconds >= 0.05 && seconds <= MAX_CONFIRMATION_SECONDS ? `all agree, ${seconds.toFixed(1)} s` : "all agree";

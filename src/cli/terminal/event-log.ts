@@ -1,5 +1,6 @@
 // The list of recent events in the live view of a cluster. It merges the logs of all nodes: an
 // event that several nodes report at about the same time appears once, with all their names. Pure.
+import { sanitize } from "../../common/printable-name.ts";
 import { LOG_LINES, type Tone } from "../../daemon/logging/log-lines.ts";
 import { type LogEvent, type LogRecord, toEvent } from "./log-sentences.ts";
 
@@ -36,6 +37,10 @@ const SHOWN_WITH_ADVICE = ["respond-failed", "respond-reloaded"] as const;
 /** What a reset means in an assignment. */
 const STARTED_AFRESH = "started afresh with your file";
 
+/** A line that continues a pretty-printed value: it is indented, or starts with a closing bracket. */
+const CONTINUATION = /^(?:node \d+: )?([\s)\]}].*)/;
+const MAX_OUTPUT_CHARACTERS = 1_000;
+
 export class EventLog {
 	/** Oldest first. */
 	events: LogEvent[] = [];
@@ -44,6 +49,7 @@ export class EventLog {
 	/** Has "5001 5002" if node 5001 has logged a link with 5002 and has not evicted it since. */
 	readonly #links = new Set<string>();
 	readonly #isAssignment: boolean;
+	#lastOutput: LogEvent | undefined;
 
 	constructor({ isAssignment = false } = {}) {
 		this.#isAssignment = isAssignment;
@@ -67,6 +73,21 @@ export class EventLog {
 	/** Adds a message of the cluster itself. */
 	addMessage(at: number, text: string, tone: Tone): void {
 		this.#store([...this.events, { at, nodes: [], tone, text }]);
+	}
+
+	/** Adds a line that a node printed. A value that spans several lines becomes one event. */
+	addOutput(at: number, line: string): void {
+		const rest = CONTINUATION.exec(line)?.[1];
+		const last = this.#lastOutput;
+		const isContinued =
+			rest !== undefined &&
+			last !== undefined &&
+			at - last.at <= MERGE_WINDOW_MS &&
+			last.text.length < MAX_OUTPUT_CHARACTERS;
+		this.#lastOutput = isContinued
+			? { ...last, text: `${last.text} ${sanitize(rest.trim())}` }
+			: { at, nodes: [], tone: this.#isAssignment ? "quiet" : "warn", text: sanitize(line) };
+		this.#store([...this.events.filter((event) => !isContinued || event !== last), this.#lastOutput]);
 	}
 
 	/** Both ends of a link report it, and only the first report is added. */

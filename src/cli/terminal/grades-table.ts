@@ -3,6 +3,7 @@ import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";
 import { countOutcomes } from "../../teaching/grading/grade-class.ts";
+import { formatIdentity } from "../../teaching/grading/identity.ts";
 import { remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
 import { pad, wrap } from "./screen.ts";
 import type { Paint } from "./style.ts";
@@ -20,9 +21,20 @@ export function gradesTable(rows: readonly Row[], paint: Paint, columns = Infini
 
 function wideTable(rows: readonly Row[], paint: Paint): string[] {
 	const fileColumns = Math.max("file".length, ...rows.map(({ file }) => stringWidth(sanitize(file))));
+	const studentColumns = Math.max("student".length, ...rows.map((row) => stringWidth(studentOf(row))));
 	const lineOf = (row: Row): string =>
-		[pad(sanitize(row.file), fileColumns), scoresOf(row, paint), sanitize(remarkOf(row))].join("  ").trimEnd();
-	return [paint.bold(`${pad("file", fileColumns)}  ${SCORES_HEADING}  remark`), ...rows.map(lineOf)];
+		[
+			pad(sanitize(row.file), fileColumns),
+			scoresOf(row, paint),
+			pad(studentOf(row), studentColumns),
+			sanitize(remarkOf(row)),
+		]
+			.join("  ")
+			.trimEnd();
+	return [
+		paint.bold(`${pad("file", fileColumns)}  ${SCORES_HEADING}  ${pad("student", studentColumns)}  remark`),
+		...rows.map(lineOf),
+	];
 }
 
 function narrowTable(rows: readonly Row[], paint: Paint, columns: number): string[] {
@@ -30,11 +42,16 @@ function narrowTable(rows: readonly Row[], paint: Paint, columns: number): strin
 	const linesOf = (row: Row): string[] => {
 		const remark = sanitize(remarkOf(row));
 		return [
-			...wrap(paint.bold(sanitize(row.file)), columns, `${scoresOf(row, paint)}  `),
+			...wrap(paint.bold(studentOf(row)), columns, `${scoresOf(row, paint)}  `),
+			...wrap(sanitize(row.file), columns, indent),
 			...(remark === "" ? [] : wrap(remark, columns, indent)),
 		];
 	};
-	return [paint.bold(`${SCORES_HEADING}  file and remark`), ...rows.flatMap(linesOf)];
+	return [paint.bold(`${SCORES_HEADING}  student, file and remark`), ...rows.flatMap(linesOf)];
+}
+
+function studentOf({ student }: Row): string {
+	return sanitize(formatIdentity(student));
 }
 
 function scoresOf(row: Row, paint: Paint): string {

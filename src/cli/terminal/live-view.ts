@@ -84,7 +84,7 @@ export function openLiveView({
 	return {
 		showLogLine: (line) => {
 			const record = parseRecord(line);
-			if (record === null) log.addMessage(Date.now(), sanitize(line), "warn");
+			if (record === null) log.addOutput(Date.now(), line);
 			else log.addRecord(record);
 			drawSoon();
 		},

@@ -1,8 +1,9 @@
 // Renders the report on a student's file for the terminal: for `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
-import { ALL_RULES, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
-import { labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
-import { headingOf, type Report, verdictOf } from "../../teaching/grading/report.ts";
+import { ALL_RULES, isFinished, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
+import { adviceOf } from "../../teaching/grading/advice.ts";
+import { labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
+import { type Report, verdictOf } from "../../teaching/grading/report.ts";
 import { wrap } from "./screen.ts";
 import type { Paint } from "./style.ts";
 
@@ -18,7 +19,8 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 	};
 	const lines = ALL_RULES.flatMap((rule) => {
 		const status = report.statuses[rule.id];
-		return status === "absent" ? [] : `  ${marks[status]} ${labelOf(rule)} ${rule.text}`;
+		const mark = status === "fails" && !REQUIRED_RULES.includes(rule) ? paint.dim("open") : marks[status];
+		return status === "absent" ? [] : `  ${mark} ${labelOf(rule)} ${rule.text}`;
 	});
 	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...(report.isGraded ? lines : [])];
 }
@@ -26,7 +28,7 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 /** The same in one line, with a tick for each rule that holds and a circle for each other one. */
 export function ruleSummary(report: Report, paint: Paint): string {
 	const marks = REQUIRED_RULES.map(({ id }) =>
-		report.statuses[id] === "holds" ? paint.green(TICKS.holds) : paint.dim("\u25CB"),
+		report.statuses[id] === "holds" ? paint.green(TICKS.holds) : paint.dim(OPEN_MARK),
 	);
 	return `${paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`)}  ${marks.join(" ")}`;
 }
@@ -38,14 +40,16 @@ export function ruleSummary(report: Report, paint: Paint): string {
 export function adviceLines(report: Report, paint: Paint, hintCount: number, columns?: number): string[] {
 	const fit = (text: string, start = ""): string[] =>
 		columns === undefined ? [start + text] : wrap(text, columns, start);
-	const heading = sanitize(headingOf(report));
-	const hints = report.hints.slice(0, hintCount).map((text) => ({ label: "Hint", text }));
-	const details = [...report.details, ...hints].flatMap(({ label, text }) =>
+	const advice = adviceOf(report);
+	const heading = sanitize(advice.heading);
+	const hints = advice.hints.slice(0, hintCount).map((text) => ({ label: "Hint", text }));
+	const details = [...advice.details, ...hints].flatMap(({ label, text }) =>
 		text
 			.split("\n")
 			.flatMap((line, index) =>
 				fit(sanitize(line), `  ${paint.dim((index === 0 ? label : "").padEnd(LABEL_COLUMNS))}`),
 			),
 	);
-	return [...fit(report.isError ? paint.tone.error(heading) : paint.bold(heading)), ...details];
+	const styled = paint.bold(isFinished(report.statuses) ? paint.green(heading) : heading);
+	return [...fit(advice.isError ? paint.tone.error(heading) : styled), ...details];
 }

@@ -61,3 +61,8 @@ export function splitError(reason: string): { readonly summary: string; readonly
 	const subject = rest.startsWith(":") ? "An action is not valid" : "What your code made";
 	return { summary: subject + rest.replace(/bad-field (\w+)/, "its $1 is missing or wrong"), value };
 }
+
+/** Whether the checker's message already reports this error of a running node. `at` is FILE:LINE. */
+export function reportsError(message: string, { at, reason }: Readonly<Record<"at" | "reason", string>>): boolean {
+	return message.startsWith(`${at}:`) || message.includes(reason);
+}

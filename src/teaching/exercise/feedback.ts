@@ -157,7 +157,7 @@ function adviceOnError({ reason, line }: CodeError, source: Code): Advice {
 
 function titleOf(rule: RuleId): string {
 	const { text, isOurs, routine } = ALL_RULES.find(({ id }) => id === rule)!;
-	if (isOurs === true) return `Finished. A bonus rule, of our own: ${text}`;
+	if (isOurs === true) return `Bonus rule: ${text}`;
 	return `${routine === undefined ? "Next rule" : "Hard mode"}: ${text}`;
 }
 
@@ -233,7 +233,7 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 		...new Set(HARD_RULES.flatMap(({ id, routine }) => (result.statuses[id] === "absent" ? routine! : []))),
 	];
 	if (missing.length === 0) {
-		return { tone: "done", title: "All rules hold, those of hard mode too.", offer: { type: "challenge" } };
+		return { tone: "done", title: "All rules pass, including hard mode.", offer: { type: "challenge" } };
 	}
 	const unexported =
 		language === "js" ? missing.find((name) => new RegExp(`^(function|const) ${name}\\b`, "m").test(code)) : undefined;
@@ -244,8 +244,8 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 			advice: 'Write "export" at the start of its first line.',
 		};
 	}
-	const advice = `Hard mode is a bonus: write ${listOf(missing)} yourself, in the same file.`;
-	return { tone: "done", title: "Finished. All rules for respond hold.", advice, offer: { type: "hard mode" } };
+	const advice = `For hard mode, write ${listOf(missing)} yourself, in the same file.`;
+	return { tone: "done", title: "The bonus rule passes too.", advice, offer: { type: "hard mode" } };
 }
 
 function onScore({ score, trace }: ChallengeResult): Feedback {

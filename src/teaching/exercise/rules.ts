@@ -100,6 +100,8 @@ export const ALL_RULES = [...RULES, ...HARD_RULES];
 /** They are the first of ALL_RULES. */
 export const REQUIRED_RULES = RULES.filter(({ isOurs }) => isOurs !== true);
 
+export const DONE = `Done: ${REQUIRED_RULES.length} of ${REQUIRED_RULES.length}.`;
+
 /** "waits": a rule that it needs does not hold. "absent": the file does not have its routine. */
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;

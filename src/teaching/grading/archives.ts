@@ -49,6 +49,13 @@ export class FilesWithArchives {
 		return entry === undefined ? null : readFile(entry);
 	};
 
+	/** Frees the memory of open archives. They are reopened on demand. */
+	release(): void {
+		this.#opened.clear();
+		this.#cache.clear();
+		this.#cachedBytes = 0;
+	}
+
 	/** The outermost first. */
 	#archivesAround(path: string): string[] {
 		const folders = [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));

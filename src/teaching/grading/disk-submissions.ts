@@ -2,20 +2,26 @@
 import { isUtf8 } from "node:buffer";
 import { type PathLike, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { open } from "node:fs/promises";
-import { join, sep } from "node:path";
+import { basename, join, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { Bytes } from "./archive-bytes.ts";
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
-import { type ClassWork, describeCodePage, readClass } from "./download.ts";
-import type { Layout } from "./layouts.ts";
+import { FilesWithArchives } from "./archives.ts";
+import { type Download, openDownload } from "./download.ts";
 import { readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
 export function readSubmissionFile(file: string): Promise<Submission | Unreadable> {
 	return readSubmission(file.replaceAll(sep, "/"), readSource);
 }
 
+export function asDownload(submission: Submission | Unreadable): Download {
+	const { file: path } = submission;
+	const files = new FilesWithArchives({ list: () => [], read: readSource, open: openBytes }, path);
+	return { tree: { name: basename(path), path, children: null }, files, submission };
+}
+
 /** Reads a folder or a zip archive. The names of the submissions begin with its path. */
-export async function readDownload(download: string, layout: Layout): Promise<ClassWork> {
+export async function readDownload(download: string): Promise<Download> {
 	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
@@ -33,8 +39,9 @@ export async function readDownload(download: string, layout: Layout): Promise<Cl
 		});
 	};
 	const read = (path: string) => readSource(rawPaths.get(path) ?? path);
-	const found = await readClass(root, { list, read, open: (path) => openBytes(rawPaths.get(path) ?? path) }, layout);
-	return rawPaths.size === 0 ? found : { ...found, notes: [...found.notes, describeCodePage([root || "./"])] };
+	const found = await openDownload(root, { list, read, open: (path) => openBytes(rawPaths.get(path) ?? path) });
+	if (rawPaths.size > 0) found.files.withUnknownCodePage.push(root || "./");
+	return found;
 }
 
 /** openAsBlob() would not do: on Node 24 it gives a wrong size to a file above 4 GiB. */

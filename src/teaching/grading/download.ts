@@ -1,13 +1,15 @@
 // Reads a folder or a zip archive into the rows of the table, for the command and for the page alike.
-import { decodeSource } from "../../common/text-encoding.ts";
 import { FilesWithArchives } from "./archives.ts";
 import { isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { type FileSource, isOtherArchive, isRoster, isZip, NOT_A_ZIP } from "./file-source.ts";
 import { type Entry, isSource, leavesOf, readTree } from "./folder-tree.ts";
+import { findHandouts, markTemplateFiles } from "./handouts.ts";
+import { identify } from "./identity.ts";
 import type { Layout } from "./layouts.ts";
-import { readWork, type Work } from "./student-work.ts";
-import { findStudents } from "./students.ts";
-import { languageOf, type ReadFile } from "./submissions.ts";
+import { Rosters } from "./rosters.ts";
+import { readWork, type Student, type Work } from "./student-work.ts";
+import { detectPlatforms, findStudents } from "./students.ts";
+import { languageOf, type Submission, type Unreadable } from "./submissions.ts";
 
 export interface ClassWork {
 	readonly studentCount: number;
@@ -30,30 +32,83 @@ export class DownloadError extends Error {
 	}
 }
 
-/** A folder's name in Gradescope's roster, and the name of its first submitter. */
-const ROSTER_ENTRY = /^(submission_\d+):\s+:submitters:\s+- :name: ["']?(.+?)["']?\s*$/gm;
+/** One path that the user chose. */
+export interface Download {
+	readonly tree: Entry;
+	readonly files: FilesWithArchives;
+	/** Set if the path is a single submission rather than a folder or zip to search. */
+	readonly submission?: Submission | Unreadable;
+}
 
 /**
  * The path of a folder ends with a slash, or is "". The names of the submissions begin with it.
  * Rejects with a DownloadError.
  */
-export async function readClass(path: string, source: FileSource, layout: Layout): Promise<ClassWork> {
+export async function openDownload(path: string, source: FileSource): Promise<Download> {
 	const files = new FilesWithArchives(source, path);
 	const tree = await readTree(path, files);
 	refuseUnreadable(tree);
-	const { students, notes } = findStudents(tree, layout);
-	const names = await readRosters(tree, files.read);
+	return { tree, files };
+}
+
+/** All downloads form one class, because names and handouts are determined by comparing students. */
+export async function readClass(downloads: readonly Download[], layout: Layout): Promise<ClassWork> {
+	const trees = markTemplateFiles(downloads.map(({ tree }) => tree));
+	const parts = trees.map((tree, index) => ({ ...downloads[index]!, ...studentsIn(tree, layout) }));
+	const allStudents = parts.flatMap(({ students }) => students);
+	const identities = await identifyAll(parts, layout);
+	const gradesAll = layout === "files";
+	const handouts = findHandouts(gradesAll ? [] : allStudents);
+	const notes = [...parts.flatMap((part) => part.notes), ...handouts.notes];
 	const works: Work[] = [];
-	for (const student of students) {
-		const name = names.get(student.name) ?? student.name;
-		const own = await readWork({ ...student, name }, files.read, layout === "files");
-		works.push(...own.works);
-		notes.push(...own.notes);
+	for (const { students, tree, files, submission } of parts) {
+		const unsorted: Work[] = [];
+		for (const student of students) {
+			const identity = identities.get(student)!;
+			if (submission === undefined) {
+				const own = await readWork(student, files.read, { identity, handouts: handouts.paths, gradesAll });
+				unsorted.push(...own.works);
+				notes.push(...own.notes);
+			} else {
+				const solutions = [{ submission, name: tree.name, isMeant: true }];
+				unsorted.push({ student: identity, solutions, passedOver: [], problems: [] });
+			}
+		}
+		works.push(...sortByFile(unsorted));
+		if (files.withUnknownCodePage.length > 0) notes.push(describeCodePage(files.withUnknownCodePage));
+		files.release();
 	}
-	if (files.withUnknownCodePage.length > 0) notes.push(describeCodePage(files.withUnknownCodePage));
+	return { studentCount: allStudents.length, works, notes };
+}
+
+function studentsIn(tree: Entry, layout: Layout): ReturnType<typeof findStudents> {
+	if (tree.children !== null) return findStudents(tree, layout);
+	return { students: [{ platforms: [], entries: [tree], files: [], helpers: [] }], notes: [] };
+}
+
+async function identifyAll(parts: readonly (Download & { readonly students: readonly Student[] })[], layout: Layout) {
+	const isPathList = parts.length > 1;
+	// A shell pattern such as download/* lists the entries that the platform named.
+	const children = parts.map(({ tree }) => ({ ...tree, name: /([^/]*)\/?$/.exec(tree.path)![1]!, children: null }));
+	const listedPlatforms = isPathList ? detectPlatforms({ name: "", path: "", children }, layout) : [];
+	const origins = parts.flatMap(({ tree, files, students }) => {
+		const rosterPaths = leavesOf(tree).flatMap(({ path }) => (isRoster(path) ? path : []));
+		const rosters = new Rosters(files.read, rosterPaths);
+		return students.map((student) => ({
+			student,
+			paths: student.entries.map(({ path }) => path),
+			platforms: student.platforms.length > 0 ? student.platforms : listedPlatforms,
+			rosters,
+		}));
+	});
+	const identities = await identify(origins, isPathList);
+	return new Map(origins.map(({ student }, index) => [student, identities[index]!]));
+}
+
+function sortByFile(works: readonly Work[]): Work[] {
 	const { compare } = new Intl.Collator("en", { numeric: true });
 	const fileOf = ({ solutions }: Work): string => solutions[0]!.submission.file;
-	return { studentCount: students.length, works: works.toSorted((a, b) => compare(fileOf(a), fileOf(b))), notes };
+	return works.toSorted((a, b) => compare(fileOf(a), fileOf(b)));
 }
 
 /** Throws a DownloadError for a single file that may be a whole class, such as submissions.tar.gz. */
@@ -73,18 +128,7 @@ function refuseUnreadable(tree: Entry): void {
 	if (only === tree || !isOfStudent) throw new DownloadError(only.path, only.problem);
 }
 
-/** The students' names by those of their folders. */
-async function readRosters(tree: Entry, read: ReadFile): Promise<Map<string, string>> {
-	const names = new Map<string, string>();
-	for (const { path } of leavesOf(tree).filter((file) => isRoster(file.path))) {
-		// Without the roster, the students keep the names of their folders.
-		const text = decodeSource((await read(path).catch(() => null)) ?? new Uint8Array());
-		for (const [, folder, name] of text.matchAll(ROSTER_ENTRY)) if (!names.has(folder!)) names.set(folder!, name!);
-	}
-	return names;
-}
-
-export function describeCodePage([first, ...others]: readonly string[]): string {
+function describeCodePage([first, ...others]: readonly string[]): string {
 	const where = others.length === 0 ? first : `${first} and ${others.length} more`;
 	return `Some names in ${where} are in an unknown code page, so their letters may be wrong.`;
 }

@@ -13,8 +13,6 @@ const PATTERNS = {
 };
 export type Platform = keyof typeof PATTERNS;
 export const PLATFORMS = Object.keys(PATTERNS) as readonly Platform[];
-/** The parts of a `name` that are not the person's: Moodle's id, and Blackboard's assignment. */
-const AROUND_PERSON: Partial<Record<Platform, RegExp>> = { Moodle: /_\d+$/, Blackboard: /^.*_/s };
 
 const BACKUP_WORDS = "old|backup|bak|copy|draft|orig|original|starter|template|examples?|tests?|spec|dist|build";
 /** Words that describe a piece of work, and so do not tell whose it is. */
@@ -40,8 +38,7 @@ export function parsePlatformName(text: string, platforms: readonly Platform[]) 
 	const { alias = "", name = alias, id = "", original = "", ...numbers } = PATTERNS[platform].exec(text)!.groups!;
 	const attempt = Number(numbers["attempt"]?.replaceAll("-", "") ?? 0);
 	const upload = Number(numbers["upload"] ?? 0);
-	const person = name.replace(AROUND_PERSON[platform] ?? "", "") || text;
-	return { platform, name, id, student: `${name}_${id}`, person, original, attempt, upload };
+	return { platform, name, id, student: `${name}_${id}`, original, attempt, upload };
 }
 
 export function withoutExtension(name: string): string {

@@ -46,6 +46,11 @@ export function isRoster(path: string): boolean {
 	return /(^|\/)submission_metadata\.yml$/.test(path);
 }
 
+/** The text file that Blackboard adds to each attempt. */
+export function isReceipt(path: string): boolean {
+	return /_\d{4}(-\d\d){5}\.txt$/.test(path);
+}
+
 export function isClutter(name: string): boolean {
 	return CLUTTER.test(name);
 }

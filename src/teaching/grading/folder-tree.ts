@@ -17,6 +17,8 @@ export interface Entry {
 	/** null for a file. */
 	readonly children: readonly Entry[] | null;
 	readonly isClone?: true;
+	/** See markTemplateFiles() in handouts.ts. */
+	readonly isFromTemplate?: boolean;
 	/** Why the contents are missing. */
 	readonly problem?: string;
 	/** What a source file does with `respond`. A file that "exports" it has it by another name, or from an import. */

@@ -80,6 +80,15 @@ function describeScore(report: Report): string {
 	return `${report.file} (${required} of ${REQUIRED_RULES.length}${bonus === 0 ? "" : `, bonus ${bonus}`})`;
 }
 
+/** A note for each row whose grade depends on which of the student's files counts. */
+export function describeChoices(rows: readonly Row[]): string[] {
+	return rows.flatMap((row) => {
+		const worse = row.others.filter((other) => compareScores(row, other) !== 0);
+		if (worse.length === 0) return [];
+		return `Assumed that the solution is ${describeScore(row)}, and not ${worse.map(describeScore).join(", ")}.`;
+	});
+}
+
 export function countOutcomes(rows: readonly Row[]): { readonly finished: number; readonly notGraded: number } {
 	return {
 		finished: rows.filter((row) => isFinished(row.statuses)).length,

@@ -5,6 +5,7 @@ import { fieldsOf } from "../../common/loose-json.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { formatCsv } from "../classroom/csv.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } from "../exercise/rules.ts";
+import type { Identity } from "./identity.ts";
 
 const ADVICE = s.object({
 	/** The file does not load, throws or hangs. The title is then the error. */
@@ -28,7 +29,7 @@ export type Report = Findings & {
 
 /** A student's row: the report on the best of their solutions. */
 export type Row = Report & {
-	readonly student: string;
+	readonly student: Identity;
 	/** The path of that solution within the student's work; "" if there is none. */
 	readonly name: string;
 	/** The other solutions that were graded. */
@@ -64,11 +65,9 @@ export function countHeld({ statuses }: Report): { readonly required: number; re
 
 const BONUS_COUNT = ALL_RULES.length - REQUIRED_RULES.length;
 
-/** For example "finished" or "3 of 8 rules hold". */
+/** For example "3 of 8 rules pass". */
 export function verdictOf(report: Report): string {
-	if (!report.isGraded) return "not graded";
-	if (isFinished(report.statuses)) return "finished";
-	return `${countHeld(report).required} of ${REQUIRED_RULES.length} rules hold`;
+	return report.isGraded ? `${countHeld(report).required} of ${REQUIRED_RULES.length} rules pass` : "not graded";
 }
 
 /** The cells "finished", "rules" and "bonus" of a table for people. */
@@ -91,8 +90,9 @@ export function remarkOf(row: Row): string {
 
 export function nextStepOf({ statuses, isGraded, isError, title, line }: Report): string {
 	if (!isGraded) return `Not graded: ${title}`;
-	if (isError) return line === null ? title : `Line ${line}: ${title}`;
-	return Object.values(statuses).includes("fails") ? title : "";
+	if (!isError && !Object.values(statuses).includes("fails")) return "";
+	const step = isError && line !== null ? `Line ${line}: ${title}` : title;
+	return isFinished(statuses) ? `Finished. ${step}` : step;
 }
 
 /**
@@ -101,12 +101,14 @@ export function nextStepOf({ statuses, isGraded, isError, title, line }: Report)
  */
 export function formatRowsAsCsv(reports: readonly Row[]): string {
 	const rows = reports.map((report) => {
-		const { file, statuses, isGraded } = report;
+		const { file, statuses, isGraded, student } = report;
 		const { required, bonus } = countHeld(report);
 		const remark = remarkOf(report).replaceAll(/[^\t\n]+/g, sanitize);
 		const ticks = ALL_RULES.map(({ id }) => Number(statuses[id] === "holds"));
 		const scores = [isFinished(statuses) ? "yes" : "no", required, bonus, ...ticks];
-		return [sanitize(file), ...(isGraded ? scores : scores.map(() => "")), remark];
+		const identity = [student.name, student.id, student.email, student.partners].map(sanitize);
+		return [sanitize(file), ...(isGraded ? scores : scores.map(() => "")), remark, ...identity];
 	});
-	return formatCsv([["file", "finished", "rules", "bonus", ...ALL_RULES.map(({ id }) => id), "remark"], ...rows]);
+	const scoreColumns = ["finished", "rules", "bonus", ...ALL_RULES.map(({ id }) => id)];
+	return formatCsv([["file", ...scoreColumns, "remark", "student", "student_id", "email", "partners"], ...rows]);
 }

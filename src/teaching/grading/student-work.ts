@@ -5,13 +5,15 @@ import {
 	hasStandardName,
 	isBackup,
 	isTestFile,
+	ownerIn,
 	parsePlatformName,
 	plainPath,
 	type Platform,
 	versionIn,
 } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
-import { type Entry, explainMissingWork, isSolution, isSource, leavesOf } from "./folder-tree.ts";
+import { type Entry, explainMissingWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import type { Identity } from "./identity.ts";
 import { MAX_SOLUTIONS } from "./limits.ts";
 import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 
@@ -36,7 +38,8 @@ export interface OwnFile extends Entry {
 }
 
 export interface Student {
-	readonly name: string;
+	/** The platforms that may have named the entries. */
+	readonly platforms: readonly Platform[];
 	readonly entries: readonly Entry[];
 	readonly files: readonly OwnFile[];
 	/** Files beside the student's that anybody may import. */
@@ -53,7 +56,7 @@ export interface Solution {
 
 /** What becomes one row of the table. */
 export interface Work {
-	readonly student: string;
+	readonly student: Identity;
 	/** There is at least one. Among equal scores the first counts. */
 	readonly solutions: readonly Solution[];
 	/** The paths of solutions that are not graded: earlier attempts, untouched starters, and copies. */
@@ -98,9 +101,16 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 	});
 }
 
+interface WorkOptions {
+	readonly identity: Identity;
+	/** The paths of files that can be imported, but are not graded. */
+	readonly handouts: ReadonlySet<string>;
+	readonly gradesAll: boolean;
+}
+
 /** Returns one Work, or one for each solution if `gradesAll` is set. */
-export async function readWork(student: Student, read: ReadFile, gradesAll: boolean) {
-	const { entries, files } = student;
+export async function readWork(student: Student, read: ReadFile, { identity, handouts, gradesAll }: WorkOptions) {
+	const files = student.files.filter(({ path }) => !handouts.has(path));
 	const candidates = ranked(candidatesAmong(files), LIKELIEST_FIRST);
 	const current = gradesAll
 		? candidates.filter((file, index) => index === 0 || isSolution(file))
@@ -108,7 +118,7 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 	const unread = files.filter((file) => file.problem !== undefined && !current.includes(file));
 	const problems = unread.slice(0, MAX_NAMED_PROBLEMS).map(({ path, problem }) => `${path} was not read: ${problem}.`);
 	const workOf = (solutions: readonly Solution[], passedOver: readonly OwnFile[] = []): Work => ({
-		student: student.name,
+		student: identity,
 		solutions,
 		passedOver: passedOver.map(({ path }) => path),
 		problems,
@@ -116,7 +126,14 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 	// The real work is likely to be in the file that could not be read.
 	const isWorkUnread = unread.length > 0 && !current.some(isWritten);
 	if (current.length === 0 || isWorkUnread) {
-		const submission = await explainMissingWork(entries, read);
+		const handout = student.files.find(({ path }) => handouts.has(path));
+		const submission =
+			handout !== undefined && unread.length === 0
+				? { file: student.entries[0]!.path, reason: `No solution was found other than the handout ${handout.name}.` }
+				: await explainMissingWork(
+						student.entries.filter(({ path }) => !handouts.has(path)),
+						read,
+					);
 		const name = files.find(({ path }) => path === submission.file)?.name ?? "";
 		return { works: [{ ...workOf([{ submission, name, isMeant: true }]), problems: [] }], notes: problems };
 	}
@@ -132,14 +149,33 @@ export async function readWork(student: Student, read: ReadFile, gradesAll: bool
 		if (!gradesAll && graded.size === MAX_SOLUTIONS) skipped.push(file);
 		else graded.set(file, { submission, name: file.name, isMeant: isSolution(file) });
 	}
-	if (skipped.some(isSolution)) problems.push(`Only ${MAX_SOLUTIONS} of the solutions of ${student.name} were graded.`);
+	if (skipped.some(isSolution)) problems.push(`Only ${MAX_SOLUTIONS} of ${identity.name}'s solutions were graded.`);
 	const notes = [...problems];
 	if (gradesAll) return { works: [...graded.values()].map((solution) => workOf([solution])), notes };
 	if (files.some(({ attempt }) => attempt > current[0]!.attempt)) {
 		notes.push(`Graded ${current[0]!.path}, since no solution was found in a later attempt.`);
 	}
 	const passedOver = files.filter((file) => isSolution(file) && !graded.has(file));
+	notes.push(...describeAssumptions(current, passedOver));
 	return { works: [workOf([...graded.values()], passedOver)], notes };
+}
+
+/** Points out files that may be another person's, and different code that a later upload replaced. */
+function describeAssumptions(current: readonly OwnFile[], passedOver: readonly OwnFile[]): string[] {
+	const notes: string[] = [];
+	const [main, ...others] = current.filter((file) => isSolution(file) && !isBackup(file.name) && !file.isSuperseded);
+	const ownerOf = ({ name }: OwnFile): string => name.split("/").map(ownerIn).join("").replaceAll(/\P{L}/gu, "");
+	const isEquallyLikely = (file: OwnFile): boolean => LIKELIEST_FIRST.every((score) => score(file) === score(main!));
+	const doubtful = others.filter(
+		(file) => file.name === main!.name || ownerOf(file) !== ownerOf(main!) || isEquallyLikely(file),
+	);
+	if (doubtful.length > 0) {
+		notes.push(`Assumed that one student wrote ${listPaths([main!, ...doubtful])}. They share one row.`);
+	}
+	const codes = new Set(current.map(({ source }) => source?.code));
+	const replaced = passedOver.filter((file) => isWritten(file) && !codes.has(file.source?.code));
+	if (replaced.length > 0) notes.push(`Assumed that ${current[0]!.path} replaces the earlier ${listPaths(replaced)}.`);
+	return notes;
 }
 
 /** The files that may have the function. A student's only source file does: the checker can say what it lacks. */
@@ -202,7 +238,7 @@ function findImport(main: OwnFile, relativePath: string, files: readonly OwnFile
 }
 
 /** The best first. */
-function ranked(files: readonly OwnFile[], ranking: Ranking): readonly OwnFile[] {
+export function ranked(files: readonly OwnFile[], ranking: Ranking): readonly OwnFile[] {
 	const compare = (a: OwnFile, b: OwnFile): number => {
 		const decisive = ranking.find((score) => score(a) !== score(b));
 		return decisive === undefined ? 0 : Number(decisive(b)) - Number(decisive(a));

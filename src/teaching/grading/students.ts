@@ -10,7 +10,6 @@ import {
 	parsePlatformName,
 	type Platform,
 	PLATFORMS,
-	withoutExtension,
 } from "./file-names.ts";
 import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
@@ -28,16 +27,13 @@ const TWO_READINGS = "The names may or may not be Canvas's, so every solution ha
 export function findStudents(root: Entry, layout: Layout): { students: Student[]; notes: string[] } {
 	const notes: string[] = [];
 	if (isOneStudent(root)) return { students: [studentOf([root])], notes };
-	const isDetected = layout === "auto" || layout === "files";
-	const canvas = labelledIn(root, PLATFORMS).filter(({ platform }) => platform === "Canvas");
-	const isCanvas = layout === "auto" && fitsCanvas(canvas.map(({ entries }) => entries));
-	const detected = PLATFORMS.filter((platform) => platform !== "Canvas" || isCanvas);
-	const platforms = isDetected ? detected : PLATFORMS.filter((platform) => platform === LAYOUTS[layout]);
+	const platforms = detectPlatforms(root, layout);
 	const labelled = labelledIn(root, platforms);
 	const used = [...new Set(labelled.map(({ platform }) => platform))].join(" and ");
 	if (used !== "") notes.push(`Assumed that ${root.path || "this"} is a download from ${used}.`);
 	else if (platforms.length === 1) notes.push(`No name is like those of ${LAYOUTS[layout]}.`);
-	if (layout === "auto" && !isCanvas && canvas.some(({ entries }) => entries.length > 1)) notes.push(TWO_READINGS);
+	if (layout === "auto" && !platforms.includes("Canvas") && canvasGroups(root).some((entries) => entries.length > 1))
+		notes.push(TWO_READINGS);
 
 	const taken = new Set(labelled.flatMap(({ entries }) => entries));
 	const hasTaken = ({ children }: Entry): boolean => (children ?? []).some((each) => taken.has(each) || hasTaken(each));
@@ -49,7 +45,7 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 		const isAlone = own.length === 1 && entries.length === children!.length;
 		const areSections = isAlone || 2 * own.filter((entry) => holdsStudents(entry, false)).length >= own.length;
 		return own.flatMap((entry) => {
-			if (isSource(entry)) return { name: nameOf(entry, []), entries: [entry], files: looseFiles([entry]), helpers };
+			if (isSource(entry)) return { platforms: [], entries: [entry], files: looseFiles([entry]), helpers };
 			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections))) return studentOf([entry]);
 			notes.push(`Assumed that ${entry.path} is not a student, but has students in it.`);
 			return othersIn(entry);
@@ -59,13 +55,18 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 }
 
 function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = []): Student {
-	return { name: nameOf(entries[0]!, platforms), entries, files: filesOf(entries, platforms), helpers: [] };
+	return { platforms, entries, files: filesOf(entries, platforms), helpers: [] };
 }
 
-/** The name that a platform has given the entry, or else that of the file or folder. */
-function nameOf({ path }: Entry, platforms: readonly Platform[]): string {
-	const name = /([^/]*)\/?$/.exec(path)![1]!;
-	return parsePlatformName(name, platforms)?.person ?? (path.endsWith("/") ? name : withoutExtension(name));
+/** The platforms whose naming patterns apply to this download. */
+export function detectPlatforms(root: Entry, layout: Layout): Platform[] {
+	if (layout !== "auto" && layout !== "files") return PLATFORMS.filter((platform) => platform === LAYOUTS[layout]);
+	const isCanvas = layout === "auto" && fitsCanvas(canvasGroups(root));
+	return PLATFORMS.filter((platform) => platform !== "Canvas" || isCanvas);
+}
+
+function canvasGroups(root: Entry): Entry[][] {
+	return labelledIn(root, PLATFORMS).flatMap(({ platform, entries }) => (platform === "Canvas" ? [entries] : []));
 }
 
 /** The entries that these platforms have named, by student. A student's own folder is not searched. */
@@ -120,7 +121,8 @@ function isOneStudent(root: Entry): boolean {
 	if (root.isClone === true || root.problem !== undefined) return true;
 	const main = root.children!.find(isStandardSolution);
 	const imported = importedBy(main ? [main] : [], root.children!);
-	const isOwn = (entry: Entry): boolean => !hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name));
+	const isOwn = (entry: Entry): boolean =>
+		isTemplate(entry) || (!hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name)));
 	return main !== undefined && root.children!.every((each) => each === main || imported.includes(each) || isOwn(each));
 }
 
@@ -150,8 +152,9 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
  * under two people's names, or a subfolder that holds students. If such a folder is expected here
  * (`isLikely`, or a name such as "section"), less evidence is enough.
  */
-function holdsStudents({ name, children, isClone }: Entry, isLikely: boolean): boolean {
-	if (children === null || isClone === true) return false;
+function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolean): boolean {
+	if (all === null || isClone === true) return false;
+	const children = all.filter((entry) => !isTemplate(entry));
 	const named = children.filter((entry) => ownerOf(entry) !== "");
 	const parts = importedBy(children.filter(isStandardSolution), children);
 	const authors = new Set(named.filter((entry) => hasWork(entry) && !parts.includes(entry)).map(ownerOf));
@@ -179,6 +182,11 @@ function looseFiles(entries: readonly Entry[]): OwnFile[] {
 
 function ownerOf({ name, path, children }: Entry): string {
 	return children === null && DATA_FILE.test(name) ? "" : ownerIn(path);
+}
+
+function isTemplate(entry: Entry): boolean {
+	const solutions = leavesOf(entry).filter(isSolution);
+	return solutions.length > 0 && solutions.every(({ isFromTemplate }) => isFromTemplate);
 }
 
 function isStandardSolution({ name, children }: Entry): boolean {

@@ -18,6 +18,8 @@ const TOTAL_LIMIT_MS = 30_000;
 /** For the start of the worker and of Python, on a slow machine. */
 const START_LIMIT_MS = 120_000;
 const POLL_INTERVAL_MS = 100;
+/** The errors for a Python module and for a JavaScript package. */
+const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
 
 /** Grading cannot go on, whatever the submission is. The message is for the user. */
 export class GradingError extends Error {
@@ -62,11 +64,22 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 		first ??= report;
 		const lacksFile = submission.isIncomplete && report.title === submission.omission;
 		if (lacksFile && !isFinished(report.statuses)) return notGradedReport(submission.file, submission.omission);
+		const missing = missingModuleIn(report);
+		if (missing !== undefined) {
+			const cause = `The code imports ${missing}, which is not available in the grader and is not among the submitted files.`;
+			return { ...notGradedReport(submission.file, cause), line: report.line };
+		}
 		if (stoppedIn === null) return { ...first, isGraded: report.isGraded, statuses: report.statuses };
 		const routine = HARD_RULES.find((rule) => rule.routine === stoppedIn)?.routine;
 		if (routine === undefined || failedRoutines.includes(routine)) return report;
 		failedRoutines.push(routine);
 	}
+}
+
+/** Code that needs a module we lack may well be correct. An import in a bonus routine costs only the bonus. */
+function missingModuleIn({ isError, title, statuses }: Report): string | undefined {
+	const isInBonus = isFinished(statuses) || HARD_RULES.some(({ routine }) => title.endsWith(`(in ${routine})`));
+	return isError && !isInBonus ? MISSING_MODULE.exec(title)?.[1] : undefined;
 }
 
 /** The caller must end the worker. Rejects with a GradingError. */

@@ -2,7 +2,7 @@
 // failure becomes an ArchiveError that names the cause.
 import { type FileEntry, Reader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
-import { foldersOf, isClutter, isRoster, isZip } from "./file-source.ts";
+import { foldersOf, isClutter, isReceipt, isRoster, isZip } from "./file-source.ts";
 import { ARCHIVE_LIMITS as LIMITS, MAX_DEPTH, MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
 import { languageOf } from "./submissions.ts";
 
@@ -104,7 +104,8 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 		if (kept.length > MAX_PATH_CHARACTERS) continue;
 		const isFile = !entry.directory && end === -1;
 		paths.add(isFile ? kept : `${kept}/`);
-		if (isFile && (isZip(kept) || isRoster(kept) || languageOf(kept) !== null)) files.set(kept, entry);
+		if (isFile && (isZip(kept) || isRoster(kept) || isReceipt(kept) || languageOf(kept) !== null))
+			files.set(kept, entry);
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
 	}
 	offsets.sort((a, b) => a - b);

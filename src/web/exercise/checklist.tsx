@@ -1,10 +1,8 @@
 // What the student has achieved: the rules of the exercise or the targets of the challenge, ticked
 // off. The panel of feedback (panel.tsx) explains the one that is marked as failing.
 import type { ComponentChildren } from "preact";
-import { useClipboard } from "../common/clipboard.ts";
 import { formatInt } from "../common/format.ts";
 import { type Score, TARGETS } from "../../teaching/exercise/challenge.ts";
-import type { Language } from "../../teaching/exercise/languages.ts";
 import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "../../teaching/exercise/rules.ts";
 
 interface RulesProps {
@@ -73,24 +71,5 @@ function Item({ isMet, isCurrent, children }: ItemProps) {
 			<input type="checkbox" checked={isMet} aria-readonly="true" onClick={(event) => event.preventDefault()} />
 			<span>{children}</span>
 		</label>
-	);
-}
-
-/** Explains how to run a real node with the function. */
-export function SaveFunction({ code, language }: { readonly code: string; readonly language: Language }) {
-	const { isCopied, copy } = useClipboard();
-	const file = `respond.${language}`;
-	const dataUrl = `data:text/plain,${encodeURIComponent(code)}`;
-	return (
-		<>
-			<p>
-				It works in real nodes, too. <a href={dataUrl} download={file}>{`Save it as ${file}`}</a>, or{" "}
-				<button class="plain" onClick={() => copy(code)}>
-					{isCopied ? "copied" : "copy it"}
-				</button>
-				, and run four real nodes on it:
-			</p>
-			<code>{`npm run assignment -- --respond ${file}`}</code>
-		</>
 	);
 }

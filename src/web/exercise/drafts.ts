@@ -1,6 +1,7 @@
 // The code that the visitor has written, one draft for each task and language. It is saved in
 // localStorage for the next visit. Nothing that the page offers destroys a draft: an example is
-// only shown in its place, and if the visitor edits the example, the draft is set aside.
+// only shown in its place, and if the visitor edits the example, the draft is set aside. Tabs
+// follow each other's edits, and a tab that missed one sets that draft aside before saving its own.
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 
@@ -32,13 +33,28 @@ const STORAGE_KEY = "gimps-node respond";
 export class Drafts {
 	readonly #storage: () => TextStorage;
 	#stored: Stored;
+	/** What the storage contained when this tab last read or wrote it. */
+	#synced: Stored;
+	/** True if the browser refused to store the latest change. */
+	isUnsaved = false;
 	/** Shown in place of the drafts, until the page is closed. */
 	readonly #examples = new Map<Slot, string>();
 
 	/** `storage` may throw, as localStorage does in some browsers for a page opened from disk. */
 	constructor(storage: () => TextStorage) {
 		this.#storage = storage;
-		this.#stored = this.#read();
+		this.#stored = this.#synced = this.#read();
+	}
+
+	/** Adopts the changes that other tabs have saved. Each tab keeps its own language. */
+	sync(): void {
+		const latest = this.#read();
+		const changes = Object.entries(latest).filter(
+			([key, value]) =>
+				key !== "language" && JSON.stringify(value) !== JSON.stringify(this.#synced[key as keyof Stored]),
+		);
+		this.#stored = { ...this.#stored, ...Object.fromEntries(changes) };
+		this.#synced = latest;
 	}
 
 	get language(): Language {
@@ -66,8 +82,11 @@ export class Drafts {
 	edit(task: Task, code: string): void {
 		if (code === this.code(task)) return;
 		const slot = this.#slot(task);
-		if (this.hidesOwnCode(task) && code !== this.#draft(task)) {
-			const { earlier = [] } = { ...this.#stored, ...this.#read() };
+		const before = this.#draft(task);
+		this.sync();
+		const isStale = this.#draft(task) !== before;
+		if ((isStale || this.hidesOwnCode(task)) && code !== this.#draft(task)) {
+			const { earlier = [] } = this.#stored;
 			const draft = { slot, code: this.#draft(task), at: Date.now() };
 			this.#save({ earlier: [draft, ...earlier.filter((other) => other.slot !== slot || other.code !== draft.code)] });
 		}
@@ -122,8 +141,11 @@ export class Drafts {
 		try {
 			// Another tab may have saved its own draft meanwhile.
 			this.#storage().setItem(STORAGE_KEY, JSON.stringify({ ...this.#stored, ...this.#read(), ...changes }));
+			this.#synced = { ...this.#synced, ...changes };
+			this.isUnsaved = false;
 		} catch {
 			// Without localStorage the drafts last until the page is closed.
+			this.isUnsaved = true;
 		}
 	}
 }

@@ -6,19 +6,20 @@ import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { reachesAll } from "../../teaching/exercise/challenge.ts";
-import { Rules, SaveFunction, Targets } from "./checklist.tsx";
+import { Rules, Targets } from "./checklist.tsx";
 import { drafts } from "./drafts.ts";
 import { Editor } from "./editor.tsx";
 import type { Outcome, Result } from "../../teaching/exercise/evaluate.ts";
 import { describeFailure, type Feedback, feedbackOn, type Offer } from "../../teaching/exercise/feedback.ts";
 import { examplesOf, startOf, type Task, withRoutines } from "../../teaching/exercise/functions.ts";
+import { NextSteps, SaveButtons } from "./hand-in.tsx";
 import { headlineOf } from "./headline.ts";
 import { Introduction } from "./introduction.tsx";
 import { type Language, LANGUAGES } from "../../teaching/exercise/languages.ts";
 import { Panel } from "./panel.tsx";
 import { Player } from "./player.tsx";
 import { Reference } from "./reference.tsx";
-import { isFinished } from "../../teaching/exercise/rules.ts";
+import { DONE, firstFailing, isFinished } from "../../teaching/exercise/rules.ts";
 import type { Attempt } from "./runner.ts";
 import { useRun } from "./use-run.ts";
 import "./exercise.css";
@@ -27,7 +28,12 @@ const LOADING: Readonly<Record<Language, Feedback>> = {
 	js: { tone: "open", title: "One moment ..." },
 	py: { tone: "open", title: "Python is loading ...", advice: "The first time, that takes several seconds." },
 };
-const DEFAULT_NEXT_STEP = <a href="#nodes=100&links=4&function=own">Run 100 complete nodes with it</a>;
+const DEFAULT_NEXT_STEP = (
+	<>
+		<a href="#challenge">Spread a prime with fewer messages</a> in the challenge, or{" "}
+		<a href="#nodes=100&links=4&function=own">run 100 complete nodes with your function</a>.
+	</>
+);
 
 /** Apart from `task`, only a student's page (join/student.tsx) sets these. */
 interface ExerciseProps {
@@ -58,7 +64,9 @@ export function Exercise(props: ExerciseProps) {
 	} = props;
 	const redraw = useRedraw();
 	const [goTo, setGoTo] = useState<{ readonly line: number } | null>(null);
+	useSyncedDrafts(redraw);
 	const { language } = drafts;
+	const file = fileNameOf(task);
 	const code = drafts.code(task);
 	const isUntouched = code === startOf("exercise", language);
 	const [isIntroduced, setIntroduced] = useState(!isUntouched);
@@ -87,6 +95,12 @@ export function Exercise(props: ExerciseProps) {
 	const [title, caption] = headlineOf(outcome, task);
 	const statuses = outcome?.type === "result" ? outcome.statuses : null;
 	const isSolved = statuses !== null && isFinished(statuses);
+	const nextRule = statuses === null ? undefined : firstFailing(statuses);
+	const isWorkingOnBonus = feedback.tone === "error" || nextRule?.routine !== undefined;
+	const finish = {
+		title: isClass || drafts.hidesOwnCode(task) ? DONE : `${DONE} Hand in ${file}.`,
+		nextSteps: isWorkingOnBonus ? null : <NextSteps file={file}>{nextStep}</NextSteps>,
+	};
 	const hasTrace = outcome !== null && "trace" in outcome;
 	return (
 		<main class={classes("exercise", (isBusy || !hasTrace) && "outdated")} aria-busy={isBusy}>
@@ -100,6 +114,7 @@ export function Exercise(props: ExerciseProps) {
 			) : (
 				<Panel
 					feedback={isClass ? forClass(feedback) : feedback}
+					finish={isSolved ? finish : null}
 					isOutdated={isBusy}
 					onOffer={takeOffer}
 					onEdit={edit}
@@ -117,6 +132,9 @@ export function Exercise(props: ExerciseProps) {
 					goTo={goTo}
 					onInput={edit}
 				/>
+				<span id="editor-keys" class="small">
+					Tab indents. To leave the editor, press Esc and then Tab.
+				</span>
 			</section>
 			<div class="results">
 				<Networks classNetwork={props.classNetwork}>
@@ -127,16 +145,31 @@ export function Exercise(props: ExerciseProps) {
 				) : (
 					<Rules statuses={statuses} onHardMode={startHardMode} />
 				)}
-				{isSolved && (
-					<div class="next">
-						{nextStep}
-						<SaveFunction code={code} language={language} />
-					</div>
-				)}
 				<Reference language={language} />
 			</div>
 		</main>
 	);
+}
+
+/** Keeps the editor up to date with what the student types in other tabs. */
+function useSyncedDrafts(redraw: () => void): void {
+	useEffect(() => {
+		const sync = (): void => {
+			drafts.sync();
+			redraw();
+		};
+		// A page in the back/forward cache misses storage events.
+		const events = ["storage", "pageshow"];
+		sync();
+		for (const event of events) addEventListener(event, sync);
+		return () => {
+			for (const event of events) removeEventListener(event, sync);
+		};
+	}, []);
+}
+
+function fileNameOf(task: Task): string {
+	return `${task === "exercise" ? "respond" : task}.${drafts.language}`;
 }
 
 /** A class does no step for the student, and leads to the challenge first, since that has a ranking. */
@@ -219,9 +252,8 @@ function Toolbar({
 				))}
 			</select>
 			{drafts.hidesOwnCode(task) && <button onClick={() => show(null)}>Back to my code</button>}
-			<span id="editor-keys" class="small">
-				Tab indents. Esc, then Tab, leaves.
-			</span>
+			<SaveButtons code={drafts.code(task)} file={fileNameOf(task)} />
+			{drafts.isUnsaved && <b class="bad">This browser is not storing your draft. Save it before you leave.</b>}
 		</div>
 	);
 }

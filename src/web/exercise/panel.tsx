@@ -1,4 +1,5 @@
 // The panel of feedback above the editor. feedback.ts decides what it says.
+import type { ComponentChild } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
 import type { Feedback, Offer, Row } from "../../teaching/exercise/feedback.ts";
@@ -14,6 +15,8 @@ const OFFERS = {
 
 interface PanelProps {
 	readonly feedback: Feedback;
+	/** Set once the required rules pass. The feedback is then about an optional bonus. */
+	readonly finish: { readonly title: string; readonly nextSteps: ComponentChild } | null;
 	/** The feedback is about an earlier version of the code. */
 	readonly isOutdated: boolean;
 	readonly onOffer: (offer: Offer) => void;
@@ -21,8 +24,37 @@ interface PanelProps {
 	readonly onGoTo: (line: number) => void;
 }
 
-export function Panel({ feedback, isOutdated, onOffer, onEdit, onGoTo }: PanelProps) {
-	const { tone, title, rows = [], printed = [], advice = "", hints = [], answers = [], shortcut, offer } = feedback;
+export function Panel({ finish, ...props }: PanelProps) {
+	const { feedback, isOutdated } = props;
+	const [wantsBonus, setWantsBonus] = useState(false);
+	// The call that breaks the bonus rule would look like another failure, so it is shown on request.
+	const isCollapsed = finish?.nextSteps != null && feedback.hintLines !== undefined && !wantsBonus;
+	const tone = finish === null || feedback.tone === "error" ? feedback.tone : "done";
+	return (
+		<section class={classes("feedback", tone, isOutdated && "outdated")} aria-label="Feedback">
+			<div role="status">
+				{finish !== null && (
+					<p class="finish">
+						<b>{finish.title}</b> Everything below is optional.
+					</p>
+				)}
+				<p id="code-error">{feedback.tone === "error" && feedback.title}</p>
+				{feedback.tone !== "error" && <h2>{feedback.title}</h2>}
+			</div>
+			{isCollapsed ? (
+				<p class="buttons wrap">
+					<button onClick={() => setWantsBonus(true)}>Try the bonus rule</button>
+				</p>
+			) : (
+				<Details {...props} />
+			)}
+			{(isCollapsed || feedback.tone === "done") && finish?.nextSteps}
+		</section>
+	);
+}
+
+function Details({ feedback, isOutdated, onOffer, onEdit, onGoTo }: Omit<PanelProps, "finish">) {
+	const { title, rows = [], printed = [], advice = "", hints = [], answers = [], shortcut, offer } = feedback;
 	// Hints and the reply to a wrong answer stay until the panel turns to another problem.
 	const problem = `${title} ${advice} ${hints[0]}`;
 	const [asked, setAsked] = useState({ problem, hintCount: 0, reply: "" });
@@ -36,11 +68,7 @@ export function Panel({ feedback, isOutdated, onOffer, onEdit, onGoTo }: PanelPr
 	};
 	const line = feedback.line ?? feedback.hintLines?.[0];
 	return (
-		<section class={classes("feedback", tone, isOutdated && "outdated")} aria-label="Feedback">
-			<div role="status">
-				<p id="code-error">{tone === "error" && title}</p>
-				{tone !== "error" && <h2>{title}</h2>}
-			</div>
+		<>
 			<dl ref={list} tabIndex={rows.length + printed.length > 0 ? 0 : undefined}>
 				{[...rows, ...hintRows].map(({ label, text, fields = [] }) => (
 					<div key={label}>
@@ -83,6 +111,6 @@ export function Panel({ feedback, isOutdated, onOffer, onEdit, onGoTo }: PanelPr
 			<p class="bad" aria-live="polite">
 				{reply}
 			</p>
-		</section>
+		</>
 	);
 }

@@ -279,8 +279,11 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
 	// The nodes of an assignment each find the same primes while they are apart. That is no agreement.
-	if (network.cluster?.assignment !== undefined && transmissions.length === 0) {
-		return { headline, detail: "It has told nobody. A node without peers has to find each prime itself." };
+	if (network.cluster?.assignment != null && transmissions.length === 0) {
+		return {
+			headline,
+			detail: "It was not sent to any other node. A node without peers has to find every prime itself.",
+		};
 	}
 	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
@@ -295,6 +298,11 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	}
 	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
 	if (network.states.some(({ key }) => key === "")) detail = `By now ${count} have received it.`;
+	// A node can also find the prime itself, or learn it when it connects. The diagram marks it "never".
+	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
+	if (broadcast.isComplete && bypassed.length > 0) {
+		detail = `${network.namesOf(bypassed, 4)} did not receive this message, but found or learned the prime separately.`;
+	}
 	return {
 		headline,
 		emphasis:

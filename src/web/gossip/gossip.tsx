@@ -80,12 +80,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	return (
 		<section class={`gossip ${broadcast?.isRumour === false ? "prime" : "rumour"}`} aria-labelledby="headline">
 			{cluster?.assignment != null && (
-				<p class="intro">
-					These nodes run your function.{" "}
-					{isUnfinished
-						? "Until it is finished, they drift apart on purpose."
-						: "It keeps them together, and spreads their primes."}
-				</p>
+				<p class="intro">These nodes run your function. They keep only the peers that it marks as alive.</p>
 			)}
 			{!isClass && cluster?.assignment == null && (
 				<p class="intro">

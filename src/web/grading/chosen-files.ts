@@ -1,6 +1,6 @@
 // Finds the students among the files that a lecturer has chosen in the browser's dialog.
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "../../teaching/grading/limits.ts";
-import { type ClassWork, readClass, refuseUnknownFile } from "../../teaching/grading/download.ts";
+import { type ClassWork, openDownload, readClass, refuseUnknownFile } from "../../teaching/grading/download.ts";
 import { type FileSource, foldersOf, isZip } from "../../teaching/grading/file-source.ts";
 import type { Layout } from "../../teaching/grading/layouts.ts";
 
@@ -32,5 +32,5 @@ export async function readChosenFiles(files: readonly ChosenFile[], layout: Layo
 			return new Uint8Array(await file.arrayBuffer());
 		},
 	};
-	return readClass(isDownload ? first : "", source, layout);
+	return readClass([await openDownload(isDownload ? first : "", source)], layout);
 }

@@ -3,7 +3,8 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { describeClass, DownloadError } from "../../teaching/grading/download.ts";
-import { gradeClass } from "../../teaching/grading/grade-class.ts";
+import { describeUpload } from "../../teaching/grading/feedback-text.ts";
+import { describeChoices, gradeClass } from "../../teaching/grading/grade-class.ts";
 import { type Layout, LAYOUTS } from "../../teaching/grading/layouts.ts";
 import { GradingError } from "../../teaching/grading/supervise.ts";
 import { type ChosenFile, readChosenFiles } from "./chosen-files.ts";
@@ -94,7 +95,8 @@ async function grade(
 		const count = Math.min(MAX_GRADERS, navigator.hardwareConcurrency || 1);
 		const graders = Array.from({ length: count }, () => gradeInSandbox);
 		const rows = await gradeClass(found.works, { graders, signal, onProgress: (soFar) => update({ rows: soFar }) });
-		update({ stage: signal.aborted ? "stopped" : "done", rows });
+		const notes = [...progress.notes, ...describeChoices(rows), ...describeUpload(rows)];
+		update({ stage: signal.aborted ? "stopped" : "done", rows, notes });
 	} catch (error) {
 		if (!(error instanceof GradingError || error instanceof DownloadError)) throw error;
 		update({ stage: "failed", error: error.message });

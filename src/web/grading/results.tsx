@@ -3,6 +3,7 @@
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { feedbackFiles, feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { countOutcomes } from "../../teaching/grading/grade-class.ts";
+import { formatIdentity } from "../../teaching/grading/identity.ts";
 import { formatRowsAsCsv, remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
 import { plural } from "../common/format.ts";
 import { TableHead } from "../common/ui.tsx";
@@ -73,15 +74,15 @@ function Downloads({ rows }: { readonly rows: readonly Row[] }) {
 			<a class="download" href={`data:text/csv;charset=utf-8,${encodeURIComponent(csv)}`} download="grades.csv">
 				Download the table as CSV
 			</a>
-			<button class="download" onClick={() => saveFeedback(rows)}>
-				Download a text for each student
+			<button class="download" onClick={() => void saveFeedback(rows)}>
+				Download the feedback text for each student
 			</button>
 		</>
 	);
 }
 
-function saveFeedback(rows: readonly Row[]): void {
-	const href = URL.createObjectURL(zipTexts(feedbackFiles(rows), new Date()));
+async function saveFeedback(rows: readonly Row[]): Promise<void> {
+	const href = URL.createObjectURL(await zipTexts(feedbackFiles(rows)));
 	Object.assign(document.createElement("a"), { href, download: "feedback.zip" }).click();
 	setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_START_MS);
 }
@@ -90,7 +91,7 @@ function StudentRow({ row }: { readonly row: Row }) {
 	const [finished, rules, bonus] = scoreCells(row);
 	return (
 		<tr class={row.isGraded ? "" : "not-graded"}>
-			<th scope="row">{row.student}</th>
+			<th scope="row">{formatIdentity(row.student)}</th>
 			<td class="file" title={row.file}>
 				{row.name}
 			</td>

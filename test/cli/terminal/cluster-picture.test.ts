@@ -6,6 +6,7 @@ import { describe, expect, it } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { clusterPicture, type ClusterView, type Member, summary } from "../../../src/cli/terminal/cluster-picture.ts";
 import { viewOfAssignment } from "../../../src/cli/cluster-assignment.ts";
+import { REQUIRED_RULES } from "../../../src/teaching/exercise/rules.ts";
 import { parseReport } from "../../../src/teaching/grading/report.ts";
 import { EventLog } from "../../../src/cli/terminal/event-log.ts";
 import { createPaint } from "../../../src/cli/terminal/style.ts";
@@ -82,7 +83,7 @@ const draw = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): str
 describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
 		expect(draw()).toEqual([
-			"4 nodes, all well · 10 tests per second · http://localhost:8080                      Ctrl-C ends all",
+			"4 nodes, all healthy · 10 tests per second · http://localhost:8080                   Ctrl-C ends all",
 			"The nodes search for Mersenne primes. Open the address to watch them gossip.",
 			"",
 			"Primes and finders. Each dot is a node: ● confirmed  ◐ received  ○ not received",
@@ -116,7 +117,7 @@ describe("a cluster on a terminal", () => {
 		const peers = { 5001: later(0), 5002: later(0), 5003: later(-7.4), 5004: later(0) };
 		const members = view.members.map((each) => ({ ...each, state: state({ peers }) }));
 		expect(draw({ members, finds: [] }).toSpliced(1, 1)).toEqual([
-			"4 nodes, 3 well · http://localhost:8080                                              Ctrl-C ends all",
+			"4 nodes, 3 healthy · http://localhost:8080                                           Ctrl-C ends all",
 			"",
 			"Riesel    silent for 7 s, will be evicted in 3 s",
 		]);
@@ -151,7 +152,7 @@ describe("a cluster on a terminal", () => {
 			member(2, { state: state({ largest: 44_497 }) }),
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(1) } })];
-		expect(draw({ members, finds })[4]).toMatch(/1 agree, the others know a larger one$/);
+		expect(draw({ members, finds })[4]).toMatch(/1 agree, 1 already ahead$/);
 	});
 
 	it("shows the time until the next result if tests take long", () => {
@@ -159,7 +160,7 @@ describe("a cluster on a terminal", () => {
 			member(0, { state: state({ secondsToGo: 360 }) }),
 			member(1, { state: state({ secondsToGo: 4_000 }) }),
 		];
-		expect(draw({ members, finds: [] })[0]).toMatch(/^2 nodes, all well · next result in 6 min · /);
+		expect(draw({ members, finds: [] })[0]).toMatch(/^2 nodes, all healthy · next result in 6 min · /);
 	});
 
 	it("shows only the latest primes if there is no room for all, and events below them", () => {
@@ -203,15 +204,35 @@ describe("a cluster on a terminal", () => {
 		expect(draw({ assignment, members }, 80).slice(1)).toEqual([
 			"Open respond.py in your editor. It is checked again whenever you save it.",
 			"",
-			"respond.py: 1 of 8 rules hold  ✓ ○ ○ ○ ○ ○ ○ ○",
+			"respond.py: 1 of 8 rules pass  ✓ ○ ○ ○ ○ ○ ○ ○",
 			"Next rule",
 			"  Call       Cole gets a PING from Robinson. [msg_id 7, msg_forwarder 5002",
 			"             (Robinson), ttl 0]",
 			"",
-			"The nodes run your function. Until it is finished, they drift apart on purpose.",
+			"These nodes run your function. They keep only the peers that it marks as alive.",
 			"Cole      no peers  largest prime 2^7 - 1, found by itself",
 			"Robinson  1 peer    largest prime 2^7 - 1, from Cole",
 		]);
+	});
+
+	it("leads with success when only the bonus is open", () => {
+		const statuses = { ...Object.fromEntries(REQUIRED_RULES.map(({ id }) => [id, "holds"])), "not-back": "fails" };
+		const report = parseReport("respond.py", { statuses, details: [{ label: "It should", text: "skip Cole." }] });
+		const { lines } = viewOfAssignment({ file: "respond.py", report, errors: [] }, PLAIN, { columns: 80, rows: 40 });
+		expect(lines).toContain("Done: 8 of 8. Hand in respond.py.");
+		expect(lines.join("\n")).not.toMatch(/FAIL|It should/);
+	});
+
+	it("shows each error once", () => {
+		const report = parseReport("respond.py", { isError: true, title: "NameError: x", line: 7 });
+		const errors = [7, 70].map((line) => ({ at: `respond.py:${line}`, reason: "oops", nodes: [1], is_at_load: false }));
+		const { lines } = viewOfAssignment({ file: "respond.py", report, errors }, PLAIN, { columns: 80, rows: 24 });
+		expect(lines.slice(1)).toEqual(["respond.py:7: NameError: x", "respond.py:70: oops (in node 1)"]);
+	});
+
+	it.each([12, 40])("does not cut off a prime's row with %i nodes", (length) => {
+		const members = Array.from({ length }, (_, index) => member(index, { state: state({ largest: 86_243 }) }));
+		expect(draw({ members }, 80).join(" ")).toMatch(/1 agree, \d+ already ahead$/);
 	});
 
 	it("has the same text with and without colours", () => {

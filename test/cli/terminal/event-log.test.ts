@@ -76,3 +76,9 @@ it("keeps a limited number of events", () => {
 	expect(events.length).toBeLessThanOrEqual(300);
 	expect(events.at(-1)?.text).toMatch(/^found different results for 2\^1999 - 1/);
 });
+
+it("joins the lines of a printed object", () => {
+	const log = new EventLog({ isAssignment: true });
+	for (const line of ["{", "  ttl: 0,", "  data: null", "}", "next"]) log.addOutput(START, line);
+	expect(texts(log)).toEqual([": { ttl: 0, data: null }", ": next"]);
+});

@@ -59,7 +59,7 @@ const untilShown = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 test.skipIf(!hasScript)("a cluster shows the live view, and restores the terminal", async () => {
 	const { started, port, folder } = await cluster();
 	await untilShown(started, /\w+ and \w+\S* \S*met/);
-	await untilShown(started, /2 nodes, all well/);
+	await untilShown(started, /2 nodes, all healthy/);
 	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
 	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C ends all/);
 	expect(started.stdout).not.toContain('"level"');

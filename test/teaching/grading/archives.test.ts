@@ -114,7 +114,7 @@ test("the page's zip of texts can be read again", async () => {
 		["M\u00FCller.py", CODE],
 		["bob.py", "# \u2713"],
 	]);
-	const zip = new Uint8Array(await zipTexts(texts, new Date()).arrayBuffer());
+	const zip = new Uint8Array(await (await zipTexts(texts)).arrayBuffer());
 	expect(await read({ "c.zip": zip })).toMatchObject([
 		{ code: "# \u2713" },
 		{ file: "c.zip/M\u00FCller.py", code: CODE },

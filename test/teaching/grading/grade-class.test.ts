@@ -1,7 +1,8 @@
 // Which solution makes a student's row, and what remains of a grading that is stopped.
 import { expect, test } from "vitest";
 import { REQUIRED_RULES } from "../../../src/teaching/exercise/rules.ts";
-import { type Grade, gradeClass } from "../../../src/teaching/grading/grade-class.ts";
+import { describeChoices, type Grade, gradeClass } from "../../../src/teaching/grading/grade-class.ts";
+import { named } from "../../../src/teaching/grading/identity.ts";
 import { formatRowsAsCsv, notGradedReport, parseReport } from "../../../src/teaching/grading/report.ts";
 import type { Work } from "../../../src/teaching/grading/student-work.ts";
 import { gradesIn } from "./handed-in.ts";
@@ -16,7 +17,7 @@ const gradeByName: Grade = async ({ file }) => {
 
 function workOf(...files: readonly string[]): Work {
 	const solutions = files.map((file) => ({ submission: { file, reason: "Unreadable." }, name: file, isMeant: true }));
-	return { student: "ann", solutions, passedOver: [], problems: [] };
+	return { student: named("ann"), solutions, passedOver: [], problems: [] };
 }
 
 test.each([
@@ -26,6 +27,12 @@ test.each([
 ])("of %j the row has %s", async (files, file, notice) => {
 	const dependencies = { graders: [gradeByName], signal: new AbortController().signal, onProgress: () => {} };
 	expect(await gradeClass([workOf(...files)], dependencies)).toMatchObject([{ file, notice }]);
+});
+
+test("notes a choice of file only if it decided the grade", async () => {
+	const dependencies = { graders: [gradeByName], signal: new AbortController().signal, onProgress: () => {} };
+	const rows = await gradeClass([workOf("a3", "b8"), workOf("c5", "d5")], dependencies);
+	expect(describeChoices(rows)).toEqual(["Assumed that the solution is b8 (8 of 8), and not a3 (3 of 8)."]);
 });
 
 test("a stopped grading keeps the finished rows in their order, and gives the others no score", async () => {

@@ -45,6 +45,8 @@ export const HANDED_IN: Files = {
 	"Paul.zip": "PK",
 	"Quinn/respond.js": JS.replace("message.ttl - 1", "message.ttl"),
 	"Quinn/respond_final.js": JS,
+	"Rosa.py": `import turtle\n${PY}`,
+	"Sam.js": `import "node:assert";\n${JS}`,
 	"__MACOSX/Max/._respond.ts": "\0",
 };
 
@@ -70,6 +72,8 @@ export const EXPECTED: readonly (readonly [string, boolean, number, string])[] =
 	["Olga.zip/hw/respond.js", true, 8, "Olga.zip/hw/old/respond.js"],
 	["Paul.zip", false, 0, "Not graded: It was not read: the archive is damaged"],
 	["Quinn/respond_final.js", true, 8, "Quinn/respond.js (7 of 8)"],
+	["Rosa.py", false, 0, "Not graded: The code imports turtle"],
+	["Sam.js", false, 0, "Not graded: The code imports node:assert"],
 ];
 
 type Score = number | null;
@@ -127,7 +131,7 @@ export function gradesIn(csv: string): [Score, Score, string][] {
 		.split("\r\n")
 		.slice(1)
 		.map((row) => row.split(","));
-	return rows.map((cells) => [scoreIn(cells[2]), scoreIn(cells[3]), cells.slice(16).join(",")]);
+	return rows.map((cells) => [scoreIn(cells[2]), scoreIn(cells[3]), cells.slice(16, -4).join(",")]);
 }
 
 function scoreIn(cell: string | undefined): Score {

@@ -104,7 +104,7 @@ test("one file gets the rules and the advice, and the exit code says whether it 
 	});
 	expect(await judge(join(folder, "starter.ts"))).toMatchObject({
 		code: 1,
-		stdout: expect.stringMatching(/0 of 8 rules hold[^]*Remove the \/\/ in line \d+/),
+		stdout: expect.stringMatching(/0 of 8 rules pass[^]*Remove the \/\/ in line \d+/),
 	});
 	expect((await judge(join(folder, "twice.js"))).stdout).toMatch(/twice\.js:2: .*SyntaxError/);
 	expect(await judge("--csv", join(folder, "done.js"))).toMatchObject({
@@ -128,7 +128,7 @@ test("each student gets a text, and earlier texts are not overwritten", async ()
 	});
 	const texts = join(bed.folder(), "feedback");
 	expect((await judge("--feedback", texts, folder)).stdout).toMatch(
-		/Bob\.zip +Not graded[^]*1 of 3 finished, 1 not graded/,
+		/Bob\.zip +Bob +Not graded[^]*1 of 3 finished, 1 not graded/,
 	);
 	const read = (name: string): string => readFileSync(join(texts, `${name}-feedback.txt`), "utf8");
 	expect(readdirSync(texts)).toHaveLength(3);

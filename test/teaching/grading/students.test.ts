@@ -56,7 +56,7 @@ test.each([
 	["*ann/flooding.py ann/thoughts.pdf *bob.py", 2, ""],
 	["ann/attempt1/respond.py *ann/attempt2/respond.py", 1, ""],
 	["ann/respond.py *ann/respond(1).py ann/respond_old.py", 1, ""],
-	["*ann/part1/respond.py ann/part2/respond.py", 1, ""],
+	["*ann/part1/respond.py ann/part2/respond.py", 1, "one student wrote"],
 	["*monday/ann.py *monday/bob.py *friday/cy/respond.py *friday/di/respond.py", 4, "c/monday/ is not a student"],
 	["*all/respond.py *all/ann.py *all/bob.py", 3, "c/all/ is not a student"],
 	["*monday/respond.py *monday/ann.py *monday/bob.py *cy.py", 4, "c/monday/ is not a student"],
@@ -171,7 +171,7 @@ test("of too many solutions the likeliest are graded, and a note says so", async
 	expect(works[0]!.solutions).toHaveLength(MAX_SOLUTIONS);
 	expect(works[0]!.solutions[0]!.name).toContain(`v${versions.length}`);
 	expect(works[0]!.passedOver).toHaveLength(2);
-	expect(notes).toEqual([`Only ${MAX_SOLUTIONS} of the solutions of ann were graded.`]);
+	expect(notes).toEqual([`Only ${MAX_SOLUTIONS} of ann's solutions were graded.`]);
 });
 
 test("a starter beside an archive that cannot be read is not graded", async () => {
@@ -190,7 +190,7 @@ test.each([
 ])("the student of %s is called %s", async (path, student) => {
 	const roster = "---\nsubmission_7:\n  :submitters:\n  - :name: Ann Lee\n    :sid: '1'\n";
 	const { works } = await read({ ...solutionsAt([path, "zoe.py"]), "submission_metadata.yml": roster });
-	expect(works.map((work) => work.student)).toEqual([student, "zoe"]);
+	expect(works.map((work) => work.student.name)).toEqual([student, "zoe"]);
 });
 
 test.each([

@@ -61,3 +61,19 @@ test("without storage a draft lasts as long as the page", () => {
 	drafts.edit("exercise", "mine");
 	expect(drafts.code("exercise")).toBe("mine");
 });
+
+test("an older tab adopts a newer draft", () => {
+	const open = browser();
+	const older = open();
+	open().edit("exercise", "newer");
+	older.sync();
+	expect(older.code("exercise")).toBe("newer");
+});
+
+test("a tab that missed an update sets the newer draft aside", () => {
+	const open = browser();
+	const older = open();
+	open().edit("exercise", "newer");
+	for (const text of ["a", "ab"]) older.edit("exercise", text);
+	expect(open().earlier("exercise")).toMatchObject([{ code: "newer" }]);
+});

@@ -1,0 +1,32 @@
+// The advice on a student's file, for the terminal and the dashboard. Once the required rules pass,
+// it leads with success, and everything else is an optional next step.
+import { DONE, firstFailing, HARD_RULES, isFinished } from "../exercise/rules.ts";
+import { headingOf, type Report } from "./report.ts";
+
+type Advice = Pick<Report, "isError" | "details" | "hints"> & { readonly heading: string };
+
+const LATER_STEPS = [
+	{ label: "Optional", text: "Try the challenge: `npm run page`, then open gossip.html#challenge." },
+	{ label: "Optional", text: "Write your own node, in any language: see docs/course/README.md." },
+];
+
+export function adviceOf(report: Report): Advice {
+	const { file, statuses, isError, details, hints } = report;
+	if (!isFinished(statuses)) return { heading: headingOf(report), isError, details, hints };
+	const done = { heading: `${DONE} Hand in ${file}.`, isError: false };
+	const next = firstFailing(statuses);
+	const status = { label: "Optional", text: headingOf(report) };
+	const isInHardMode = next?.routine !== undefined || report.title.startsWith("Hard mode");
+	if (isError || isInHardMode) return { ...done, details: [status, ...details], hints };
+
+	const printed = details.filter(({ label }) => label === "Printed");
+	const rest = details.filter((detail) => !printed.includes(detail));
+	if (next === undefined) {
+		const hasHardMode = HARD_RULES.every(({ id }) => statuses[id] === "holds");
+		const bonus = hasHardMode ? [{ ...status, label: "Bonus" }] : rest.map(({ text }) => ({ label: "Optional", text }));
+		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
+	}
+	// The call that breaks the bonus rule would look like another failure, so it becomes the first hint.
+	const call = rest.map(({ label, text }) => `${label}: ${text}`).join("\n");
+	return { ...done, details: [status, ...LATER_STEPS, ...printed], hints: [call, ...hints] };
+}

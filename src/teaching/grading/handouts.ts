@@ -1,0 +1,100 @@
+// Recognizes files that came with the class template, such as an example from the lecture. They must
+// neither earn a grade nor be mistaken for students. A main answer is never a handout: students who
+// follow the starter often end up with identical files.
+import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
+import { type Entry, isSolution, leavesOf } from "./folder-tree.ts";
+import { type OwnFile, ranked, type Student } from "./student-work.ts";
+
+/** Names that students give to a later version of their own answer. */
+const REVISION = /(^|\/)respond[ _-]*(final|fixed|new|v?\d+)[^/]*$/i;
+
+/**
+ * A handout is an additional file that more than half of the students with code have in identical
+ * form. Returns the paths of all copies, and one note per handout.
+ */
+export function findHandouts(students: readonly Student[]): { paths: Set<string>; notes: string[] } {
+	const works = students.map(({ files }) => files.filter(mayBeGraded)).filter((files) => files.length > 0);
+	const all = works.flatMap((work) => work.map((file) => ({ file, work })));
+	const countStudents = (copies: typeof all): number => new Set(copies.map(({ work }) => work)).size;
+	const byContent = Map.groupBy(all, ({ file }) => contentOf(file));
+	const countCopies = (file: OwnFile): number => byContent.get(contentOf(file))!.length;
+	const paths = new Set<string>();
+	const notes: string[] = [];
+	for (const copies of byContent.values()) {
+		if (copies.length < 2 || copies[0]!.file.respond === "starter") continue;
+		const additional = copies.filter(({ file, work }) => isAdditional(file, work, countCopies));
+		// Matching by name includes a student who submitted nothing but the handout.
+		const names = new Set(additional.map(({ file }) => file.plain));
+		const handouts = copies.filter(({ file }) => names.has(file.plain));
+		const count = countStudents(handouts);
+		const isWidespread = count > Math.max(1, works.length / 2);
+		if (!isWidespread || countStudents(additional) < count / 2) continue;
+		for (const { file } of handouts) paths.add(file.path);
+		notes.push(`Skipped ${handouts[0]!.file.name} as a handout: ${count} students have an identical copy.`);
+	}
+	return { paths, notes };
+}
+
+/**
+ * Flags the files that accompany a respond file, with the same name and content, in several folders.
+ * This runs before the students are known, so that such files do not look like other people's work.
+ */
+export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
+	const extras = trees.flatMap(foldersIn).flatMap((folder) => {
+		const files = leavesOf(folder)
+			.filter(mayBeGraded)
+			.map((file) => ({ ...file, name: file.path.slice(folder.path.length).replace(/^\//, "") }));
+		const isMain = ({ name }: Entry): boolean => hasStandardName(name) && hasGenericName(name);
+		return files.some(isMain) ? files.filter((file) => !isMain(file)) : [];
+	});
+	const groups = [...Map.groupBy(extras, (file) => `${file.name}\n${contentOf(file)}`).values()];
+	const repeated = groups.filter((copies) => copies.some(({ path }) => path !== copies[0]!.path));
+	const paths = new Set(repeated.flat().map(({ path }) => path));
+	const mark = (entry: Entry): Entry => ({
+		...entry,
+		isFromTemplate: paths.has(entry.path),
+		children: entry.children?.map(mark) ?? null,
+	});
+	return trees.map(mark);
+}
+
+/** Whether another of the student's files is more likely to be the main answer. */
+function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (file: OwnFile) => number): boolean {
+	const isAnswerName = (name: string): boolean => hasStandardName(name) || REVISION.test(name);
+	// Next to an untouched starter, solution.py is the answer, but flooding.py is not.
+	const isNamedLikeAnswer = ownerIn(file.name) === "" && !isBackup(file.name);
+	const rivals = work.filter(
+		(other) =>
+			isSolution(other) && other.attempt === file.attempt && !(other.respond === "starter" && isNamedLikeAnswer),
+	);
+	// The sort is stable, so `file` wins a tie.
+	const [main] = ranked(
+		[file, ...rivals],
+		[
+			({ name }) => !isBackup(name),
+			({ name }) => isAnswerName(name),
+			({ name }) => isAnswerName(name) && hasGenericName(name),
+			(each) => -(isAnswerName(each.name) ? each.name.split("/").length : countCopies(each)),
+			({ name }) => hasGenericName(name),
+		],
+	);
+	return main !== file && main!.series !== file.series;
+}
+
+/** True for src/solution.py; false for flooding.py and examples/respond.py. */
+function hasGenericName(path: string): boolean {
+	return !isBackup(path) && path.split("/").every((segment) => ownerIn(segment) === "");
+}
+
+function mayBeGraded(file: Entry): boolean {
+	return file.source !== undefined && (isSolution(file) || file.respond !== undefined);
+}
+
+/** Git and editors change line endings without the student touching the file. */
+function contentOf({ source }: Entry): string {
+	return source!.code.replaceAll("\r", "").trim();
+}
+
+function foldersIn(entry: Entry): Entry[] {
+	return entry.children === null ? [] : [entry, ...entry.children.flatMap(foldersIn)];
+}

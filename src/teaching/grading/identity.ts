@@ -1,0 +1,140 @@
+// Determines each student's name and platform ids once, for the table, the CSV and the feedback.
+import { ownerIn, parsePlatformName, type Platform, withoutExtension } from "./file-names.ts";
+import type { Rosters } from "./rosters.ts";
+
+/** A field is "" if the download does not provide it. */
+export interface Identity {
+	readonly name: string;
+	/** The id that the platform's gradebook uses. */
+	readonly id: string;
+	readonly email: string;
+	/** The other members of a group submission. */
+	readonly partners: string;
+	/** Where to write the feedback so that the platform's bulk upload assigns it to this student. */
+	readonly uploadPath: string;
+}
+
+/** Where one student's work was found. */
+export interface Origin {
+	/** The student's top-level files and folders. */
+	readonly paths: readonly string[];
+	/** The platforms that may have named them. */
+	readonly platforms: readonly Platform[];
+	readonly rosters: Rosters;
+}
+
+type Label = NonNullable<ReturnType<typeof parsePlatformName>> & { readonly text: string; readonly folder: string };
+
+/** File systems allow 255 bytes, and a character can take four. */
+const MAX_NAME_CHARACTERS = 45;
+
+export function named(name: string): Identity {
+	return { name, id: "", email: "", partners: "", uploadPath: "" };
+}
+
+/** For example "Ann Lee (4101)". The id distinguishes students with the same name. */
+export function formatIdentity({ name, id }: Pick<Identity, "name" | "id">): string {
+	return id === "" || id === name ? name : `${name} (${id})`;
+}
+
+/**
+ * Returns an identity for each origin. `isPathList` means that the user listed several paths, such as
+ * ann/respond.py and bob/respond.py, so a parent folder may be what identifies a student.
+ */
+export async function identify(origins: readonly Origin[], isPathList: boolean): Promise<Identity[]> {
+	const allSegments = origins.map(({ paths }) => segmentsOf(paths[0]!));
+	const sharedDepth = isPathList ? countSharedParts(allSegments) : Infinity;
+	const labels = origins.map((origin) => latestLabel(origin, sharedDepth));
+	const blackboardNames = labels.flatMap((label) => (label?.platform === "Blackboard" ? label.name : []));
+	const identities: Identity[] = [];
+	for (const [index, { paths, rosters }] of origins.entries()) {
+		const label = labels[index];
+		if (label === undefined) {
+			const name = nameFromPath(paths[0]!, allSegments, sharedDepth);
+			identities.push(await fromRoster(name, undefined, rosters));
+		} else identities.push(await fromLabel(label, rosters, blackboardNames));
+	}
+	return identities;
+}
+
+/** Canvas accepts feedback only for a file of the current submission, so the latest upload wins. */
+function latestLabel({ paths, platforms }: Origin, sharedDepth: number): Label | undefined {
+	const labels = paths.flatMap((path) =>
+		segmentsOf(path).flatMap((text, depth, segments) => {
+			const label = depth >= Math.min(sharedDepth, segments.length - 1) && parsePlatformName(text, platforms);
+			return label ? { ...label, text, folder: [...segments.slice(0, depth), ""].join("/") } : [];
+		}),
+	);
+	const own = labels.filter(({ student }) => student === labels[0]!.student);
+	return own.toSorted((a, b) => b.upload - a.upload)[0];
+}
+
+async function fromLabel(label: Label, rosters: Rosters, blackboardNames: readonly string[]): Promise<Identity> {
+	if (label.platform === "Moodle") return fromMoodle(label);
+	if (label.platform === "Canvas") return fromCanvas(label);
+	if (label.platform === "Gradescope") return fromRoster(label.text, label.folder, rosters);
+	const receipt = label.text.replace(/(?<=_\d{4}(-\d\d){5})([_.].*)?$/s, ".txt");
+	const stated = await rosters.blackboardUser(label.folder + receipt);
+	const user = stated !== "" && label.name.endsWith(`_${stated}`) ? stated : withoutTitle(label.name, blackboardNames);
+	return { ...named(user), id: user };
+}
+
+/**
+ * Moodle's importer (mod/assign/feedback/file/importziplib.php) splits a name at underscores and
+ * expects the participant id second, so the student's name must not contain one. It skips names
+ * that start with "." or "~".
+ */
+function fromMoodle(label: Label): Identity {
+	const [, name, id] = /^(.+)_(\d+)$/s.exec(label.name) ?? [];
+	if (name === undefined || id === undefined) return named(label.name);
+	const prefix = safeName(name.replaceAll("_", " "));
+	return { ...named(name), id, uploadPath: `moodle/${prefix}_${id}_assignsubmission_file_feedback.txt` };
+}
+
+/**
+ * Canvas's importer (infer_comment_context_from_filename) needs the user id, or the anonymous id,
+ * followed by the id of an uploaded file. A text or link submission has no such file.
+ */
+function fromCanvas({ name, id, text, original }: Label): Identity {
+	const upload = /(\d+)_$/.exec(text.slice(0, -original.length))?.[1];
+	const prefix = id === "" ? `anon_${safeName(name)}` : `${safeName(name)}_${id}`;
+	const uploadPath = upload === undefined ? "" : `canvas/${prefix}_${upload}_feedback.txt`;
+	return { ...named(name || text), id: id || name, uploadPath };
+}
+
+async function fromRoster(name: string, parent: string | undefined, rosters: Rosters): Promise<Identity> {
+	const [first, ...partners] = await rosters.gradescopeSubmitters(name, parent);
+	return { ...named(name), ...first, partners: partners.map(formatIdentity).join(", ") };
+}
+
+/** Both parts of Blackboard's TITLE_USER may contain underscores. The title is what the class shares. */
+function withoutTitle(name: string, classNames: readonly string[]): string {
+	const parts = name.split("_");
+	const sameAssignment = classNames.map((each) => each.split("_")).filter(([first]) => first === parts[0]);
+	return parts.slice(countSharedParts(sameAssignment)).join("_");
+}
+
+/** The innermost file or folder name that is neither generic, like "respond", nor used by most of the class. */
+function nameFromPath(path: string, allSegments: readonly string[][], sharedDepth: number): string {
+	const segments = segmentsOf(path);
+	const isPersonal = (segment: string): boolean =>
+		ownerIn(segment) !== "" && 2 * allSegments.filter((each) => each.includes(segment)).length <= allSegments.length;
+	const candidates = segments.slice(sharedDepth);
+	const name = candidates.findLast(isPersonal) ?? candidates[0] ?? segments.at(-1)!;
+	return path.endsWith(name) || /\.zip$/i.test(name) ? withoutExtension(name) : name;
+}
+
+/** The length of the lists' common prefix, leaving at least one part of each list. */
+function countSharedParts(lists: readonly (readonly string[])[]): number {
+	const [first = []] = lists;
+	return first.findIndex((part, index) => lists.some((list) => list[index] !== part || index === list.length - 1));
+}
+
+function segmentsOf(path: string): string[] {
+	return path.replace(/\/$/, "").split("/");
+}
+
+function safeName(name: string): string {
+	const allowed = name.normalize().replaceAll(/[<>:"/\\|?*\p{C}]|^[.~]/gu, "-");
+	return Array.from(allowed).slice(0, MAX_NAME_CHARACTERS).join("");
+}

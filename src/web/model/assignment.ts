@@ -1,0 +1,18 @@
+// Prepares the state of `cluster --respond` for the dashboard.
+import { reportsError } from "../../teaching/exercise/errors.ts";
+import { network, type ShownAssignment } from "./network.ts";
+
+/** Words the score as the terminal does, and omits node errors that the advice already shows. */
+export function shownAssignment(): ShownAssignment | undefined {
+	const assignment = network.cluster?.assignment;
+	if (assignment == null) return undefined;
+	const { file, report, errors } = assignment;
+	if (report === null) return { file, report, errors: [] };
+	const required = report.rules.filter((rule) => !rule.is_bonus);
+	const passed = required.filter(({ status }) => status === "holds");
+	const verdict =
+		report.verdict === "not graded" ? report.verdict : `${passed.length} of ${required.length} rules pass`;
+	const shown = [report.heading, ...report.details.map(({ text }) => text)];
+	const unreported = errors.filter((error) => !shown.some((text) => reportsError(text, error)));
+	return { file, report: { ...report, verdict }, errors: unreported };
+}
