@@ -4,8 +4,10 @@ AutoPrimeNet is the GIMPS client that fetches assignments and sends results. Its
 monkey-patched, so that it registers this machine as gimps-node, sends the results of gimps-node, and fetches certificates. The results
 that the server refuses are listed in results_rejected.txt. With --num-cache N, N + 1 workers share the list of assignments.
 
-Two environment variables come from gimps-node. With WRAPPER_PRINTS_ANSWERS, each answer of the server is printed as a line of JSON, about which
-src/gimps/primenet-rules.ts decides. WRAPPER_CERTIFICATE_LIMIT is the largest exponent for which a certificate is requested.
+gimps-node sets three environment variables:
+- WRAPPER_PRINTS_ANSWERS prints each server response as a line of JSON, for src/gimps/primenet-rules.ts.
+- WRAPPER_CERTIFICATE_LIMIT is the largest exponent to request a certificate for.
+- WRAPPER_READS_POLICY means that each line on standard input is a FetchPolicy (see primenet-rules.ts) in JSON.
 
 The script runs until its standard input closes, or AutoPrimeNet ends. After an exception in any thread, its last line is the reason.
 
@@ -33,6 +35,7 @@ import sys
 import threading
 import time
 import traceback
+from typing import Any, Callable, Dict, List
 
 SECONDS, VERSION, PROGRAM, OPTIONS = float(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]
 FIXED_OPTIONS = ["--mlucas", "--results-file", "results.json.txt", "--cert-work", "--no-version-check"]
@@ -49,7 +52,16 @@ DEFAULT_MIN_CERTIFICATE = 50000000
 # Messages that are shown on the terminal besides warnings and errors, and warnings that are hidden: one that every new assignment causes, those
 # about connections that are tried again, and those about comments in worktodo.txt. autoprimenet.log has everything.
 SHOWN_MESSAGES = re.compile(r"Got assignment|Sending result|Assignment registered|Unreserving|Proof file .*uploaded|CERT .*downloaded")
-HIDDEN_WARNINGS = re.compile(r"""Finish cannot be estimated|Retrying \(|Illegal line in .* file: ['"]([;#['"])""")
+HIDDEN_WARNINGS = re.compile(r"""Finish cannot be estimated|Retrying \(|\w+ line in .* file: ['"]([;#['"])""")
+
+# A request for work beyond the limit never reaches the server. gimps-node reports the limit itself, so the resulting errors are hidden.
+LIMIT_RESPONSE = b"pnErrorResult=40\npnErrorDetail=gimps-node did not send this request: too many unfinished assignments\n==END==\n"
+LIMIT_ERRORS = re.compile(r"PrimeNet error 40|gimps-node did not send|Failed to get new assignments")
+
+ASSIGNMENT_ID = re.compile(r"=\s*([0-9A-F]{32})\s*,", re.I)
+PRIMALITY_TEST = re.compile(r"(Test|DoubleCheck|PRP|PRPDC)\s*=", re.I)
+# PrimeNet's result types for trial factoring and P-1 that found no factor.
+NO_FACTOR = ("4", "5")
 
 # The server's answers 40 to 49 refuse an assignment or a result. After other errors the request is repeated.
 REFUSAL = re.compile(r"PrimeNet error 4\d:")
@@ -60,6 +72,8 @@ last_request = threading.local()
 locks, pending_requests, stopping = set(), set(), threading.Event()
 # For each thread that has received an assignment or the answer to a result: until when it may take to write that to its file.
 recording_until = {}
+READS_POLICY = bool(os.environ.get("WRAPPER_READS_POLICY"))
+policy: Dict[str, Any] = {"setAside": [], "limit": None}
 
 
 def option(name, default):
@@ -158,6 +172,49 @@ def notice_answer(params, response):
         print_line("gimps-node answer: " + json.dumps(answer))
 
 
+def read_lines(name: str) -> List[str]:
+    try:
+        with io.open(os.path.join(FOLDER, name), encoding="utf-8-sig", errors="replace") as file:
+            return [line.strip() for line in file]
+    except FileNotFoundError:
+        return []
+
+
+def held_assignments() -> Dict[str, str]:
+    """Maps each assignment ID to its line, including the lines that AutoPrimeNet cannot parse."""
+    lines = [line for line in read_lines("worktodo.txt") + read_lines("certwork.txt") if line[:1].isalpha()]
+    return {key.upper(): line for line in lines for key in ASSIGNMENT_ID.findall(line)}
+
+
+def is_set_aside(task: Any) -> bool:
+    """A task is either one of AutoPrimeNet's Assignment objects or a line that it could not parse."""
+    if getattr(task, "uid", None):
+        return any(task.uid in line.upper() for line in policy["setAside"])
+    without_id = (line for line in policy["setAside"] if not ASSIGNMENT_ID.search(line))
+    return hasattr(task, "n") and any(str(task.n) in re.split("[=,]", line) for line in without_id)
+
+
+def has_more_results(key: str) -> bool:
+    """Whether another result will follow the one being sent for this assignment. AutoPrimeNet only looks for a line that it can parse, so it
+    would close an assignment with its P-1 result even when the test result is next in the queue.
+    """
+    if PRIMALITY_TEST.search(held_assignments().get(key, "")):
+        return True
+    unsent = set(read_lines("results.json.txt")) - set(read_lines("results_sent.txt"))
+    return sum('"{}"'.format(key) in line.upper() for line in unsent) > 1
+
+
+def is_at_limit() -> bool:
+    limit = policy["limit"]
+    return limit is not None and len(held_assignments()) >= limit
+
+
+def limit_response() -> Any:
+    response = requests.Response()
+    response.status_code, response.encoding, response.raw = 200, "utf-8", io.BytesIO(LIMIT_RESPONSE)
+    return response
+
+
 def wrap(owner, name, decorator):
     """Replaces the function owner.name with decorator(owner.name). The functions below, up to track_requests(), are such decorators."""
     setattr(owner, name, decorator(getattr(owner, name)))
@@ -184,6 +241,8 @@ def show_selected(emit):
         text = record.getMessage()
         if type(handler) is not logging.StreamHandler:
             emit(handler, record)
+        elif getattr(last_request, "is_blocked", False) and LIMIT_ERRORS.match(text):
+            return
         elif SHOWN_MESSAGES.match(text) or (record.levelno >= logging.WARNING and not HIDDEN_WARNINGS.match(text)):
             print_line("AutoPrimeNet: " + text)
 
@@ -242,6 +301,7 @@ def adapt_functions(parse_args):
         functions = inspect.currentframe().f_back.f_globals
         if functions.get("__name__") == "__main__" and "shared_list" not in functions:
             functions["shared_list"] = SharedList(functions)
+            exclude_set_aside(functions)
             functions["announce_prime_to_user"] = skip_cofactors(functions.get("announce_prime_to_user"))
         return parse_args(*args, **kwargs)
 
@@ -270,6 +330,22 @@ def track_removed_locks(remove):
     return remove_and_track
 
 
+def guard_requests(send: Callable[..., Any]) -> Callable[..., Any]:
+    """Enforces the assignment limit and keeps unfinished assignments open (d=0), whatever the version of AutoPrimeNet."""
+
+    def check_and_send(*args: Any, **kwargs: Any) -> Any:
+        params = kwargs["params"] if isinstance(kwargs.get("params"), dict) else {}
+        last_request.is_blocked = params.get("t") == "ga" and is_at_limit()
+        if last_request.is_blocked:
+            return limit_response()
+        key = str(params.get("k")).upper()
+        if params.get("t") == "ar" and str(params.get("r")) in NO_FACTOR and len(key) == 32 and has_more_results(key):
+            params["d"] = 0
+        return send(*args, **kwargs)
+
+    return check_and_send
+
+
 def track_requests(send):
     """Tracks pending HTTP requests, prints their answers, and blocks new ones once this script is stopping."""
 
@@ -291,6 +367,27 @@ def track_requests(send):
     return send_and_track
 
 
+def exclude_set_aside(functions: Dict[str, Any]) -> None:
+    """Set-aside lines don't count as queued work and are not newly reserved. The rest of AutoPrimeNet still sees them."""
+
+    def fetch(original: Callable[..., Any], arguments: Dict[str, Any]) -> Any:
+        if is_at_limit():
+            return None
+        return original(**dict(arguments, tasks=[task for task in arguments["tasks"] if not is_set_aside(task)]))
+
+    def register(original: Callable[..., Any], arguments: Dict[str, Any]) -> Any:
+        for task in arguments["tasks"]:
+            if is_set_aside(task) and not task.uid:
+                task.ra_failed = True
+        return original(**arguments)
+
+    for name, replacement in (("get_assignments", fetch), ("get_cert_work", fetch), ("register_assignments", register)):
+        if name in functions and "tasks" in inspect.signature(functions[name]).parameters:
+            functions[name] = SharedList.stand_in(replacement, functions[name])
+        elif name == "get_assignments" and policy["setAside"]:
+            print_line("this version of AutoPrimeNet counts set-aside lines as queued work, so a worker may be idle until you remove them")
+
+
 class SharedList:
     """AutoPrimeNet expects a list of assignments for each worker, and adds up the durations within a list. Our workers share one. So this tells
     the server how many there are, and gives each assignment to the worker that is free first.
@@ -306,6 +403,7 @@ class SharedList:
 
     def __init__(self, functions):
         self.busy_seconds = [0] * WORKERS
+        self.is_report_due = False
         for name, needed in self.NEEDED_PARAMETERS.items():
             if name not in functions or not needed <= set(inspect.signature(functions[name]).parameters):
                 if WORKERS > 1:
@@ -332,15 +430,22 @@ class SharedList:
         return answer and {name: value for name, value in answer.items() if name != "nw"}
 
     def update_progress_all(self, original, arguments):
-        """Work that has begun has a file with its progress, and comes first."""
+        """Work in progress, which has a .stat file, comes first. Set-aside lines come last."""
+        self.is_report_due = arguments.get("checkin", True)
         self.busy_seconds = [0] * WORKERS
         is_new = lambda task: not os.path.exists(os.path.join(FOLDER, "p{}.stat".format(getattr(task, "n", ""))))
-        return original(**dict(arguments, tasks=sorted(arguments["tasks"], key=is_new)))
+        return original(**dict(arguments, tasks=sorted(arguments["tasks"], key=lambda task: (is_set_aside(task), is_new(task)))))
 
     def update_progress(self, original, arguments):
         """Returns when the first worker runs out of work, which decides whether more is fetched."""
         worker = self.first_free()
-        percent, self.busy_seconds[worker] = original(**dict(arguments, cpu_num=worker, cur_time_left=self.busy_seconds[worker]))
+        is_queued = not is_set_aside(arguments.get("assignment"))
+        # AutoPrimeNet stops reporting a test whose progress has stalled, which would let a set-aside assignment expire.
+        if not is_queued and "checkin" in arguments:
+            arguments["checkin"] = self.is_report_due
+        percent, seconds = original(**dict(arguments, cpu_num=worker, cur_time_left=self.busy_seconds[worker]))
+        if is_queued:
+            self.busy_seconds[worker] = seconds
         return percent, min(self.busy_seconds)
 
 
@@ -371,8 +476,10 @@ def stop_after_crash(error):
 
 
 def stop_on_stdin():
-    for _ in sys.stdin:
-        if 0 < SECONDS < time.time() - started:
+    for line in sys.stdin:
+        if READS_POLICY:
+            policy.update(json.loads(line))
+        elif 0 < SECONDS < time.time() - started:
             break
     stop()
 
@@ -392,6 +499,7 @@ try:
     import requests
 
     wrap(requests.Session, "request", track_requests)
+    wrap(requests.Session, "request", guard_requests)
 except ImportError:
     # gimps-node has checked for it if AutoPrimeNet needs it.
     pass
@@ -400,6 +508,8 @@ signal.signal(signal.SIGINT, signal.SIG_IGN)
 signal.signal(signal.SIGTERM, signal.SIG_IGN)
 sys.excepthook = lambda kind, error, trace: stop_after_crash(error)
 threading.excepthook = lambda crash: stop_after_crash(crash.exc_value)
+if READS_POLICY:
+    policy.update(json.loads(sys.stdin.readline() or "{}"))
 threading.Thread(target=stop_on_stdin, daemon=True).start()
 was_registered = is_registered()
 # With --upload-proofs AutoPrimeNet registers neither a new machine nor a new user, so an ordinary run that fetches no work takes its place.

@@ -62,9 +62,9 @@ it("worktodo.txt gives assignments or reasons, and keeps every byte", async () =
 	];
 	await expectValueOrOwnError([...mutations(samples, 2_000), ...stretched(["PRP=1,"])], (text) => {
 		const list = new Worktodo(text);
-		const hidden = list.withSetAside(new Set(list.assignments.map((each) => list.lineOf(each))));
-		expect(hidden.assignments).toEqual(list.assignments);
-		expect(hidden.withSetAside(new Set()).text === text).toBe(true);
+		const restored = list.withHiddenLinesRestored();
+		expect(restored.assignments).toEqual(list.assignments);
+		expect(restored.text === text).toBe(true);
 	});
 });
 

@@ -1,10 +1,11 @@
 // The command known: imports lists of factors and tests that GIMPS publishes into a data folder, so
 // that its nodes need not repeat that work. It can be used while the nodes are running.
+import { excerpt } from "../common/printable-name.ts";
 import { checkRange, SHARED_OPTIONS } from "../daemon/config/options.ts";
 import { type Config, optionGroup } from "../daemon/config/reading.ts";
 import { KnownStore } from "../gimps/known/known-store.ts";
 import { type ListFile, listsIn } from "../gimps/known/list-files.ts";
-import { type Fact, ListParser } from "../gimps/known/list-parser.ts";
+import { type Fact, isInvalid, ListParser } from "../gimps/known/list-parser.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { defineCommand, parseFileArgument } from "./command.ts";
@@ -50,7 +51,7 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 const MAX_PREAMBLE_LINES = 10;
 
 /**
- * Imports a list, and prints what was imported and what was left out. Throws CommandError and
+ * Imports a list, and prints what was imported and what was skipped. Throws CommandError and
  * imports nothing if the format is unknown.
  */
 async function importList(
@@ -62,6 +63,8 @@ async function importList(
 	const importedCounts = new Map<string, number>();
 	const skippedCounts = new Map<string, number>();
 	const count = (counts: Map<string, number>, kind: string): void => void counts.set(kind, (counts.get(kind) ?? 0) + 1);
+	let firstInvalid: string | undefined;
+	let firstSkipped: string | undefined;
 	const checkFormat = (): void => {
 		const start = parser.unknownFormat?.slice(0, 80);
 		if (start !== undefined) {
@@ -76,9 +79,12 @@ async function importList(
 			const fact = parser.parseLine(line);
 			if (lines++ === MAX_PREAMBLE_LINES) checkFormat();
 			if (fact === null) continue;
-			// Instead of a fact, a bad line gives a text that says what is wrong with it.
-			if (typeof fact === "string") count(skippedCounts, fact);
-			else {
+			if (typeof fact === "string") {
+				count(skippedCounts, fact);
+				const describe = (): string => `line ${lines} (${fact}): ${excerpt(line.trim().replaceAll("\t", " "))}`;
+				if (isInvalid(fact)) firstInvalid ??= `first rejected row: ${describe()}`;
+				else firstSkipped ??= `first skipped row: ${describe()}`;
+			} else {
 				count(importedCounts, kindOf(fact));
 				yield fact;
 			}
@@ -88,8 +94,10 @@ async function importList(
 	await store.add(list.name, Math.floor(Date.now() / 1_000), facts());
 	const format = (counts: Map<string, number>): string =>
 		[...counts].map(([kind, number]) => `${kind}: ${number.toLocaleString("en")}`).join(", ");
-	const skipped = skippedCounts.size > 0 ? `; left out: ${format(skippedCounts)}` : "";
+	const skipped = skippedCounts.size > 0 ? `; skipped: ${format(skippedCounts)}` : "";
 	process.stdout.write(`${list.name}: ${format(importedCounts) || "nothing to import"}${skipped}\n`);
+	const example = firstInvalid ?? firstSkipped;
+	if (example !== undefined) process.stderr.write(`${list.name}: ${example}\n`);
 }
 
 function kindOf({ factor, isComposite }: Fact): string {

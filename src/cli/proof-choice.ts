@@ -68,7 +68,7 @@ function describeCost(exponent: number, power: number): string {
 	return `${formatBytes(powers.residueDiskBytes(exponent, power))} on disk during the test, checked in 1/${2 ** power} of its time`;
 }
 
-function formatBytes(bytes: number): string {
+export function formatBytes(bytes: number): string {
 	const units = ["bytes", "KiB", "MiB", "GiB"];
 	const unit = Math.min(units.length - 1, Math.max(0, Math.floor(Math.log2(bytes) / 10)));
 	return `${Number((bytes / 1024 ** unit).toPrecision(3))} ${units[unit]}`;

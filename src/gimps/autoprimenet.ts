@@ -21,7 +21,8 @@ import { EngineError } from "../engine/engine.ts";
 import { readOutputLines } from "../platform/output-lines.ts";
 import { VERSION } from "../platform/version.ts";
 import { removeAutoPrimeNetLocks } from "./file-lock.ts";
-import { type Answer, isFinal } from "./primenet-rules.ts";
+import { accountWarning } from "./prime95-results.ts";
+import { type Answer, type FetchPolicy, isFinal } from "./primenet-rules.ts";
 
 const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
 /** The wrapper has registered this machine, but has not requested work yet. */
@@ -37,6 +38,9 @@ const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
 /** The child is not restarted this soon after an answer, because it may still have to record that. */
 const QUIET_MS = 2_000;
+
+/** Gives a user at a terminal time to cancel after a warning. */
+const CANCEL_SECONDS = 10;
 
 /** The wrapper prints each answer of the server as this text and a JSON object. */
 const ANSWER_PREFIX = "gimps-node answer: ";
@@ -58,6 +62,7 @@ export interface AutoPrimeNetOptions {
 	readonly log: (line: string) => void;
 	/** Called if AutoPrimeNet ends unexpectedly, or reports an error after which it must try again. */
 	readonly onFailure?: (cause: string) => void;
+	readonly signal?: AbortSignal;
 	readonly onAnswer?: (answer: Answer) => void;
 	/** The largest exponent for which it may request a certificate. */
 	readonly certificateLimit?: () => number;
@@ -83,6 +88,8 @@ export class AutoPrimeNet {
 	#minRunSeconds: number = RUN_SECONDS.min;
 	#isRestartRequested = false;
 	#hasRegistered = false;
+	/** The current FetchPolicy, as a line of JSON. */
+	#policy = "{}\n";
 	#failuresInARow = 0;
 	/** Whether the child is the one that start() keeps running. */
 	#isInBackground = false;
@@ -111,6 +118,7 @@ export class AutoPrimeNet {
 				`there is no ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
 		}
+		await warnAboutAccount(options);
 		// Only some versions of AutoPrimeNet need the Python package Requests.
 		const probe = readFileSync(found, "utf8").includes("requests") ? "import requests" : "";
 		return new AutoPrimeNet(options, found, await findPython(probe, join(dataDir, "python"), log));
@@ -213,6 +221,7 @@ export class AutoPrimeNet {
 			PYTHONIOENCODING: "utf-8",
 			PYTHONUNBUFFERED: "1",
 			WRAPPER_PRINTS_ANSWERS: "1",
+			WRAPPER_READS_POLICY: "1",
 			WRAPPER_CERTIFICATE_LIMIT: String(certificateLimit?.() ?? ""),
 		};
 		const child = spawn(this.#python, [WRAPPER, "0", VERSION, this.#file, ...args, ...extraArgs], {
@@ -226,8 +235,9 @@ export class AutoPrimeNet {
 			readOutputLines(stream, (line) => {
 				if (line.startsWith(ANSWER_PREFIX)) {
 					seesRequests = true;
-					this.#answeredAt = performance.now();
 					const answer = parseAnswer(line.slice(ANSWER_PREFIX.length));
+					// The response to a progress report leaves nothing to record.
+					if (answer?.request !== "ap") this.#answeredAt = performance.now();
 					return answer && onAnswer?.(answer);
 				}
 				log(line);
@@ -242,6 +252,7 @@ export class AutoPrimeNet {
 			});
 		}
 		child.stdin.on("error", () => {});
+		child.stdin.write(this.#policy);
 		this.#child = child;
 		this.#startedAt = performance.now();
 		return new Promise((done) => {
@@ -252,6 +263,13 @@ export class AutoPrimeNet {
 				done({ code, needsRetry, description: lastLine === "" ? end : `${end}, after: ${lastLine}` });
 			});
 		});
+	}
+
+	/** Applies to the running child and to all later ones. */
+	setPolicy(policy: FetchPolicy): void {
+		const line = `${JSON.stringify(policy)}\n`;
+		if (line !== this.#policy && this.#child?.stdin?.writable === true) this.#child.stdin.write(line);
+		this.#policy = line;
 	}
 
 	/**
@@ -274,6 +292,15 @@ export class AutoPrimeNet {
 		this.#child?.stdin?.end();
 		return this.#background;
 	}
+}
+
+async function warnAboutAccount({ folder, flags, log, signal }: AutoPrimeNetOptions): Promise<void> {
+	const warning = accountWarning(folder, flags["--username"]);
+	if (warning === undefined) return;
+	log(`warning: ${warning}`);
+	if (!process.stderr.isTTY) return;
+	log(`contacting the server in ${CANCEL_SECONDS} s; press Ctrl-C to cancel`);
+	await sleep(1_000 * CANCEL_SECONDS, undefined, { signal }).catch(() => signal?.throwIfAborted());
 }
 
 /** The work preference that AutoPrimeNet has stored in this folder, which applies without --workpref. */

@@ -1,12 +1,14 @@
 // What Prime95 has sent to GIMPS's server from a folder that gimps-node takes over. Prime95 keeps no
 // list of sent results, and AutoPrimeNet would send its whole results file again. But it keeps those
 // that it has not sent in a spool file, prime.spl, whose layout follows its commonc.c and primenet.h.
-// In doubt a result counts as unsent, because the server ignores a duplicate.
+// It also discards a result after repeated errors, which only prime.log shows. When in doubt, a result
+// counts as unsent, because the server ignores duplicates.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { excerpt } from "../common/printable-name.ts";
 import { ensureFolder, readFileSync, renameSync } from "../platform/retrying-files.ts";
-import type { ByteString } from "./byte-string.ts";
+import { type ByteString, fromByteString, withoutBom } from "./byte-string.ts";
 import { parseResult } from "./result.ts";
 import { readText } from "./text-file.ts";
 
@@ -17,6 +19,9 @@ const SPOOL_HEADER_BYTES = 16;
 const MESSAGE_HEADER_BYTES = 4;
 const RESULT_MESSAGE = 105;
 const EXPONENT_OFFSET = 292;
+
+/** In prime.log, these words start the next request, and so end the response to a result. */
+const NEXT_REQUEST = /^(?:Sending|Getting|Updating|Exchanging|Registering|Unreserving) /m;
 
 interface SpooledResult {
 	readonly exponent: number;
@@ -59,19 +64,70 @@ export function sentByPrime95(folder: string, lines: readonly ByteString[]): Byt
 	const own = lines.filter((line) => /"name":\s*"Prime95"/.test(line));
 	const spooled = own.length === 0 ? undefined : spooledResults(folder);
 	if (spooled === undefined) return [];
-	const read = (name: string): ByteString => attempt(() => readText(join(folder, name)), "");
-	const setting = /^UsePrimenet\s*=\s*(\d+)/im.exec(`${read("prime.txt")}\n${read("prime.ini")}`)?.[1];
-	const usesServer = setting === undefined ? existsSync(join(folder, SPOOL_FILE)) : Number(setting) !== 0;
-	// Prime95 also turns that setting off when its user quits GIMPS. Then only its log tells.
-	const logged = usesServer ? [] : (read("prime.log").match(/Sending result to server: .*/g) ?? []);
+	const setting = prime95Setting(folder, "UsePrimenet");
+	const usesServer = setting === undefined ? existsSync(join(folder, SPOOL_FILE)) : Number(setting) > 0;
+	const log = readOrEmpty(folder, "prime.log");
+	const isLogComplete = log !== "" && !log.startsWith("Prior log file entries removed");
+	const logged = Map.groupBy(loggedResults(log), ({ message }) => Number(/\bM(\d+)/.exec(message)?.[1]));
 	return own.filter((line) => {
-		const { exponent, res64 } = parseResult(line);
+		const result = parseResult(line);
+		const exponent = Number(result["exponent"]);
 		const isSpooled = spooled.some((each) =>
-			each.line === undefined ? each.exponent === Number(exponent) : each.line === line.trim(),
+			each.line === undefined ? each.exponent === exponent : each.line === line.trim(),
 		);
-		const isLogged = typeof res64 === "string" && logged.some((entry) => entry.includes(res64));
-		return !isSpooled && (usesServer || isLogged);
+		const entries = logged.get(exponent) ?? [];
+		if (isSpooled || entries.some(({ hasFailed }) => hasFailed)) return false;
+		return entries.some(({ message }) => message.includes(textInLog(result))) || (usesServer && !isLogComplete);
 	});
+}
+
+/** The outcome of the last attempt to send each result in prime.log. */
+function loggedResults(log: ByteString): { readonly message: string; readonly hasFailed: boolean }[] {
+	const outcomes = new Map<string, boolean>();
+	for (const entry of log.split(/Sending result to server: (?:UID: [^,\n]*, )?/).slice(1)) {
+		const [message = "", ...response] = entry.split(NEXT_REQUEST, 1)[0]!.split("\n");
+		outcomes.set(
+			message,
+			response.some((line) => /error|Deleting unprocessed message/i.test(line)),
+		);
+	}
+	return Array.from(outcomes, ([message, hasFailed]) => ({ message, hasFailed }));
+}
+
+/** The part of a logged message that distinguishes this result from others for the same exponent. */
+function textInLog({ res64, factors, b1, bithi }: ReturnType<typeof parseResult>): string {
+	if (typeof res64 === "string") return res64;
+	if (Array.isArray(factors)) return String(factors[0]);
+	if (typeof b1 === "number") return `B1=${b1}`;
+	if (typeof bithi === "number") return `to 2^${bithi}`;
+	return "prime!";
+}
+
+/** Old versions of Prime95 keep their settings in prime.ini. */
+function prime95Setting(folder: string, name: string): string | undefined {
+	const settings = `${readOrEmpty(folder, "prime.txt")}\n${readOrEmpty(folder, "prime.ini")}`;
+	return new RegExp(`^${name}[ \\t]*=[ \\t]*(\\S.*)`, "im").exec(withoutBom(settings))?.[1]?.trim();
+}
+
+function readOrEmpty(folder: string, name: string): ByteString {
+	return attempt(() => readText(join(folder, name)), "");
+}
+
+export function isPrime95Folder(folder: string): boolean {
+	const hasFile = [SPOOL_FILE, "prime.log"].some((name) => existsSync(join(folder, name)));
+	return hasFile || prime95Setting(folder, "UsePrimenet") !== undefined;
+}
+
+/**
+ * Returns a warning if Prime95 used a different account in this folder. Neither Prime95 nor AutoPrimeNet
+ * has a request to transfer an assignment: after registering a new computer, both keep the account and
+ * report progress under the existing assignment IDs.
+ */
+export function accountWarning(folder: string, user: string | null | undefined): string | undefined {
+	const previous = fromByteString(prime95Setting(folder, "V5UserID") ?? "");
+	if (!user || previous === "" || previous.toLowerCase() === user.toLowerCase()) return undefined;
+	const name = excerpt(previous);
+	return `--user is ${user}, but Prime95 used the account ${name} in this folder (V5UserID). The server may reject its assignments or credit the wrong account; pass --user ${name} unless you meant to change accounts`;
 }
 
 /** Prime95 keeps a finished proof beside its saves until it is uploaded. */

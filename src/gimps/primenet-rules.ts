@@ -87,6 +87,28 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 	return remedy === undefined ? { type: "none" } : { type: "warn", warning: `${answered}: ${remedy}` };
 }
 
+/** Tells bin/start-autoprimenet.py how much work AutoPrimeNet may fetch. */
+export interface FetchPolicy {
+	/** The lines of worktodo.txt that don't count as queued work. */
+	readonly setAside: readonly string[];
+	/** Nothing is fetched while this many assignments are held. With null, only MaxExponents applies. */
+	readonly limit: number | null;
+}
+
+/** The number of unfinished assignments reserved on the server, and the number at which fetching stops. */
+export interface Held {
+	readonly count: number;
+	readonly limit: number;
+}
+
+/**
+ * The limit while any assignment is set aside, whatever the reason: one running and one queued per
+ * worker, plus two spare. Without it, a machine that fails every test would reserve work forever.
+ */
+export function assignmentLimit(workers: number): number {
+	return 2 * workers + 2;
+}
+
 /** This many useless assignments without a result in between cause a warning, and the first pause. */
 const MAX_USELESS = 3;
 /** The pause doubles each time. Its limit is the interval at which AutoPrimeNet asks for work anyway. */

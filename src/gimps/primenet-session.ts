@@ -1,9 +1,8 @@
 // Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what
 // primenet-rules.ts decides.
 //
-// AutoPrimeNet counts every assignment in worktodo.txt as work in hand, and reports progress for it.
-// So while this session lasts, each line that cannot be done is a comment ("set aside"). It becomes
-// an ordinary line again when it can be done or the session ends, so that other programs find it.
+// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet keeps reporting
+// its progress and never closes it. A FetchPolicy only excludes it from the amount of queued work.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
@@ -15,10 +14,12 @@ import { isSystemError } from "../platform/file-error.ts";
 import { rmSync } from "../platform/retrying-files.ts";
 import { type CertAssignment, idOfLine, serverId } from "./assignment.ts";
 import { AutoPrimeNet, type AutoPrimeNetOptions } from "./autoprimenet.ts";
+import { accountWarning } from "./prime95-results.ts";
 import * as rules from "./primenet-rules.ts";
 import { takeOverFromPrime95 } from "./upload-state.ts";
 import type { WorkFolder } from "./work-folder.ts";
 import type { Workers } from "./workers.ts";
+import type { Worktodo } from "./worktodo.ts";
 
 const REVIEW_INTERVAL_MS = 1_000;
 /** With --exit-when-done, a longer pause ends the work instead. */
@@ -29,6 +30,7 @@ const WARNING_SHOWN_MS = 2 * 3_600_000;
 interface SessionOptions extends Omit<AutoPrimeNetOptions, "folder" | "onAnswer" | "certificateLimit" | "beforeStart"> {
 	readonly folder: WorkFolder;
 	readonly workers: Pick<Workers, "readUnusable" | "abandon">;
+	readonly workerCount: number;
 	readonly testSeconds: rules.TestSeconds;
 	readonly signal: AbortSignal;
 }
@@ -41,8 +43,9 @@ export class PrimeNetSession {
 	readonly #ended = new Map<string, string>();
 	/** When each warning about an answer was last caused, as a time of performance.now(). */
 	readonly #warnings = new Map<string, number>();
-	/** The id of the line that AutoPrimeNet must see, because it is giving it back. */
-	#givingBack: string | undefined;
+	#held: rules.Held | undefined;
+	/** Set while the assignment limit leaves a worker without work. */
+	#limitWarning: string | undefined;
 	/** Whether a line has turned out useless since AutoPrimeNet last read the list. */
 	#needsOtherWork = false;
 	#hasLostLine = false;
@@ -65,13 +68,20 @@ export class PrimeNetSession {
 			certificateLimit: () => rules.certificateLimit(options.testSeconds, MAX_TRANSFORM_EXPONENT),
 			beforeStart: () => session.#prepare(),
 		});
+		const warning = accountWarning(options.folder.path, options.flags["--username"]);
+		if (warning !== undefined) session.#warnings.set(warning, performance.now());
 		return session;
+	}
+
+	/** Undefined unless an assignment is set aside. */
+	get held(): rules.Held | undefined {
+		return this.#held;
 	}
 
 	get warnings(): string[] {
 		const now = performance.now();
 		const recent = [...this.#warnings].filter(([, at]) => now - at < WARNING_SHOWN_MS).map(([warning]) => warning);
-		return [...recent, this.#intake.warning(now) ?? []].flat();
+		return [...recent, this.#limitWarning ?? this.#intake.warning(now) ?? []].flat();
 	}
 
 	/** Call this once the folder is recovered, and before work is fetched. */
@@ -95,13 +105,9 @@ export class PrimeNetSession {
 		await this.#watching;
 	}
 
-	/** Ends the session, and restores the lines that were set aside. */
 	async close(): Promise<void> {
 		await this.stop();
-		await this.#unlessFilesFail(async () => {
-			await this.#dropEnded();
-			await this.#options.folder.setAside(new Set());
-		});
+		await this.#unlessFilesFail(() => this.#dropEnded());
 	}
 
 	/** Sends all results and fetches work, once. Returns whether the server was reached. */
@@ -118,6 +124,7 @@ export class PrimeNetSession {
 	 */
 	async awaitOtherWork(): Promise<boolean> {
 		await this.#prepare();
+		if (this.#limitWarning !== undefined) throw new EngineError(this.#limitWarning);
 		if (!this.#hasLostLine) return false;
 		const now = performance.now();
 		const pauseMs = this.#intake.pauseMs(now);
@@ -129,6 +136,8 @@ export class PrimeNetSession {
 
 	/** Call this while a worker has nothing to do. */
 	requestWork(): void {
+		// At the limit, a restart only helps if there may be a line to give back.
+		if (this.#limitWarning !== undefined && !this.#needsOtherWork) return;
 		if (this.#intake.pauseMs(performance.now()) === 0) this.#client.requestWork({ isUrgent: this.#needsOtherWork });
 	}
 
@@ -167,7 +176,7 @@ export class PrimeNetSession {
 		}
 	}
 
-	/** Leaves AutoPrimeNet only the lines that can be done. It must not be running meanwhile. */
+	/** Updates the policy and gives back unusable work. AutoPrimeNet must not be running. */
 	async #prepare(): Promise<void> {
 		await this.#review();
 		for (const fetched of this.#intake.takeGiveBacks()) await this.#unlessFilesFail(() => this.#giveBack(fetched));
@@ -177,38 +186,50 @@ export class PrimeNetSession {
 	async #giveBack({ id, exponent }: rules.Fetched): Promise<void> {
 		const { folder, dataDir, log, signal } = this.#options;
 		// AutoPrimeNet is told only the exponent, so it could pick another line that has it.
-		const lines = (await folder.read()).forExponents([exponent]);
-		const isShared = lines.some((line) => serverId(line)?.toUpperCase() !== id);
+		const isShared = (await folder.read()).linesAbout(exponent).some((line) => idOfLine(line) !== id);
 		if (isShared || hasBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
-		this.#givingBack = id;
-		try {
-			await this.#review();
-			signal.throwIfAborted();
-			log(`M${exponent}: giving it back to GIMPS's server, since it cannot be done here and nobody has begun it`);
-			await this.unreserve(exponent);
-		} finally {
-			this.#givingBack = undefined;
-			await this.#review();
-		}
+		signal.throwIfAborted();
+		log(`M${exponent}: returning it to the GIMPS server, because it cannot run here and has not been started`);
+		await this.unreserve(exponent);
+		await this.#review();
 		if (!(await folder.read()).mentions(exponent)) rmSync(join(folder.path, `M${exponent}.cert`), { force: true });
 	}
 
-	/** Brings the list in line with what the server has ended and what cannot be done. One runs at a time. */
+	/** Drops cancelled assignments and updates the policy. Calls are serialized. */
 	#review(): Promise<void> {
 		const { folder, workers, log } = this.#options;
 		const review = async (): Promise<void> => {
 			await this.#dropEnded();
 			const lines = (await workers.readUnusable()).map(({ line }) => ({ line, id: idOfLine(line) }));
-			const hidden = lines.filter(({ id }) => id === undefined || id !== this.#givingBack);
-			await folder.setAside(new Set(hidden.map(({ line }) => line)));
+			this.#updatePolicy(
+				await folder.read(),
+				lines.map(({ line }) => line),
+			);
 			const now = performance.now();
 			if (this.#intake.onUnusable(now, lines)) this.#onLostLine();
-			const warning = this.#intake.warning(now);
+			const warning = this.#limitWarning ?? this.#intake.warning(now);
 			if (warning !== undefined && warning !== this.#loggedPause) log(warning);
 			this.#loggedPause = warning;
 		};
 		this.#lastReview = this.#lastReview.then(() => this.#unlessFilesFail(review));
 		return this.#lastReview;
+	}
+
+	#updatePolicy(worktodo: Worktodo, setAside: readonly string[]): void {
+		const { workerCount } = this.#options;
+		const stuck = new Set(setAside.flatMap((line) => idOfLine(line) ?? []));
+		this.#held = undefined;
+		this.#limitWarning = undefined;
+		if (stuck.size > 0) {
+			const ids = worktodo.assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []);
+			const count = stuck.union(new Set(ids)).size;
+			const limit = rules.assignmentLimit(workerCount);
+			this.#held = { count, limit };
+			if (count >= limit && count - stuck.size < workerCount) {
+				this.#limitWarning = `fetching is paused: ${count} assignments are unfinished (limit ${limit}) and ${stuck.size} of them are set aside. Fix the cause and restart, or stop and return them with "gimps-node work --give-back EXPONENT"`;
+			}
+		}
+		this.#client.setPolicy({ setAside, limit: this.#held?.limit ?? null });
 	}
 
 	async #dropEnded(): Promise<void> {

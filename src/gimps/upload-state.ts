@@ -2,14 +2,20 @@
 // lists every line that the server has answered in results_sent.txt, even if the answer was a refusal.
 // bin/start-autoprimenet.py lists the refusals in results_rejected.txt as well: the server's reason,
 // a tab, and the line.
-import { readdirSync, statSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { type ByteString, fromByteString } from "./byte-string.ts";
 import { type FileLockOptions, withFileLock } from "./file-lock.ts";
-import { moveProofsOfPrime95, proofsOfPrime95, sentByPrime95, spooledResults } from "./prime95-results.ts";
+import {
+	isPrime95Folder,
+	moveProofsOfPrime95,
+	proofsOfPrime95,
+	sentByPrime95,
+	spooledResults,
+} from "./prime95-results.ts";
 import { parseResult } from "./result.ts";
 import { appendText, readText } from "./text-file.ts";
 
@@ -34,7 +40,7 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 	const [sent, reasons] = [new Set(linesOf(folder, SENT_FILE)), refusals(folder)];
 	const rejected = results.filter((line) => sent.has(line) && reasons.has(line));
 	const unsent = new Set(results.filter((line) => !sent.has(line)));
-	for (const line of sentByPrime95(folder, [...unsent])) unsent.delete(line);
+	for (const line of isSwitchPending(folder) ? sentByPrime95(folder, results) : []) unsent.delete(line);
 	const proofs = [...proofFiles(folder, ".proof"), ...proofsOfPrime95(folder)];
 	return {
 		unsent: results.filter((line) => unsent.has(line)),
@@ -49,23 +55,37 @@ export function uploadState(folder: string, lowest = 0): UploadState {
  */
 export async function takeOverFromPrime95(folder: string, options: FileLockOptions): Promise<void> {
 	const spooled = spooledResults(folder);
-	if (spooled === undefined) options.log("prime.spl is damaged, so all of Prime95's results are sent, perhaps again");
+	if (spooled === undefined) options.log("prime.spl is damaged, so some of Prime95's results may be sent twice");
 	// Prime95 can be told to write no results file.
 	const known = new Set([RESULTS_FILE, SENT_FILE].flatMap((name) => linesOf(folder, name)).map((line) => line.trim()));
 	const missing = (spooled ?? []).flatMap(({ line }) => (line === undefined || known.has(line) ? [] : line));
 	if (missing.length > 0) {
 		await withFileLock(join(folder, RESULTS_FILE), options, () => appendLines(folder, RESULTS_FILE, missing));
 	}
-	const listed = new Set(linesOf(folder, SENT_FILE));
-	const sent = sentByPrime95(
-		folder,
-		linesOf(folder, RESULTS_FILE).filter((line) => !listed.has(line)),
-	);
-	if (sent.length > 0) {
-		appendLines(folder, SENT_FILE, sent);
-		options.log(`Prime95 has already sent ${sent.length} of the results in ${RESULTS_FILE}, which are not sent again`);
-	}
+	markSentByPrime95(folder, options.log);
 	moveProofsOfPrime95(folder, options.log);
+}
+
+/**
+ * Records which results Prime95 has already sent. This happens only once per folder, so that lines
+ * appended later are always sent.
+ */
+export function markSentByPrime95(folder: string, log: (line: string) => void): void {
+	if (!isSwitchPending(folder)) return;
+	const sent = sentByPrime95(folder, linesOf(folder, RESULTS_FILE));
+	// Even an empty file marks the switch as done.
+	writeLines(folder, SENT_FILE, sent);
+	if (sent.length === 0) return;
+	log(
+		`Prime95 has already sent ${sent.length} of the results in ${RESULTS_FILE}; to resend one, delete its line from ${SENT_FILE}`,
+	);
+}
+
+/** AutoPrimeNet's settings are checked too, so that deleting results_sent.txt resends everything. */
+function isSwitchPending(folder: string): boolean {
+	if (existsSync(join(folder, SENT_FILE)) || !isPrime95Folder(folder)) return false;
+	const settings = ["prime.ini", "autoprimenet.ini"].flatMap((name) => linesOf(folder, name));
+	return !settings.some((line) => /^program\s*=\s*gimps-node/.test(line));
 }
 
 function appendLines(folder: string, name: string, lines: readonly ByteString[]): void {

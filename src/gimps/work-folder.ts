@@ -30,6 +30,9 @@ import { readJson, readText } from "./text-file.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
 import { keyOf, type UnusableLine, Worktodo } from "./worktodo.ts";
 
+/** Lists the primes that still need a second run. It is in the data folder. */
+export const UNCONFIRMED_FILE = "confirming.txt";
+
 interface WorkFolderOptions extends FolderOptions {
 	/**
 	 * Deletes the engine's save files for an exponent. Called once the result of its test is on disk.
@@ -108,7 +111,7 @@ export class WorkFolder {
 		this.#results = new ResultsFile(join(folder, "results.json.txt"));
 		this.#paths = {
 			recordings: join(dataDir, "recordings.json"),
-			unconfirmed: join(dataDir, "confirming.txt"),
+			unconfirmed: join(dataDir, UNCONFIRMED_FILE),
 		};
 		this.#worktodo = openWorktodoFile({ ...options, log: this.#onLongLockWait });
 		this.#reserve = createDiskReserve(options);
@@ -156,12 +159,17 @@ export class WorkFolder {
 		return this.#enqueue(() => this.#reserve.retryWhileFull(this.#worktodo.read));
 	}
 
-	/** Hides exactly these lines from AutoPrimeNet. They are texts as Worktodo shows them. */
-	setAside(lines: ReadonlySet<string>): Promise<void> {
+	/** Whether a write is waiting for disk space. */
+	get isDiskFull(): boolean {
+		return this.#reserve.isFull();
+	}
+
+	/** Restores the lines that version 1.5.0 commented out. */
+	restoreHiddenLines(): Promise<void> {
 		const file = this.#worktodo;
 		return this.#enqueue(async () => {
-			if ((await file.read()).hasSetAside(lines)) return;
-			await file.withLock(() => file.save(file.load().withSetAside(lines)));
+			if (!(await file.read()).hasHiddenLines) return;
+			await file.withLock(() => file.save(file.load().withHiddenLinesRestored()));
 		});
 	}
 

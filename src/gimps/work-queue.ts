@@ -1,8 +1,9 @@
 // Decides which line of worktodo.txt is done next: certificates, which expire within days, then the
-// second runs of primes, then work that has begun, and then the rest in the order of the file. A line
-// that cannot be done is reported once, and skipped. No decision looks through the whole list.
+// second runs of primes, tests that the user has put back on the list, other work in progress, and the
+// rest in file order. A line that cannot be run is reported once and skipped. No decision scans the
+// whole list.
 import { excerpt } from "../common/printable-name.ts";
-import { type Assignment, type CertAssignment, idOfLine } from "./assignment.ts";
+import { type Assignment, type CertAssignment, idOfLine, parseLine, Refusal } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
 import { nameOf } from "./job.ts";
 import type { WorkFolder } from "./work-folder.ts";
@@ -13,6 +14,8 @@ export type WaitingLines = Iterable<Assignment> & { readonly length: number };
 export class WorkQueue {
 	/** The exponents of work that has a save. */
 	readonly begun = new Set<number>();
+	/** The subset that was dropped from the list. Once restored, it outranks the work that replaced it. */
+	readonly displaced = new Set<number>();
 	readonly #folder: WorkFolder;
 	readonly #log: (line: string) => void;
 	#worktodo = new Worktodo("");
@@ -63,6 +66,7 @@ export class WorkQueue {
 	update(worktodo: Worktodo): void {
 		if (worktodo !== this.#worktodo) this.#reportRefused(worktodo);
 		this.#worktodo = worktodo;
+		this.#findDisplaced();
 		this.#blocked = new Map();
 		for (const line of worktodo.forExponents(this.#failures.values().map(({ exponent }) => exponent))) {
 			const failure = this.#failures.get(this.attemptId(line));
@@ -85,7 +89,13 @@ export class WorkQueue {
 		const worktodo = this.#worktodo;
 		// Another line for the exponent of an unconfirmed prime would resume from its save files, so it
 		// must not come before the second run.
-		const groups = [worktodo.certificates, this.#folder.unconfirmed, worktodo.forExponents(this.begun), worktodo];
+		const groups = [
+			worktodo.certificates,
+			this.#folder.unconfirmed,
+			worktodo.forExponents(this.displaced),
+			worktodo.forExponents(this.begun),
+			worktodo,
+		];
 		return groups
 			.values()
 			.flatMap((lines) => lines)
@@ -123,6 +133,20 @@ export class WorkQueue {
 
 	markFailed(attemptId: string, exponent: number, reason: string): void {
 		this.#failures.set(attemptId, { exponent, reason });
+	}
+
+	markTested(exponent: number): void {
+		this.begun.delete(exponent);
+		this.displaced.delete(exponent);
+	}
+
+	/** The comment left by a dropped line preserves its priority across restarts. */
+	#findDisplaced(): void {
+		const dropped = this.#worktodo.dropped.map(({ line }) => parseLine(line));
+		for (const exponent of this.begun) {
+			const wasDropped = dropped.some((line) => !(line instanceof Refusal) && line?.exponent === exponent);
+			if (wasDropped || this.#worktodo.forExponents([exponent]).length === 0) this.displaced.add(exponent);
+		}
 	}
 
 	#reportRefused({ refused }: Worktodo): void {

@@ -3,8 +3,8 @@
 // same exponent, because they would share its save files.
 //
 // Aborting a computation makes the engine save it. That happens when the workers stop, when they
-// pause, when the server no longer wants a line, and when a job is preempted for a certificate (a line "Cert=", which verifies another
-// user's proof and expires within days).
+// pause, when the server cancels a line, and when a job is preempted for a resumed test or for a
+// certificate (a "Cert=" line, which verifies another user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
 import { unfinishedTests } from "../engine/prime95-import.ts";
@@ -129,9 +129,7 @@ export class Workers {
 		const { workers, signal, engine, folder } = this.#options;
 		const saved = (await engine.savedTests()).map(({ exponent }) => exponent);
 		const ofPrime95 = await retryAfterOutage(folder.path, signal, () => unfinishedTests(folder.path));
-		for (const { exponent } of (await folder.read()).forExponents([...saved, ...ofPrime95])) {
-			this.#lines.begun.add(exponent);
-		}
+		for (const exponent of [...saved, ...ofPrime95]) this.#lines.begun.add(exponent);
 		// If one worker fails, the others stop too.
 		const failure = new AbortController();
 		const stop = AbortSignal.any([signal, failure.signal]);
@@ -153,18 +151,30 @@ export class Workers {
 	 * worktodo.add are merged before that file is overwritten.
 	 */
 	async #watchFolder(signal: AbortSignal): Promise<void> {
-		const { folder, isPaused, workers } = this.#options;
+		const { folder, isPaused } = this.#options;
 		while (await sleep(POLL_INTERVAL_MS, true, { signal }).catch(() => false)) {
 			if (folder.isLocked) continue;
 			// If the files cannot be read, tests continue, and the next worker that needs a line reports
 			// the error.
 			await this.#readLines(signal).catch(() => {});
-			// A waiting certificate preempts a job only if all workers are busy with other kinds of work.
-			const otherJobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
-			if (!isPaused() && otherJobs.length === workers && this.#nextLine()?.type === "Cert") {
-				otherJobs[0]?.preempt.abort();
-			}
+			if (!isPaused()) this.#jobToPreempt()?.preempt.abort();
 		}
+	}
+
+	/**
+	 * If all workers are busy, a certificate may take one of them, and a test that the user has resumed
+	 * takes over from the most recently started job.
+	 */
+	#jobToPreempt(): RunningJob | undefined {
+		const { workers, folder } = this.#options;
+		const { displaced } = this.#lines;
+		const next = this.#jobsByWorker.size === workers ? this.#nextLine() : undefined;
+		const jobs = [...this.#jobsByWorker.values()].filter(({ assignment }) => assignment.type !== "Cert");
+		if (next?.type === "Cert") return jobs.length === workers ? jobs[0] : undefined;
+		if (next?.type !== "test" || !displaced.has(next.exponent) || folder.unconfirmed.includes(next)) return undefined;
+		return jobs.findLast(
+			({ assignment }) => !displaced.has(assignment.exponent) && !folder.unconfirmed.includes(assignment),
+		);
 	}
 
 	async #runWorker(worker: number, stop: AbortSignal): Promise<void> {
@@ -201,7 +211,7 @@ export class Workers {
 				compute: (request) => this.#compute(worker, request, AbortSignal.any([stop, preempt.signal])),
 				onResult: (result) => this.#options.onResult(worker, result),
 			});
-			if (assignment.type === "test") this.#lines.begun.delete(assignment.exponent);
+			if (assignment.type === "test") this.#lines.markTested(assignment.exponent);
 		} catch (error) {
 			// If the line is still in the file, it is taken again later.
 			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {

@@ -29,10 +29,7 @@ const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_l
 /** Overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
 export const CROSSED_OUT: ByteString = ";~#~";
 
-/**
- * Hides a line from AutoPrimeNet (see primenet-session.ts). For other programs it makes the line a
- * comment, but this one reads the line as if it were not there.
- */
+/** Version 1.5.0 hid lines from AutoPrimeNet with this prefix, and left it behind if it was killed. */
 const SET_ASIDE: ByteString = "; set aside by gimps-node: ";
 /** A line that the server has ended. It is a comment for this program too. */
 const DROPPED = /^\uFEFF?; dropped by the server \(([a-z ]+)\): (.*)$/;
@@ -60,7 +57,7 @@ interface Line {
 export class Worktodo {
 	readonly refused: RefusedLine[] = [];
 	readonly dropped: UnusableLine[] = [];
-	readonly #setAside = new Set<string>();
+	#hasHiddenLines = false;
 	#lines: Line[] = [];
 	/** The lines with an assignment, in the order of the file. */
 	readonly #open = new Set<Line>();
@@ -126,8 +123,14 @@ export class Worktodo {
 
 	/** Whether any line except a comment is about this exponent, even a refused line. */
 	mentions(exponent: number): boolean {
+		return this.linesAbout(exponent).length > 0;
+	}
+
+	/** The lines for this exponent, including refused lines but not comments. */
+	linesAbout(exponent: number): string[] {
 		const pattern = new RegExp(`\\b${exponent}\\b`);
-		return this.forExponents([exponent]).length > 0 || this.refused.some(({ line }) => pattern.test(line));
+		const refused = this.refused.map(({ line }) => line).filter((line) => pattern.test(line));
+		return [...this.forExponents([exponent]).map((assignment) => this.lineOf(assignment)), ...refused];
 	}
 
 	/** The line of one of this list's assignments, as users should see it. */
@@ -136,16 +139,13 @@ export class Worktodo {
 		return shown(line?.text ?? "");
 	}
 
-	/** Whether exactly these lines are set aside. */
-	hasSetAside(lines: ReadonlySet<string>): boolean {
-		return lines.size === this.#setAside.size && lines.isSubsetOf(this.#setAside);
+	get hasHiddenLines(): boolean {
+		return this.#hasHiddenLines;
 	}
 
-	/** Returns a new list, in which exactly these lines are set aside. */
-	withSetAside(lines: ReadonlySet<string>): Worktodo {
-		const isChosen = (text: ByteString): boolean => lines.has(shown(text));
-		const texts = this.#lines.map(({ text }) => withPrefix(text, isChosen(text) ? SET_ASIDE : ""));
-		return new Worktodo(texts.join(""), this);
+	/** Returns a new list without the SET_ASIDE prefixes. */
+	withHiddenLinesRestored(): Worktodo {
+		return new Worktodo(this.#lines.map(({ text }) => withPrefix(text, "")).join(""), this);
 	}
 
 	/**
@@ -220,7 +220,7 @@ export class Worktodo {
 		const { text, assignment } = line;
 		this.#lines.push(line);
 		this.#hasCrossedOutLines ||= text.startsWith(CROSSED_OUT);
-		if (withoutBom(text).startsWith(SET_ASIDE)) this.#setAside.add(shown(text));
+		this.#hasHiddenLines ||= withoutBom(text).startsWith(SET_ASIDE);
 		if (assignment === undefined) return;
 		this.#open.add(line);
 		if (assignment.type === "Cert") this.#certificates.add(line);

@@ -38,6 +38,8 @@ export interface FakeServer {
 	 * au (unreserve).
 	 */
 	readonly calls: readonly Record<string, string>[];
+	/** The largest number of assignments that were handed out and still open at the same time. */
+	readonly mostHeld: number;
 	/** Uploaded proofs by their MD5. */
 	readonly proofs: ReadonlyMap<string, Buffer>;
 	close(): Promise<void>;
@@ -64,6 +66,8 @@ export async function startFakeServer({
 }: FakeServerOptions): Promise<FakeServer> {
 	const calls: Record<string, string>[] = [];
 	const proofs = new Map<string, Buffer>();
+	const held = new Set<unknown>();
+	let mostHeld = 0;
 	const uploads = new Map<string, Buffer>();
 
 	const answer = (call: Record<string, string>): Fields | number => {
@@ -111,6 +115,9 @@ export async function startFakeServer({
 		if (injected === "lost") return void request.socket.destroy();
 		const reply = injected ?? answer(call);
 		const [code, fields] = typeof reply === "number" ? [reply, {}] : [0, reply];
+		if (call["t"] === "ga" && typeof reply !== "number") mostHeld = Math.max(mostHeld, held.add(reply["k"]).size);
+		const closes = call["t"] === "au" || (call["t"] === "ar" && call["d"] === "1");
+		if ((code === 0 && closes) || code === 43 || code === 47) held.delete(call["k"]);
 		const lines = [
 			`pnErrorResult=${code}`,
 			`pnErrorDetail=${code > 0 ? "as it was asked for" : call["t"] === "ar" ? "CPU credit is 1.0000 GHz-days." : "SUCCESS"}`,
@@ -127,6 +134,9 @@ export async function startFakeServer({
 		url: `http://127.0.0.1:${port}/`,
 		calls,
 		proofs,
+		get mostHeld() {
+			return mostHeld;
+		},
 		close: async () => {
 			server.closeAllConnections();
 			await new Promise((resolve) => void server.close(resolve));

@@ -15,6 +15,7 @@ import { type ByteString, fromByteString } from "../../gimps/byte-string.ts";
 import { numberOf, parseResult, reportsMersennePrime } from "../../gimps/result.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
+import { UNCONFIRMED_FILE } from "../../gimps/work-folder.ts";
 import { type UnusableLine, Worktodo } from "../../gimps/worktodo.ts";
 import { obstacleAt } from "../../platform/file-error.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
@@ -22,6 +23,8 @@ import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
 import { duration, plural } from "../terminal/format.ts";
 import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
+import { formatBytes } from "../proof-choice.ts";
+import { findLeftovers, type Leftover } from "./leftovers.ts";
 import { isStillRunning, type WorkStatus } from "./status-file.ts";
 
 /** An upload that is under way is not worth a remark. */
@@ -100,13 +103,20 @@ export async function workReport(
 	const upload = uploadState(folder);
 	const unsentSince = waitingSince(folder, upload);
 	const worktodo = new Worktodo(read("worktodo.txt"));
+	const pending = [join(DATA_DIR, UNCONFIRMED_FILE), "worktodo.add"].map((name) => new Worktodo(read(name)));
+	const isNeeded = (exponent: number): boolean =>
+		[worktodo, ...pending].some((list) => list.mentions(exponent)) ||
+		(running && status.workers.some((worker) => worker.exponent === exponent));
 	const report = {
 		running,
 		paused: running ? status.paused : null,
 		// The status of an earlier version shows this only by the progress of its workers.
 		computing: running && (status.computing ?? status.workers.some(({ exponent }) => exponent !== undefined)),
 		workers: running ? status.workers : [],
+		waitingForDisk: status?.waitingForDisk ?? [],
 		lines: worktodo.size,
+		held: status?.held ?? null,
+		leftovers: findLeftovers(folder, isNeeded),
 		setAside: setAsideLines(worktodo, status ?? lastStatus(folder)),
 		secondsToGo: running ? status.secondsToGo : null,
 		results: results.length,
@@ -129,14 +139,19 @@ export async function workReport(
 	return [
 		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report)}`),
+		...report.waitingForDisk.map((exponent) => `waiting  M${exponent} needs more disk space to continue`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
 		`lines    ${lines} left in worktodo.txt${secondsToGo === null || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
+		...(report.held === null
+			? []
+			: [`held     ${plural(report.held.count, "unfinished assignment")}; fetching stops at ${report.held.limit}`]),
 		...setAside
 			.slice(0, MAX_SHOWN_LINES)
 			.map(({ line, reason }) => `set aside ${excerpt(line)}: ${excerpt(reason, MAX_REASON_LENGTH)}`),
 		...(setAside.length > MAX_SHOWN_LINES
 			? [`set aside ${setAside.length - MAX_SHOWN_LINES} more, which --json lists`]
 			: []),
+		...report.leftovers.slice(0, MAX_SHOWN_LINES).map(describeLeftover),
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
@@ -146,15 +161,21 @@ export async function workReport(
 	].join("\n");
 }
 
+function describeLeftover({ exponent, bytes, paths }: Leftover): string {
+	return `leftover M${exponent} uses ${formatBytes(bytes)} but is no longer queued; unless you plan to resume it, delete ${paths.join(", ")}`;
+}
+
 interface Activity {
+	readonly waitingForDisk: readonly number[];
 	readonly paused: string | null;
 	readonly computing: boolean;
 	readonly workers: WorkStatus["workers"];
 }
 
-function describeActivity({ paused, computing }: Activity): string {
+function describeActivity({ paused, computing, waitingForDisk }: Activity): string {
 	if (paused !== null) return `paused${paused.startsWith("until ") ? "" : ":"} ${paused}`;
-	return computing ? "working" : "running, but idle";
+	if (computing) return "working";
+	return waitingForDisk.length > 0 ? "waiting for disk space" : "running, but idle";
 }
 
 function describeWait(since: Date | undefined): string {
@@ -172,7 +193,7 @@ function describeIdle(occupant: Occupant | undefined): string {
 
 function describeWorker(
 	{ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number],
-	{ paused, computing, workers }: Activity,
+	{ paused, computing, workers, waitingForDisk }: Activity,
 ): string {
 	const isPaused = paused !== null;
 	if (exponent === undefined) {
@@ -183,5 +204,6 @@ function describeWorker(
 	}
 	const progress = `M${exponent} ${kind} ${percent?.toFixed(2)} %`;
 	if (isPaused) return `${progress}, paused`;
+	if (waitingForDisk.includes(exponent)) return `${progress}, waiting for disk space`;
 	return secondsToGo === undefined ? progress : `${progress}, ${duration(secondsToGo)} to go`;
 }

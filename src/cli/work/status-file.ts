@@ -4,6 +4,7 @@ import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
 import type { TestProgress } from "../../engine/engine.ts";
+import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
@@ -32,6 +33,9 @@ interface StatusFileOptions {
 	readonly isComputing: () => boolean;
 	/** The lines that have failed or have to wait. Refused ones can be told from the list itself. */
 	readonly setAside: () => readonly UnusableLine[];
+	/** The exponents of the assignments that are waiting for disk space. */
+	readonly waitingForDisk?: () => readonly number[];
+	readonly held?: () => Held | undefined;
 	/** Warnings besides the failures. */
 	readonly warnings: () => readonly string[];
 	readonly failures: Failures;
@@ -112,6 +116,8 @@ function statusOf(options: StatusFileOptions, running: boolean) {
 		secondsToGo: progress.secondsToGo() ?? null,
 		computing: running && options.isComputing(),
 		setAside: options.setAside(),
+		waitingForDisk: running ? (options.waitingForDisk?.() ?? []) : [],
+		held: options.held?.() ?? null,
 		warnings: [...recentFailures, ...options.warnings()],
 		workers: Array.from({ length: workers }, (_, i) => ({
 			worker: i + 1,

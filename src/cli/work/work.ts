@@ -10,6 +10,7 @@ import { noteJob } from "../../daemon/control/slurm-queue.ts";
 import { runOnPrime } from "../../daemon/compute/prime-alert.ts";
 import type { Engine, OnWarning, ProofOptions } from "../../engine/engine.ts";
 import { maxPower, MIN_ACCEPTED_POWER } from "../../engine/proof-power.ts";
+import type { Patience } from "../../engine/proof-space.ts";
 import { describeShortage } from "../../engine/requirements.ts";
 import type { TestAssignment } from "../../gimps/assignment.ts";
 import { storedPreference } from "../../gimps/autoprimenet.ts";
@@ -17,6 +18,7 @@ import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
 import { warningAboutPreference } from "../../gimps/primenet-rules.ts";
 import { PrimeNetSession } from "../../gimps/primenet-session.ts";
 import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
+import { markSentByPrime95 } from "../../gimps/upload-state.ts";
 import { WorkFolder } from "../../gimps/work-folder.ts";
 import { Workers } from "../../gimps/workers.ts";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
@@ -38,9 +40,18 @@ import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
-/** `unsaved` is the engine's latest line about work that was not saved since a pause began. */
-type Problems = { unsaved: string | undefined; readonly failures: Failures };
 type Log = (line: string) => void;
+
+interface Problems {
+	/** The engine's latest message about work that it could not save since a pause began. */
+	unsaved: string | undefined;
+	readonly failures: Failures;
+	/** The exponents of the tests that need disk space, either to start or to write their proof. */
+	readonly waitingForDisk: Set<number>;
+}
+
+/** The engine's message when a finished test has no space for its proof. */
+const PROOF_WAITS_FOR_DISK = /^M(\d+): .*disk is full.*\bwait/;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
@@ -75,11 +86,13 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 	const credit = creditFor(config, progress.log);
 	const { workers, threads, nice, memory } = config;
 	const settings = { workers, threads, nice, ...(memory === null ? {} : { memoryMib: memory }) };
-	const problems: Problems = { unsaved: undefined, failures: new Map() };
+	const problems: Problems = { unsaved: undefined, failures: new Map(), waitingForDisk: new Set() };
 	const onLog: OnWarning = (line, kind) => {
 		if (kind === "save-failed" || kind === "process-died") problems.unsaved = line;
 		if (kind === "save-failed") problems.failures.set("A save", { at: performance.now(), cause: line });
 		if (kind === "process-died") problems.failures.set("A computation", { at: performance.now(), cause: line });
+		const waiting = kind === undefined ? PROOF_WAITS_FOR_DISK.exec(line) : null;
+		if (waiting !== null) problems.waitingForDisk.add(Number(waiting[1]));
 		progress.log(line);
 	};
 	/** Undefined if the user interrupted the work. */
@@ -120,8 +133,7 @@ async function work(
 	const { log } = progress;
 	const dataDir = join(dir, DATA_DIR);
 	let resultCount = 0;
-	/** The number of tests that wait for disk space before they begin. */
-	let preparingCount = 0;
+	const { waitingForDisk } = problems;
 
 	// 1. Open the folder.
 	const folder = new WorkFolder({
@@ -140,10 +152,14 @@ async function work(
 		credit,
 		engine,
 		proofFor: (test, stop) => {
-			preparingCount++;
-			return proofFor(test, config, { folder, log, signal: stop }).finally(() => preparingCount--);
+			const onWait = (reason: string): void => {
+				waitingForDisk.add(test.exponent);
+				log(`M${test.exponent}: ${reason}`);
+			};
+			const patience = { signal: stop, onWait };
+			return proofFor(test, config, { folder, log, patience }).finally(() => waitingForDisk.delete(test.exponent));
 		},
-		needsProofs: config["proof-power"] !== 0,
+		needsProofs: config["proof-power"] !== 0 && config["proof-disk"] !== 0,
 		checkRequirements: async (exponent) => {
 			const shortage = await describeShortage(exponent, { dataDir, workers: config.workers });
 			if (shortage !== undefined) log(shortage);
@@ -157,12 +173,16 @@ async function work(
 			writeMlucasProgress(dir, step);
 			client?.onProgress(step.exponent);
 		},
-		onStep: progress.show,
+		onStep: (worker, step) => {
+			waitingForDisk.delete(step.exponent);
+			progress.show(worker, step);
+		},
 		onFailure: (cause) => problems.failures.set("An assignment", { at: performance.now(), cause }),
 		onIdle: () => client?.requestWork(),
 		whyNot: (certificate) => client?.whyNot(certificate),
 		onResult: (worker, result) => {
 			resultCount++;
+			waitingForDisk.delete(Number(result["exponent"]));
 			client?.onResult(Number(result["exponent"]));
 			progress.clear(worker);
 			removeMlucasProgress(dir, Number(result["exponent"]));
@@ -207,13 +227,17 @@ async function work(
 		(reason) => log(`pause and resume will get no answer: ${reason}`),
 	);
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
+	const running = (): number[] => Array.from(workers.queue.running.values(), ({ assignment }) => assignment.exponent);
+	const stalled = (): number[] => running().filter((exponent) => waitingForDisk.has(exponent));
 	const writeStatus = startStatusFile({
 		files,
 		workers: config.workers,
 		progress,
 		pauses,
 		resultCount: () => resultCount,
-		isComputing: () => workers.computing > preparingCount,
+		isComputing: () => workers.computing > stalled().length,
+		waitingForDisk: () => (folder.isDiskFull && workers.computing === 0 ? running() : stalled()),
+		held: () => client?.held,
 		setAside: () => workers.blocked,
 		warnings: () => client?.warnings ?? [],
 		failures: problems.failures,
@@ -225,8 +249,8 @@ async function work(
 		// A job that runs AutoPrimeNet itself shares its folder with no other, and nobody would see it wait.
 		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
-		// A killed process leaves its lines hidden.
-		await folder.setAside(new Set());
+		await folder.restoreHiddenLines();
+		markSentByPrime95(dir, log);
 		onState("running");
 		const warning = warningAboutPreference(config.workpref ?? (client && storedPreference(dir)) ?? "");
 		if (warning !== undefined) log(`warning: ${warning}`);
@@ -294,13 +318,21 @@ function openSession(
 	const hoursPerDay = hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24;
 	const testSeconds = (exponent: number): number => (engine.estimateSeconds(exponent) * 24) / hoursPerDay;
 	const dataDir = join(dir, DATA_DIR);
-	return PrimeNetSession.open({ ...dependencies, dataDir, file: autoprimenet, flags, onFailure, testSeconds });
+	return PrimeNetSession.open({
+		...dependencies,
+		workerCount: workers,
+		dataDir,
+		file: autoprimenet,
+		flags,
+		onFailure,
+		testSeconds,
+	});
 }
 
 async function proofFor(
 	test: TestAssignment,
 	config: WorkConfig,
-	{ folder, log, signal }: { readonly folder: WorkFolder; readonly log: Log; readonly signal: AbortSignal | undefined },
+	{ folder, log, patience }: { readonly folder: WorkFolder; readonly log: Log; readonly patience: Patience },
 ): Promise<ProofOptions | undefined> {
 	const { exponent } = test;
 	const { dir, workers, "proof-power": wanted, "proof-disk": diskGib } = config;
@@ -311,7 +343,7 @@ async function proofFor(
 		file: (power) => folder.proofFile(test, power),
 		workers,
 		dataDir: join(dir, DATA_DIR),
-		patience: { signal, onWait: (reason) => log(`M${exponent}: ${reason}`) },
+		patience,
 	});
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(

@@ -27,11 +27,21 @@ export interface Fact {
 	readonly kind?: "LL" | "PRP";
 }
 
-/**
- * A fact, or what is wrong with the line. Null for lines that are skipped, such as headings,
- * unwanted exponents, and kinds of work that this program ignores.
- */
-type ParsedLine = Fact | "false factor" | "not understood" | null;
+/** Why a row was not imported. The first three mean that the row itself is wrong. */
+export type SkipReason =
+	| "not understood"
+	| "false factor"
+	| "exponent not prime"
+	| "out of range"
+	| "marked as bad"
+	| "reported as prime"
+	| "unsupported result type";
+
+export function isInvalid(reason: SkipReason): boolean {
+	return reason === "not understood" || reason === "false factor" || reason === "exponent not prime";
+}
+
+type ParsedRow = Fact | SkipReason;
 
 /** The index of each column by its name, reduced to lower-case letters and digits. */
 type Columns = ReadonlyMap<string, number>;
@@ -45,6 +55,8 @@ export class ListParser {
 	#columns: Columns = DEFAULT_COLUMNS;
 	/** The delimiter of the header row. Until there is one, it is detected for each line. */
 	#delimiter: string | undefined;
+	/** The number of cells in the header row, and how many empty ones it starts with. */
+	#header = { width: 2, indent: 0 };
 	/** The heading above the current section of a report, for example "212 Bad LL test results". */
 	#section = "";
 	#firstNotUnderstood: string | null = null;
@@ -60,51 +72,61 @@ export class ListParser {
 		return this.#hasUnderstoodALine ? null : this.#firstNotUnderstood;
 	}
 
-	parseLine(line: string): ParsedLine {
+	/** Returns null only for blank lines, header rows and section headings. */
+	parseLine(line: string): ParsedRow | null {
 		const text = line.trim();
 		if (text === "") return null;
-		const fact = text.startsWith("{") ? parseResultLine(text, this.#isWanted) : this.#parseRow(line);
+		const fact = text.startsWith("{") ? parseResultLine(text, this.#whySkipped) : this.#parseRow(line);
 		if (fact === "not understood") this.#firstNotUnderstood ??= text;
 		else this.#hasUnderstoodALine = true;
 		return fact;
 	}
 
-	#parseRow(line: string): ParsedLine {
+	#parseRow(line: string): ParsedRow | null {
 		const delimiter = this.#delimiter ?? delimiterOf(line.trim());
 		// In a table with tabs, a tab at the start of a line follows an empty cell.
 		const cells = splitCells(line, delimiter);
 		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test
 		// results" at its comma.
-		const heading = cells.find((cell) => /^\d+ .*(results|factored)$/i.test(cell));
-		if (heading !== undefined) {
+		const heading = cells
+			.filter(Boolean)
+			.slice(0, 2)
+			.find((text) => /^\d+ .*(results|factored)$/i.test(text));
+		const row = this.#align(cells);
+		const cell = (name: string): string => row[this.#columns.get(name) ?? -1] ?? "";
+		const exponent = parseExponent(cell("exponent"));
+		// A comment in a data row may look like a heading.
+		if (heading !== undefined && (exponent === null || cells.filter(Boolean).length <= 2)) {
 			this.#section = heading;
 			return null;
 		}
-		const names = cells.map((cell) => cell.toLowerCase().replaceAll(/[^a-z0-9]/g, ""));
+		const names = cells.map((text) => text.toLowerCase().replaceAll(/[^a-z0-9]/g, ""));
 		if (names.includes("exponent") && names.some((name) => Object.hasOwn(ROW_PARSERS, name))) {
-			this.#columns = new Map(names.map((name, column) => [name, column]));
+			const indent = cells.findIndex(Boolean);
+			this.#header = { width: cells.length, indent };
+			this.#columns = new Map(names.slice(indent).map((name, column) => [name, column]));
 			this.#delimiter = delimiter;
 			return null;
 		}
 		const columns = this.#columns;
-		// The exponent is never empty. So if it comes first, such a tab only indents the line.
-		const row = columns.get("exponent") === 0 ? splitCells(line.trim(), delimiter) : cells;
-		const hasTwoCells = row.findLastIndex((cell) => cell !== "") === 1;
-		if (columns === DEFAULT_COLUMNS && !hasTwoCells) return "not understood";
-		const cell = (name: string): string => row[columns.get(name) ?? -1] ?? "";
-		const exponent = wholeNumber(cell("exponent"));
-		if (exponent === null) return "not understood";
-		if (!this.#isWanted(exponent)) return null;
+		const hasTwoCells = row.findLastIndex(Boolean) === 1;
+		if (exponent === null || (columns === DEFAULT_COLUMNS && !hasTwoCells)) return "not understood";
 		const kind = Object.keys(ROW_PARSERS).find((name) => columns.has(name))!;
-		return ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
+		return this.#whySkipped(exponent) ?? ROW_PARSERS[kind]!({ exponent, cell, cells, section: this.#section });
 	}
 
-	/**
-	 * Exponents are ignored unless they are odd primes, in the constructor's range, and small enough
-	 * for this program.
-	 */
-	readonly #isWanted = (exponent: number): boolean =>
-		exponent >= Math.max(3, this.#from) && exponent <= Math.min(this.#to, LARGEST_EXPONENT) && isPrime(exponent);
+	/** Drops the cells before the first named column. The header and the rows may be indented differently. */
+	#align(cells: readonly string[]): readonly string[] {
+		// The exponent is never empty, so if it comes first, any empty cells before it are indentation.
+		if (cells[0] === "" && this.#columns.get("exponent") === 0) return cells.slice(cells.findIndex(Boolean));
+		// A full-width row has cells under the unnamed columns too, such as a row number.
+		return cells.length >= this.#header.width ? cells.slice(this.#header.indent) : cells;
+	}
+
+	readonly #whySkipped = (exponent: number): SkipReason | undefined => {
+		if (exponent < Math.max(3, this.#from) || exponent > Math.min(this.#to, LARGEST_EXPONENT)) return "out of range";
+		return isPrime(exponent) ? undefined : "exponent not prime";
+	};
 }
 
 interface Row {
@@ -118,7 +140,7 @@ interface Row {
  * The parser for each kind of table, by the name of a column that identifies it. If a table has
  * several of these columns, the first entry applies.
  */
-const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
+const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
 	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to
 	// which there is no factor.
 	tfnf: ({ exponent, cell }) => {
@@ -129,7 +151,7 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
 	// mersenne.org's report_LL and report_PRP. User names may contain unquoted commas, so the residue
 	// is found by its form, not by its column.
 	residue: ({ exponent, cell, cells, section }) => {
-		if (/\bbad\b/i.test(section)) return null;
+		if (/\bbad\b/i.test(section)) return "marked as bad";
 		const isPrp = cell("residuetype") !== "";
 		// PRP residues can be compared with ours only if they are of type 1 and base 3.
 		const isComparable = !isPrp || (cell("residuetype") === "1" && cell("residuebase") === "3");
@@ -144,7 +166,7 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedLine>> = {
  * A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all
  * factors have. Division tells which.
  */
-function factorFact(exponent: number, text: string): ParsedLine {
+function factorFact(exponent: number, text: string): ParsedRow {
 	const digits = digitsOf(text);
 	if (!/^\d{1,100}$/.test(digits)) return "not understood";
 	const p = BigInt(exponent);
@@ -159,8 +181,8 @@ function factorFact(exponent: number, text: string): ParsedLine {
  * A result that reports a prime is ignored: the exponent stays in the search and is tested like any
  * other.
  */
-function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedLine {
-	if (isResidueOfPrime(kind, res64 ?? null)) return null;
+function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedRow {
+	if (isResidueOfPrime(kind, res64 ?? null)) return "reported as prime";
 	return { exponent, kind, isComposite: true, ...(res64 === undefined ? {} : { res64 }) };
 }
 
@@ -168,7 +190,7 @@ function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefine
  * Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in
  * upper case.
  */
-function parseResultLine(text: string, isWanted: (exponent: number) => boolean): ParsedLine {
+function parseResultLine(text: string, whySkipped: (exponent: number) => SkipReason | undefined): ParsedRow {
 	let fields: ReadonlyMap<string, string>;
 	try {
 		const entries = Object.entries(JSON.parse(text) as object);
@@ -180,9 +202,10 @@ function parseResultLine(text: string, isWanted: (exponent: number) => boolean):
 	}
 	const field = (name: string): string => fields.get(name) ?? "";
 	const number = (name: string): number => wholeNumber(field(name)) ?? 0;
-	const exponent = wholeNumber(field("exponent"));
+	const exponent = parseExponent(field("exponent"));
 	if (exponent === null) return "not understood";
-	if (!isWanted(exponent)) return null;
+	const reason = whySkipped(exponent);
+	if (reason !== undefined) return reason;
 	const [factor] = /\d+/.exec(field("factors")) ?? [];
 	const [status, worktype] = [field("status"), field("worktype")];
 	if (status === "F" && factor !== undefined) return factorFact(exponent, factor);
@@ -191,7 +214,8 @@ function parseResultLine(text: string, isWanted: (exponent: number) => boolean):
 		// ECM and P+1 results have b1 and b2 as well, but these say nothing about P-1.
 		if (["P-1", "PM1"].includes(worktype)) return { exponent, bits: 0, b1: number("b1"), b2: number("b2") };
 	}
-	if (status !== "C" || fields.has("known-factors")) return null;
+	if (fields.has("known-factors")) return "unsupported result type";
+	if (status !== "C") return status === "P" ? "reported as prime" : "unsupported result type";
 	const isPrp = worktype.startsWith("PRP");
 	const isComparable = !isPrp || (worktype === "PRP-3" && field("residue-type") === "1");
 	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? findResidue([field("res64")]) : undefined);
@@ -200,6 +224,11 @@ function parseResultLine(text: string, isWanted: (exponent: number) => boolean):
 /** Ignores residues whose last digits are hidden, as in 9EEA7CAD97A076__. */
 function findResidue(texts: readonly string[]): string | undefined {
 	return texts.find((text) => /^[0-9a-f]{16}$/i.test(text))?.toUpperCase();
+}
+
+/** Accepts 3138929, M3138929 and M(3138929). */
+function parseExponent(text: string): number | null {
+	return wholeNumber(text.replace(/^M ?(?:\((.*)\)$)?/i, "$1"));
 }
 
 function wholeNumber(text: string): number | null {

@@ -59,7 +59,7 @@ test("a probably prime cofactor is not taken for a Mersenne prime", async () => 
 	for (const result of [resultsIn(folder)[0]!, verified]) {
 		expect(resultSentence(result)).toContain("the cofactor M881/26431 is a probable prime");
 		expect(identityOfLine(result)).not.toBe(identityOfLine({ ...result, "known-factors": undefined }));
-		expect(new ListParser(3, 1_000).parseLine(JSON.stringify(result))).toBeNull();
+		expect(new ListParser(3, 1_000).parseLine(JSON.stringify(result))).toBe("unsupported result type");
 	}
 });
 

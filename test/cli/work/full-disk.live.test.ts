@@ -58,6 +58,8 @@ it.skipIf(obstacle !== undefined)(
 			child.stdin.write("\n");
 			await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
 			expect(out).toBe("");
+			const status = execFileSync(nsenter, [...args, process.execPath, CLI, "status", "--dir", folder]);
+			expect(String(status)).toMatch(/^folder .*: waiting for disk space\n/);
 			disk.empty();
 			expect(await ended, stderr).toEqual([0, null]);
 			expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });

@@ -17,6 +17,7 @@ import {
 	redirectingScript,
 	startFakeServer,
 } from "../../gimps/primenet-server.ts";
+import { spoolFile } from "../../gimps/prime95-spool.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { until } from "../../helpers/until.ts";
@@ -31,6 +32,8 @@ if (REAL_CLIENTS.length === 0) {
 /** The part of the Python package Requests in which the wrapper sees each request. */
 const SMALL_REQUESTS = `
 import types, urllib.parse, urllib.request
+class Response:
+    content = property(lambda self: self.raw.read())
 class Session:
     def request(self, method, url, params):
         opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
@@ -39,7 +42,7 @@ class Session:
 
 /** Like AutoPrimeNet, it fetches only into a list without assignments, and ignores the answers to its reports. */
 const smallClient = (url: string): string => `
-import os, re, sys, time, requests
+import argparse, os, re, sys, time, types, requests
 os.chdir(sys.argv[sys.argv.index("--workdir") + 1])
 def ask(**params):
     text = requests.Session().request("GET", "${url}v5server/", params=params).content.decode()
@@ -52,10 +55,12 @@ if "--unreserve" in sys.argv:
     rest = read().replace(line, "")
     open("worktodo.txt", "w").write(rest)
     sys.exit()
-if not listed():
-    work = ask(t="ga")
+def get_assignments(tasks):
+    work = {} if tasks else ask(t="ga")
     if "k" in work:
         open("worktodo.txt", "a").write("PRP={k},1,2,{n},-1,99,0,3,{rt}\\n".format(**work))
+argparse.ArgumentParser().parse_args([])
+get_assignments([types.SimpleNamespace(uid=key, n=int(n)) for _, key, n in listed()])
 while "--timeout" not in sys.argv:
     for _, key, _ in listed():
         ask(t="ap", k=key)
@@ -75,6 +80,18 @@ const prp = (n: number, rt = 1): Fields => ({
 	base: 3,
 	rt,
 });
+
+const ecmLine = (n: number): string => `ECM2=${idOf(n)},1,2,1277,-1,50000,5000000,3\n`;
+/** Only Prime95 can finish this test's proof, so its line is set aside. */
+const TWO_PART_SAVE = prpSave(22, START, START, [x(START), x(START)], END, { parts: 2 });
+
+function prime95Result(exponent: number, fields: object): string {
+	const origin = { program: { name: "Prime95", version: "30.19" }, timestamp: "2026-12-01 10:00:00" };
+	return `${JSON.stringify({ ...fields, exponent, ...origin, aid: idOf(exponent) })}\n`;
+}
+const noFactor = (n: number): string => prime95Result(n, { status: "NF", worktype: "P-1", b1: 50_000 });
+const composite = (n: number): string =>
+	prime95Result(n, { status: "C", worktype: "PRP-3", res64: idOf(n).slice(16), "residue-type": 1 });
 
 describe.skipIf(!hasPython)("work --primenet", () => {
 	let folder = "";
@@ -133,23 +150,67 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		];
 		const list = `[Worker #1]\n${ofPrime95.join("\n")}\n`;
 		put("worktodo.txt", list);
-		put("p0001279", prpSave(22, START, START, [x(START), x(START)], END, { parts: 2 }));
-		start("--workpref", "104");
+		put("p0001279", TWO_PART_SAVE);
+		start("--workpref", "104", "--workers", "2");
 		await until("the usable line is done", () => read("results.json.txt").includes('"exponent":4441'));
 		expect(idsOf("au")).toEqual([idOf(4_421)]);
 		expect(output).toContain("earn no credit");
 		expect(read("prime.ini")).toMatch(/CertMaxExponent = \d+/);
 		expect(await status()).toMatch(/but idle\n[^]*not do ECM2\n.*2 parts.*\n.*its start value.*\n.*expire before/);
-		await stop();
 		expect(read("worktodo.txt")).toBe(list);
+		expect(idsOf("ap")).toEqual(expect.arrayContaining([1, 2, 3, 4].map(idOf)));
 	});
 
-	it("stops a test that is no longer needed, keeps its save, and fetches other work", async () => {
+	it("stops fetching at the assignment limit", async () => {
+		await serve({ work: [prp(P), prp(4_441)] });
+		put("worktodo.txt", [1, 2, 3].map(ecmLine).join(""));
+		put("p0001279", TWO_PART_SAVE);
+		start();
+		await until("it pauses", () => output.includes("fetching is paused"));
+		expect(await status()).toMatch(/^held +4 .* stops at 4$[^]*^warning +fetching is paused/m);
+		await stop();
+		start("--exit-when-done");
+		expect(await ended).toBe(1);
+		expect(idsOf("ga")).toHaveLength(1);
+	});
+
+	it("corrects requests that would close a test or exceed the limit", async () => {
+		await serve({});
+		put("worktodo.txt", `${[1, 2, 3].map(ecmLine).join("")}PRP=${idOf(4)},FFT2=1K,1,2,4421,-1,99,0,3,4\n`);
+		put("results.json.txt", noFactor(4) + noFactor(5) + composite(5) + noFactor(6));
+		const requests = [4, 5, 6].map((n) => `ask(t="ar", r=5, d=1, k="${idOf(n)}")\n`).join("");
+		put("autoprimenet.py", `${read("autoprimenet.py").split("read = ")[0]}${requests}ask(t="ga")\n`);
+		start("--exit-when-done");
+		await ended;
+		expect(server!.calls.slice(0, 3).map(({ d }) => d)).toEqual(["0", "0", "1"]);
+		expect(idsOf("ga")).toEqual([]);
+	});
+
+	it.each([
+		["ada", true],
+		["ME", false],
+	])("compares --user with Prime95's account %s before connecting", async (account, isWarned) => {
+		put("prime.txt", `V5UserID=${account}\r\n`);
+		put("autoprimenet.py", 'print("connecting")\n');
+		start("--exit-when-done");
+		expect(await ended).toBe(0);
+		expect(output.split("connecting")[0]!.includes(`pass --user ${account} `)).toBe(isWarned);
+	});
+
+	it("continues a Prime95 test without its proof with --proof-disk 0", async () => {
+		put("worktodo.txt", `PRP=1,2,${P},-1,99,0\n`);
+		put("p0001279", TWO_PART_SAVE);
+		await runGimpsNode(["work", "--dir", folder, "--exit-when-done", "--proof-disk", "0"], { dataDir: folder });
+		expect(read("results.json.txt")).toContain(`"exponent":${P}`);
+	});
+
+	it("replaces a cancelled test, which goes first again once resumed", async () => {
 		const p = 1_257_787;
 		const isEnded = (k?: string): boolean => k === idOf(p) && existsSync(join(folder, `p${p}.stat`));
-		await serve({ work: [prp(p), prp(4_441)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
+		await serve({ work: [prp(p), prp(2_976_221)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
 		start();
-		await until("the next line is done", () => read("results.json.txt").includes('"exponent":4441'));
+		await until("the replacement runs", () => existsSync(join(folder, "p2976221.stat")));
+		expect(await status()).toMatch(/^leftover M1257787 uses [\d.]+ .iB .* delete .*gimps-data.tests.M1257787-prp/m);
 		expect(read("worktodo.txt")).toContain(
 			`; dropped by the server (work no longer needed): PRP=${idOf(p)},1,2,${p},-1,99,0,3,1\n`,
 		);
@@ -157,6 +218,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(idsOf("au")).toEqual([]);
 		put("worktodo.add", `${/write (\S+) to worktodo.add/.exec(await status())![1]}\n`);
 		await until("it continues", () => /"resumedAt":[1-9]/.test(read("gimps-data/status.json")));
+		await stop();
+		start();
+		await until("it goes first after a restart", () => read("gimps-data/status.json").includes(`"exponent":${p}`));
 	});
 
 	it("pauses and warns if the server keeps sending what it cannot do", async () => {
@@ -174,7 +238,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(read("prime.ini")).toContain("CertMaxExponent = 1000\n");
 	});
 
-	it("restores the lines that a killed process has hidden", async () => {
+	it("restores the lines that version 1.5.0 hid", async () => {
 		put(
 			"worktodo.txt",
 			"; set aside by gimps-node: ECM2=1,2,1277,-1,50000,0,3\r\n; set aside by gimps-node: Test=61\r\n",
@@ -184,13 +248,13 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(read("results.json.txt")).toContain('"exponent":61');
 	});
 
-	it.each(REAL_CLIENTS)("lives through a drawn series of events with %s", { timeout: 900_000 }, async (real) => {
+	it.each(REAL_CLIENTS)("survives a random series of events with %s", { timeout: 900_000 }, async (real) => {
 		const kinds = fc.constantFrom("good", "good", "good", "type 4", "ECM", "ended");
 		const drawn = await fc.sample(kinds, { seed: SEED, numRuns: 10, unbiased: true });
 		const primes = (from: number) => Array.from({ length: 300 }, (_, i) => from + i).filter(isPrime);
 		const [small, large] = [primes(10_000), primes(3_000_000)];
-		const offers = [...drawn, "good"].map((kind, i) => {
-			const work = prp((kind === "ended" ? large : small)[i]!, kind === "type 4" ? 4 : 1);
+		const offers = ["good", "stuck", ...drawn, "good"].map((kind, i) => {
+			const work = prp((kind === "ended" ? large : small)[i]!, ["type 4", "stuck"].includes(kind) ? 4 : 1);
 			return { kind, work: kind === "ECM" ? { ...work, w: 5, B1: 50_000, B2: 5_000_000, CR: 3 } : work };
 		});
 		const ids = (...wanted: string[]) =>
@@ -200,17 +264,41 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		const fault: FakeServerOptions["fault"] = ({ t, k = "" }) =>
 			t === "ap" && ids("ended").includes(k) ? [43, 47][ids("ended").indexOf(k) % 2] : faults.shift();
 		await serve({ work: offers.map(({ work }) => work), fault }, real);
+		// An assignment with a save file is never given back.
+		mkdirSync(join(folder, "gimps-data", "tests"), { recursive: true });
+		put(`gimps-data/tests/M${small[1]}-prp.save`, "");
+		// Prime95 has sent 4441, abandoned 4447, and still has the P-1 result of its test in the spool.
+		const logged = (n: number): string => `Sending result to server: M${n} is not prime. RES64: ${idOf(n).slice(16)}\n`;
+		put("prime.txt", "V5UserID=me\nUsePrimenet=1\n");
+		put("prime.log", `${logged(4_441)}${logged(4_447)}Deleting unprocessed message from spool file.\n`);
+		put("prime.spl", spoolFile([{ type: 105, exponent: P, json: noFactor(P) }]));
+		put("results.json.txt", composite(4_441) + composite(4_447) + noFactor(P));
+		put("worktodo.txt", `PRP=${idOf(P)},1,2,${P},-1,99,0\n`);
+		put("p0001279", TWO_PART_SAVE);
+		const finished = [...ids("good"), ...[4_447, 4_451, 4_457].map(idOf)];
+
 		start("--workers", "2");
-		for (const [i, signal] of (["SIGKILL", "SIGINT"] as const).entries()) {
-			await until("there are more results", () => idsOf("ar").length > i, 400_000);
+		for (const [signal, appended] of [
+			["SIGKILL", 4_451],
+			["SIGINT", 4_457],
+		] as const) {
+			const count = idsOf("ar").length;
+			await until("more results arrive", () => idsOf("ar").length > count && idsOf("ga").length > 1, 400_000);
 			await stop(signal);
+			put("results.json.txt", read("results.json.txt") + composite(appended));
 			start("--workers", "2");
 		}
-		await until("all results have arrived", () => idsOf("ar").length >= ids("good").length, 600_000);
+		await until("all results have arrived", () => finished.every((id) => idsOf("ar").includes(id)), 600_000);
 		await stop();
-		expect(new Set(idsOf("ar")), output).toEqual(new Set(ids("good")));
-		expect(idsOf("ar")).toHaveLength(ids("good").length);
+		const results = server!.calls.filter((call) => call["t"] === "ar" && !call["fault"]);
+		const reported = (done: string) => new Set(results.filter(({ d }) => d === done).map(({ k }) => k));
+		expect([reported("1"), reported("0")], output).toEqual([new Set(finished), new Set([idOf(P)])]);
+		// Prime95's assignment is reported under the ID of the newly registered computer.
+		const { g } = server!.calls.findLast(({ t }) => t === "uc")!;
+		expect(server!.calls).toContainEqual(expect.objectContaining({ t: "ap", k: idOf(P), g }));
+		expect(server!.mostHeld).toBeLessThanOrEqual(6);
 		expect(ids("type 4", "ECM")).toEqual(expect.arrayContaining(idsOf("au")));
-		for (const id of ids("ended")) expect(read("worktodo.txt")).toContain(id);
+		for (const id of ids("ended", "stuck")) expect(read("worktodo.txt")).toContain(id);
+		expect(output).not.toMatch(/(Illegal|Bad) line/);
 	});
 });

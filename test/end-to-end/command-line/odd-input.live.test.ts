@@ -108,6 +108,14 @@ test("known reads a compressed list from a pipe", () => {
 	);
 });
 
+test("known counts skipped rows and prints the first rejected one", () => {
+	const args = [CLI, "known", "-", "--to", "20", "--data-dir", bed.folder()];
+	expect(spawnSync(process.execPath, args, { input: "M11,1\n23,1\n11,2\n11,3\n", encoding: "utf8" })).toMatchObject({
+		stdout: "/dev/stdin: factors: 1; skipped: out of range: 1, false factor: 2\n",
+		stderr: expect.stringContaining("first rejected row: line 3 (false factor): 11,2\n"),
+	});
+});
+
 test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz", async () => {
 	const port = await freePorts();
 	const dashboard = bed.run(["dashboard", "--nodes", String(await freePorts()), "--http", String(port)]);

@@ -5,21 +5,25 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { buffer } from "node:stream/consumers";
 import { gzipSync } from "node:zlib";
+import * as fc from "fast-check";
 import { afterAll, beforeAll, describe, expect, it } from "vitest";
 // @ts-expect-error The package has no types.
 import { ZipFile } from "yazl";
 import { listsIn } from "../../../src/gimps/known/list-files.ts";
-import { ListParser } from "../../../src/gimps/known/list-parser.ts";
+import { isInvalid, ListParser } from "../../../src/gimps/known/list-parser.ts";
 
 let folder: string;
 beforeAll(() => void (folder = mkdtempSync(join(tmpdir(), "gimps-lists-"))));
 afterAll(() => rmSync(folder, { recursive: true }));
 
-/** Parses a list, and leaves out the skipped lines. */
+/** Parses a list, and returns its facts and the reasons for its invalid rows. */
 function read(text: string, from = 0, to = Number.POSITIVE_INFINITY) {
 	const parser = new ListParser(from, to);
 	const facts = text.split("\n").map((line) => parser.parseLine(line));
-	return { facts: facts.filter((each) => each !== null), unknown: parser.unknownFormat };
+	return {
+		facts: facts.filter((each) => (typeof each === "string" ? isInvalid(each) : each !== null)),
+		unknown: parser.unknownFormat,
+	};
 }
 
 const M11 = { exponent: 11, factor: "23" };
@@ -42,7 +46,7 @@ describe("a list of factors", () => {
 	});
 
 	it("has exponents skipped if they cannot be tested or are outside the range", () => {
-		expect(read("15,1\n999999937,12\n20021,618583\n11,1", 3, 100).facts).toEqual([M11]);
+		expect(read("15,1\n999999937,12\n20021,618583\n11,1", 3, 100).facts).toEqual(["exponent not prime", M11]);
 	});
 
 	it("is not recognized by a column that is named like a property of all objects", () => {
@@ -52,6 +56,39 @@ describe("a list of factors", () => {
 	it("with rounded numbers has an unknown format", () => {
 		expect(read("2.0021E+04,618583")).toEqual({ facts: ["not understood"], unknown: "2.0021E+04,618583" });
 	});
+});
+
+it("imports each row or gives a reason, in any layout", async () => {
+	const row = fc.constantFrom(
+		["11", "23", M11],
+		["20021", "618583", M20021],
+		["11", "25", "false factor"],
+		["15", "31", "exponent not prime"],
+		["130439", "260879", "out of range"],
+		["11", "n/a", "not understood"],
+		["eleven", "23", "not understood"],
+	);
+	const layout = fc.record({
+		delimiter: fc.constantFrom("\t", ",", ";"),
+		headerIndent: fc.constantFrom("", "  ", "\t", "\t\t"),
+		rowIndent: fc.constantFrom("", " ", "\t", "\t\t"),
+		notation: fc.constantFrom("#", "M#", "m#", "M(#)", '"M#"'),
+		note: fc.constantFrom("", "checked", "2 results"),
+	});
+	await fc.assert(
+		fc.property(fc.array(row), layout, (rows, { delimiter, headerIndent, rowIndent, notation, note }) => {
+			const parser = new ListParser(0, 100_000);
+			expect(parser.parseLine(headerIndent + ["Exponent", "Factor", "Note"].join(delimiter))).toBeNull();
+			for (const [exponent, factor, outcome] of rows) {
+				const line = rowIndent + [notation.replace("#", exponent), factor, note].join(delimiter);
+				expect(parser.parseLine(line)).toEqual(outcome);
+			}
+		}),
+	);
+});
+
+it("ignores an unnamed column of row numbers", () => {
+	expect(read(",exponent,factor\n7,11,23").facts).toEqual([M11]);
 });
 
 describe("a table of bounds", () => {
