@@ -95,12 +95,12 @@ function loggedResults(log: ByteString): { readonly message: string; readonly ha
 }
 
 /** The part of a logged message that distinguishes this result from others for the same exponent. */
-function textInLog({ res64, factors, b1, bithi }: ReturnType<typeof parseResult>): string {
+function textInLog({ res64, factors, b1, bithi, worktype }: ReturnType<typeof parseResult>): string {
 	if (typeof res64 === "string") return res64;
 	if (Array.isArray(factors)) return String(factors[0]);
 	if (typeof b1 === "number") return `B1=${b1}`;
 	if (typeof bithi === "number") return `to 2^${bithi}`;
-	return "prime!";
+	return worktype === "Cert" ? "certification hash" : "prime!";
 }
 
 /** Old versions of Prime95 keep their settings in prime.ini. */
