@@ -32,9 +32,9 @@ const ADDRESS_CHECK_INTERVAL_MS = 3_000;
 type ClassConfig = Config<typeof CLASS_OPTIONS>;
 
 const CLASS_OPTIONS = optionGroup("Class:", {
-	join: { help: "join a class: HOST:PORT of the teacher's machine, which prints this address", read: parse.address },
+	join: { help: "join the class at HOST:PORT, the address printed on the teacher's machine", read: parse.address },
 	name: {
-		help: "with --join: name shown to the others; default: your user name, or for root the host name",
+		help: "with --join: your display name; default: your username, or the hostname if you are root",
 		read: parse.nodeName,
 	},
 	wait: {
@@ -42,21 +42,21 @@ const CLASS_OPTIONS = optionGroup("Class:", {
 		fallback: "60",
 		read: parse.integer(0, 3_600),
 	},
-	port: { help: "port at which students join the class", fallback: "7200", read: parse.port },
+	port: { help: "port that students connect to", fallback: "7200", read: parse.port },
 	http: CLUSTER_OPTIONS.http,
 	...HTTP_ACCESS_OPTIONS,
 	visitors: {
-		help: "port of the page on which students write a node in their browser, or off",
+		help: "port of the exercise page, where students write a node in their browser, or off",
 		fallback: "8090",
 		read: parsePortOrOff,
 	},
 	"public-url": {
 		...CLUSTER_OPTIONS["public-url"],
-		help: "URL at which students reach the page of --visitors, if it has a DNS name or a proxy; its host also goes into the command to join",
+		help: "public URL of the exercise page, if it has a DNS name or is behind a proxy; the join command uses the same host",
 	},
 	"base-port": { ...CLUSTER_OPTIONS["base-port"], fallback: "7001" },
 	"data-dir": {
-		help: "folder for the logs and the results; with --join: for the token by which the class recognises you",
+		help: "folder for logs and results; with --join: for the token that identifies you to the class",
 		fallback: "gimps-class",
 		read: parse.path,
 	},
@@ -71,10 +71,10 @@ function parsePortOrOff(text: string): number | null {
 
 export const classCommand = defineCommand(CLASS_OPTIONS, {
 	command: "class",
-	describe: "Teach a class: the nodes of all students form one network, shown on one page",
+	describe: "Teach a class: all students' nodes form one network, shown on a dashboard",
 	examples: [
 		["$0 class", "start a class; prints the command that students type to join"],
-		[`$0 class --join 10.0.0.1:7200 -- ${EXAMPLE_COMMAND}`, "join a class with a node of your own"],
+		[`$0 class --join 10.0.0.1:7200 -- ${EXAMPLE_COMMAND}`, "join a class with your own node"],
 	],
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
@@ -138,7 +138,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();
 		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
 			throw new CommandError(
-				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: give another with --port`,
+				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: choose another with --port`,
 			);
 		});
 		return classroom;
@@ -198,7 +198,7 @@ class Invitation {
 			const host = reachableAddress(this.#config["public-url"]);
 			if (host === this.#host) return;
 			this.#host = host;
-			process.stderr.write("the address of this machine has changed; ");
+			process.stderr.write("this machine's address has changed; ");
 			this.#print(visitorsPort);
 			this.onChange();
 		}, ADDRESS_CHECK_INTERVAL_MS).unref();
@@ -208,7 +208,7 @@ class Invitation {
 		const publicUrl = this.#config["public-url"];
 		const browser =
 			visitors === null ? [] : [`or, without installing anything, in a browser: ${reachableUrl(visitors, publicUrl)}`];
-		const ownNode = `To join with a node of their own, they add: -- ${EXAMPLE_COMMAND}`;
+		const ownNode = `To join with their own node, they add: -- ${EXAMPLE_COMMAND}`;
 		process.stderr.write(
 			`${["students join with this command:", `  ${this.command}`, ...browser, ownNode].join("\n\n")}\n`,
 		);

@@ -39,7 +39,7 @@ interface Options {
 }
 
 const NO_SANDBOX =
-	"This command is no sandbox: the files run with your rights. Grade other people's files in the page: gimps-node page gossip.html, then open gossip.html#grade";
+	"Files are not sandboxed: they run with your permissions. For other people's files, use the grading page: run gimps-node page gossip.html, then open gossip.html#grade";
 /** What one grader needs for a submission that uses all the memory that it may. */
 const GRADER_BYTES = 900 * 2 ** 20;
 
@@ -67,7 +67,7 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 		if (feedback !== undefined && !signal.aborted) writeFeedback(feedback, rows);
 		process.exitCode = passed ? 0 : 1;
 		if (!signal.aborted) return;
-		process.stderr.write('Stopped. The rows of the remaining students say "Not graded".\n');
+		process.stderr.write('Stopped. The remaining students are marked "Not graded".\n');
 		process.exitCode = INTERRUPTED_EXIT_CODE;
 	});
 }
@@ -87,13 +87,13 @@ async function readAll(paths: readonly string[], layout: Layout): Promise<ClassW
 		} catch (error) {
 			if (!(error instanceof DownloadError)) throw error;
 			errors.push(error);
-			all.push(asDownload({ file: error.path, reason: `It was not read: ${error.problem}.` }));
+			all.push(asDownload({ file: error.path, reason: `It could not be read: ${error.problem}.` }));
 		}
 	}
 	if (errors.length === paths.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
 	const found = await readClass(all, layout);
 	if (found.studentCount === 0) {
-		throw new UsageError(`judge: ${paths.join(", ")} has no files: give a folder with .py, .ts or .js files`);
+		throw new UsageError(`judge: ${paths.join(", ")} contains no files: pass a folder with .py, .ts or .js files`);
 	}
 	return found;
 }
@@ -101,7 +101,7 @@ async function readAll(paths: readonly string[], layout: Layout): Promise<ClassW
 async function readPath(path: string): Promise<Download> {
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats === undefined) {
-		throw new UsageError(`judge: there is no file ${path}. For a whole program, ${NODE_COMMAND_HINT}`);
+		throw new UsageError(`judge: ${path} does not exist. To test a complete node, ${NODE_COMMAND_HINT}`);
 	}
 	if (stats.isDirectory() || isZip(path)) return readDownload(path);
 	refuseUnknownFile(path);
@@ -146,7 +146,7 @@ function prepareFolder(folder: string): void {
 	} catch (error) {
 		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
 	}
-	if (names.length > 0) throw new UsageError(`--feedback: ${folder} is not empty: give a new folder`);
+	if (names.length > 0) throw new UsageError(`--feedback: ${folder} is not empty: choose a new folder`);
 }
 
 function writeFeedback(folder: string, rows: readonly Row[]): void {

@@ -40,13 +40,13 @@ const JUDGE_OPTIONS = {
 		// Level 7 was added later. It is off by default, so that nodes that have passed before still
 		// pass.
 		level: {
-			help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 has the parts 5a and 5b`,
+			help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 consists of 5a and 5b`,
 			fallback: "6",
 			read: parseLevel,
 		},
-		check: { help: "run a single check, by the name that the report shows, such as redials", read: parseCheck },
+		check: { help: "run a single check, by its name in the report, such as redials", read: parseCheck },
 		"start-within": {
-			help: "seconds to wait until the node listens on its port",
+			help: "seconds to wait for the node to listen on its port",
 			fallback: "100",
 			read: integer(1, 3_600),
 		},
@@ -57,7 +57,7 @@ const JUDGE_OPTIONS = {
 		"stale-after": NODE_OPTIONS["stale-after"],
 		"generate-every": {
 			...NODE_OPTIONS["generate-every"],
-			help: "seconds between two searches for a prime",
+			help: "seconds between prime searches",
 			fallback: String(GENERATE_INTERVAL_MS / 1_000),
 		},
 	}),
@@ -69,9 +69,7 @@ const PROGRAM_OPTIONS = [...Object.keys(JUDGE_OPTIONS), "network"].map((name) =>
 function parseLevel(text: string): Part {
 	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
 	if (part === undefined) {
-		throw new Error(
-			`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 are those of judge --network)`,
-		);
+		throw new Error(`must be a whole number from 1 to ${MAX_LEVEL}, 5a or 5b (levels 8 to 11 require judge --network)`);
 	}
 	return part;
 }
@@ -85,7 +83,7 @@ function parseCheck(text: string): CheckId {
 
 export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	command: "judge [files..]",
-	describe: "Grade files with a function respond, or test a whole node against the protocol",
+	describe: "Grade respond files, or test a complete node against the protocol",
 	builder: (yargs) =>
 		yargs
 			.positional("files", {
@@ -97,14 +95,14 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			.option("feedback", {
 				type: "string",
 				requiresArg: true,
-				describe: "with files: write a text for each student to this new folder",
+				describe: "with files: write a feedback file for each student to this new folder",
 				coerce: (text: unknown) => parseOption(path, { source: "--feedback", text: String(text) }),
 			})
 			.option("layout", {
 				type: "string",
 				requiresArg: true,
 				describe:
-					"who is a student in a folder or zip: auto (default), canvas, moodle, blackboard, gradescope, folders (each file or subfolder), or files (each solution)",
+					"how to split a folder or zip into students: auto (default), canvas, moodle, blackboard, gradescope, folders (each file or subfolder), or files (each solution)",
 				coerce: (text: unknown) =>
 					parseOption(oneOf(Object.keys(LAYOUTS) as Layout[]), { source: "--layout", text: String(text) }),
 			})
@@ -114,11 +112,11 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 				switchOption("run 25 copies of the node instead, and measure how well they work as a network (levels 8 to 11)"),
 			)
 			.usage(
-				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked by the rules of the exercise. This is no sandbox: they run with your rights.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
+				"$0 judge [--csv | --json] FILE...\n$0 judge [options] -- COMMAND ARGS\n\nFiles are checked against the rules of the exercise. They are not sandboxed: they run with your permissions.\n\nIn ARGS, {port} is replaced by the node's port, {peers} by the ports of its peers (such as 5002,5003), and {folder} by an empty folder.",
 			),
 	examples: [
-		["$0 judge respond.py", "the rules that hold, and advice on the next one"],
-		["$0 judge --csv submissions", "a row for each submission in a folder"],
+		["$0 judge respond.py", "show which rules pass, with advice on the next one"],
+		["$0 judge --csv submissions", "print a row for each submission in a folder"],
 		[`$0 judge --level 1 -- ${EXAMPLE_COMMAND}`, "test only whether it answers PING"],
 		[`$0 judge --check redials -- ${EXAMPLE_COMMAND}`, "run a single check"],
 		[`$0 judge --network -- ${EXAMPLE_COMMAND}`, "measure the reach, speed and traffic of a message among 25 copies"],
@@ -130,19 +128,19 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		if (files.length > 0) {
 			const programOption = command.length > 0 ? "-- COMMAND" : PROGRAM_OPTIONS.find((name) => argv[name.slice(2)]);
 			if (programOption !== undefined) {
-				throw new UsageError(`judge: ${NODE_COMMAND_HINT}; ${programOption} is not for files`);
+				throw new UsageError(`judge: ${NODE_COMMAND_HINT}; ${programOption} does not apply to files`);
 			}
-			if (argv.csv && argv.json) throw new UsageError("judge: give either --csv or --json");
+			if (argv.csv && argv.json) throw new UsageError("judge: pass either --csv or --json, not both");
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
 			return judgeFiles(files, { format, layout: argv.layout ?? "auto", feedback: argv.feedback }, paint);
 		}
 		if (command.length === 0) {
-			throw new UsageError(`judge: give a file with a function respond, or ${NODE_COMMAND_HINT}`);
+			throw new UsageError(`judge: pass a file that defines respond, or ${NODE_COMMAND_HINT}`);
 		}
-		if (argv.csv) throw new UsageError("judge: --csv is for files; for a whole program there is --json");
-		if (argv.layout !== undefined) throw new UsageError("judge: --layout is for files: leave it out");
-		if (argv.feedback !== undefined) throw new UsageError("judge: --feedback is for files: leave it out");
+		if (argv.csv) throw new UsageError("judge: --csv applies only to files; use --json for a complete node");
+		if (argv.layout !== undefined) throw new UsageError("judge: --layout applies only to files: remove it");
+		if (argv.feedback !== undefined) throw new UsageError("judge: --feedback applies only to files: remove it");
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();
@@ -155,7 +153,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 		let isSlow = false;
 		const onSlowStart = (reason: string): void => {
 			if (!argv.json && !isSlow) {
-				process.stderr.write(`${reason}. It may take ${config["start-within"]} s (--start-within)\n`);
+				process.stderr.write(`${reason}. The startup timeout is ${config["start-within"]} s (--start-within)\n`);
 			}
 			isSlow = true;
 		};
@@ -247,7 +245,7 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 	const count = (is: Outcome["is"]): number => checks.filter(({ outcome }) => outcome.is === is).length;
 	const summary = `${count("passed")} passed, ${count("failed")} failed, ${count("not reached")} not reached, in ${seconds.toFixed(0)} s`;
 	const legend =
-		"\nIn a conversation, > marks what your node did, and < what the judge did as the peer with the id shown; (n) is the number of the connection.\n";
+		"\nIn a conversation, > marks what your node did, and < what the judge did as the peer with the id shown; (n) is the connection number.\n";
 	return `${[...parts, ...outputs].join("\n")}${count("failed") > 0 ? legend : ""}\n${summary}\n`;
 }
 

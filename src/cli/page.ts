@@ -31,17 +31,17 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 	examples: [["$0 page gossip.html", "write the file, then open it in a browser or send it to others"]],
 	handler: (_, { file }) => {
 		if (!existsSync(PAGE.source)) {
-			throw new CommandError("the page is not built yet: run `npm run build` in the project's folder");
+			throw new CommandError("the exercise page has not been built: run `npm run build` in the project folder");
 		}
 		const problem = copy(PAGE, file);
 		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
-		process.stderr.write(`open this page in a browser: ${pathToFileURL(resolve(file)).href}\n`);
+		process.stderr.write(`open this file in a browser: ${pathToFileURL(resolve(file)).href}\n`);
 		const pythonProblem = existsSync(PYTHON.source)
 			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
 			: "the optional package pyodide is not installed; install it with npm install --include=optional";
 		if (pythonProblem === null) {
-			process.stderr.write(`the exercise in Python also needs ${PYTHON_NAME}, in the same folder\n`);
-		} else process.stderr.write(`the exercise will have no Python: ${pythonProblem}\n`);
+			process.stderr.write(`to use Python in the exercise, keep ${PYTHON_NAME} in the same folder\n`);
+		} else process.stderr.write(`Python will not be available in the exercise: ${pythonProblem}\n`);
 	},
 });
 
@@ -49,7 +49,7 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 function copy({ source, marker }: BuiltFile, target: string): string | null {
 	try {
 		if (existsSync(target) && !readFileSync(target).includes(marker)) {
-			return `${target} exists already and was not written by this command: give another name or folder`;
+			return `${target} already exists and was not written by this command: choose another name or folder`;
 		}
 		writeFileSync(target, readFileSync(source));
 		return null;

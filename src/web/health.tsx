@@ -64,7 +64,10 @@ export function Health() {
 function checkHealth(): { readonly alarm: string; readonly nodeId?: number | null; readonly summary: string } {
 	const { nodes, cluster } = network;
 	if (isServerLost()) {
-		return { alarm: refusal || "the page's server does not answer", summary: "showing its last report, and retrying" };
+		return {
+			alarm: refusal || "the dashboard server is not responding",
+			summary: "showing the last known state while reconnecting",
+		};
 	}
 	if (nodes.length === 0) return { alarm: "", summary: "starting" };
 	// Students come and go, which is no alarm. The list of the class shows it.
@@ -109,7 +112,11 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	if (hunter?.search.left === 0) notes.unshift("the range is done");
 	if (silent > 0) notes.push(`${plural(silent, "machine")} silent`);
 	const subject = hunter === null ? size : `${plural(hunter.linked.length, "peer")} connected`;
-	if (first === undefined) return { alarm: "", summary: `${subject}, ${notes.join(", ") || "all well"}` };
+	if (first === undefined)
+		return {
+			alarm: "",
+			summary: `${subject}, ${notes.join(", ") || (hunter === null && nodes.length > 1 ? "all healthy" : "healthy")}`,
+		};
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
 	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
 	const alarm =

@@ -111,7 +111,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 	return (
 		<main>
 			<p class="to-exercise">
-				<a href="#exercise">Exercise: write the code of these nodes</a>
+				<a href="#exercise">Exercise: write the code for these nodes</a>
 			</p>
 			{/* The key resets the view's state for each new network. */}
 			<Gossip key={network.nodes[0]?.url}>
@@ -144,9 +144,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 						<button onClick={() => restart({ hops: HOPS_OF_TTL_2 })}>How far does a message with TTL 2 get?</button>{" "}
 						Each node that passes a message on lowers its <dfn>TTL</dfn> by one; at 0 it goes no further.
 					</li>
-					<li>
-						Write a whole node, in any language: the course in gimps-node's docs/course takes you there step by step.
-					</li>
+					<li>Write a complete node, in any language: the course in gimps-node's docs/course walks you through it.</li>
 				</ol>
 			</nav>
 		</main>

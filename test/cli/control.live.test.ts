@@ -158,7 +158,7 @@ it("tells a suspended node from a killed one", LIMIT, async () => {
 	expect(existsSync(join(data, "paused"))).toBe(true);
 });
 
-it.skipIf(noBrowser)("the page says all well only while the node and its peer answer", LIMIT, async () => {
+it.skipIf(noBrowser)("the page says healthy only while the node and its peer answer", LIMIT, async () => {
 	const name = "<img src=x onerror=alert(1)>WWWWWWWWWWWWWWWWWWWWWWWWWWWWWW";
 	const bob = await start(bed.folder(), { ...HUNT, id: 2, name, workers: 0 });
 	const options = `--name Ada --from ${EXPONENT} --to ${EXPONENT} --workers 1 --throttle 10 --stale-after 600`;
@@ -166,13 +166,13 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 	const browser = await launch();
 	onTestFinished(() => browser.close());
 	const { page, problems } = await openPage(browser, ada.url, { viewport: { width: 390, height: 800 } });
-	await page.getByText("all well").waitFor();
+	await page.getByText("healthy").waitFor();
 	await page.getByText(`M${EXPONENT}`).waitFor();
 	await page.getByText(name).waitFor();
 	await bob.stop();
 	await page.getByText("No peer is connected").waitFor();
 	expect(await page.locator("body").innerText()).not.toMatch(
-		/all well|Largest prime|per second|Reset|Exercise|New prime/,
+		/healthy|Largest prime|per second|Reset|Exercise|New prime/,
 	);
 	expect(await page.getByRole("region", { name: "Members" }).innerText()).not.toContain("connected");
 	expect(await page.evaluate("document.documentElement.scrollWidth")).toBe(390);
@@ -194,5 +194,5 @@ it.skipIf(noBrowser)("the page says all well only while the node and its peer an
 	onTestFinished(() => http.close());
 	const { page: wide } = await openPage(browser, http.url, { viewport: { width: 1_280, height: 720 } });
 	await wide.getByText(/New prime found.*by Bob.*41,024,320 digits/).waitFor();
-	expect(await wide.getByRole("status").innerText()).not.toContain("all well");
+	expect(await wide.getByRole("status").innerText()).not.toContain("healthy");
 });

@@ -159,7 +159,7 @@ it("values that an older node or another program does not report are shown as un
 		  "Largest prime  2^4423 - 1 (1,332 digits), found by 5001 Lehmer",
 		  "This node      5001 Lehmer is searching: M9689 LL 10.00 %, 1 s to go",
 		  "Peers          5002",
-		  "Work done      3 tests since its start",
+		  "Work done      3 tests since startup",
 		]
 	`);
 	const lines = await status(Object.values(OLDER_STATES));

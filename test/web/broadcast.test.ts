@@ -103,3 +103,7 @@ describe("the links of a network", () => {
 		expect(countCuts(ring, 2)).toEqual({ all: 6, partitioning: 6 });
 	});
 });
+
+test("times a prime announced after a reset from its announcement", () => {
+	expect(broadcastOf({ ...FIND, found: 80 }, NETWORK, 200).durationMs).toBeCloseTo(50);
+});

@@ -72,7 +72,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("starts without an alarm, and soon all nodes are well", async () => {
 		expect(await page.locator(".health").innerText()).not.toContain("stopped");
-		await page.getByText("4 nodes, all well").waitFor();
+		await page.getByText("4 nodes, all healthy").waitFor();
 	});
 
 	test("shows how a prime spread as the daemons logged it: the finder, each hop, and the nodes that confirmed it", async () => {
@@ -136,7 +136,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 	test("shows as many messages of a rumour as the nodes logged, and a rumour does not count as a prime", async () => {
 		await show("gossip");
 		// A click on a node that has not reported yet would start nothing.
-		await page.getByText("4 nodes, all well").waitFor();
+		await page.getByText("4 nodes, all healthy").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
 		const latestRumour = async () =>
 			(await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
@@ -223,7 +223,7 @@ describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
 
 	test("a click on a node starts a rumour that reaches all others", async () => {
 		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
-		await gossip.getByText("4 nodes, all well").waitFor();
+		await gossip.getByText("4 nodes, all healthy").waitFor();
 		const rumoursOfNode = async () =>
 			(await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
 		const earlierIds = new Set((await rumoursOfNode()).map(({ msg_id }) => msg_id));

@@ -71,9 +71,9 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 			const carl = await open("Carl");
 			await write(carl.page, "export default function respond() { while (true); }");
 			await carl.page.reload();
-			await until("the class sees that Carl's function never ends", async () => {
+			await until("the class sees that Carl's function never returns", async () => {
 				const { condition, last_words: reason } = (await student("Carl")) ?? {};
-				return condition === "ended" && reason!.includes("never ends");
+				return condition === "ended" && reason!.includes("never returns");
 			});
 
 			const { page: projector } = await openPage(browser, `http://127.0.0.1:${http}/`);
@@ -102,7 +102,7 @@ describe.skipIf(noBrowser !== null)("a class in browsers", () => {
 			await anna.page.getByText("The class has").waitFor();
 			expect(await accessibilityViolations(anna.page)).toEqual([]);
 
-			await anna.page.getByRole("button", { name: "Go on to the challenge" }).click();
+			await anna.page.getByRole("button", { name: "Continue to the challenge" }).click();
 			await anna.page.getByText("90 of 100 nodes").waitFor();
 			await write(
 				anna.page,

@@ -145,7 +145,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 		await page.getByRole("button", { name: "Start hard mode" }).click();
 		await panel().getByText("Each peer gets a PING").waitFor();
 		await page.getByLabel("Examples").selectOption("hard");
-		await page.getByRole("button", { name: "Go on to the challenge" }).click();
+		await page.getByRole("button", { name: "Continue to the challenge" }).click();
 		await panel().getByText("90 of 100 nodes").waitFor();
 		await write(
 			(await editor().inputValue()).replace("state, state.peers, find", "state, randomPeers(state, 4), find"),
@@ -161,7 +161,7 @@ describe.skipIf(noBrowser !== null)("the exercise", () => {
 				SOLUTION.replace("return actions;\n}", 'while (message.msg_type === "PRIME");\n\treturn actions;\n}'),
 			),
 		).toBe(0);
-		expect(await page.getByText("never ends when it gets a PRIME").count()).toBe(1);
+		expect(await page.getByText("never returns when it gets a PRIME").count()).toBe(1);
 		expect(await write(SOLUTION)).toBe(9);
 	});
 
@@ -261,7 +261,7 @@ if __name__ == "__main__":
 			expect(await page.locator("#code-error").innerText()).toMatch(/^Line 1: .*cannot be loaded: SyntaxError/);
 			expect(await write("def respond(*message):\n\twhile True: pass\n")).toBe(0);
 			expect(await page.locator("#code-error").innerText()).toBe(
-				"Line 2: The function never ends when it gets a PING.",
+				"Line 2: The function never returns when it gets a PING.",
 			);
 			expect(await write(ORIGINAL)).toBe(9);
 			await page.getByRole("button", { name: "JavaScript" }).click();

@@ -122,6 +122,6 @@ describe.skipIf(noBrowser !== null)("grading in the page", () => {
 		const text = async (): Promise<unknown> =>
 			(await devTools.send("Runtime.evaluate", { expression: "document.body.innerText" })).result.value;
 		await page.getByLabel("Choose a folder").setInputFiles(submissions);
-		await expect.poll(text, { timeout: 280_000, interval: 500 }).toContain("hold in 1 of 2 submissions");
+		await expect.poll(text, { timeout: 280_000, interval: 500 }).toContain("pass in 1 of 2 submissions");
 	});
 });

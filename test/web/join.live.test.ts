@@ -72,7 +72,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await fetch(`http://127.0.0.1:${http}/${ports[0]}/rumour`, { method: "POST" });
 		const projector = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
-		await projector.page.getByText("3 nodes, all well").waitFor();
+		await projector.page.getByText("3 nodes, all healthy").waitFor();
 		const started = projector.page.waitForResponse(/\/rumour\b/);
 		// A rumour that the user has started stays on the page while primes are found.
 		await projector.page
@@ -157,7 +157,12 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 	test.for([
 		["its node", "**/node-worker-*.js", 'Promise.reject(new Error("out of luck"))', "out of luck"],
 		["its tests, whose kernel is damaged", "**/kernel.wasm", "", "(kernel|WebAssembly)"],
-		["its tests, whose download is broken", "**/worker-*.js", "import './missing.js'", "tests could not be loaded"],
+		[
+			"its tests, whose download is broken",
+			"**/worker-*.js",
+			"import './missing.js'",
+			"test script could not be loaded",
+		],
 		["a broken download", "**/node-worker-*.js", "import './missing.js'", "could not be loaded"],
 	] as const)("an error in the worker of %s is shown", async ([, script, addition, shown]) => {
 		const context = await browser.newContext(PHONE);

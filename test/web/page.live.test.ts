@@ -120,7 +120,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		test("starts only with a click, since the page opens with the newest prime", async () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: /found the prime .* 521,/ }).waitFor();
-			await page.getByText("4 nodes, all well").waitFor();
+			await page.getByText("4 nodes, all healthy").waitFor();
 			await page.setViewportSize({ width: 1_280, height: 720 });
 			await expect
 				.poll(() => page.evaluate('document.querySelector(".tools").getBoundingClientRect().bottom'))
@@ -148,7 +148,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 					listen.call(this, type, (message) => setTimeout(listener, message.data.event === "state" ? 700 : 0, message));
 				};`);
 			await late.goto(`${network.dashboard.url}/#gossip`);
-			await late.getByText("4 nodes, all well").waitFor();
+			await late.getByText("4 nodes, all healthy").waitFor();
 			await late.getByRole("heading", { name: "found the prime" }).waitFor();
 			// A browser opens only six connections to a host, so all tabs share one event stream.
 			await expect.poll(() => streams.size).toBe(1);
@@ -196,7 +196,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 				await page.getByRole("button", { name: "Back to the previous node" }).click();
 				await page.getByRole("heading", { name: heading }).waitFor();
 			}
-			await page.getByRole("button", { name: "On to the next node" }).click();
+			await page.getByRole("button", { name: "Forward to the next node" }).click();
 			await page.getByRole("heading", { name: "4 of 4" }).waitFor();
 			await page.getByRole("button", { name: "Replay" }).click();
 			await page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
@@ -261,7 +261,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		// A node that was reset has forgotten the prime.
 		const { biggest_prime } = network.fakes[3]!.current;
 		network.fakes[3]?.set({ biggest_prime: 2 });
-		await page.locator("[data-node='5004']", { hasText: "reset since" }).waitFor();
+		await page.locator("[data-node='5004']", { hasText: "was reset" }).waitFor();
 		await page.locator(".caption", { hasText: /3 of 4 (have tested it and )?agree/ }).waitFor();
 		network.fakes[3]?.set({ biggest_prime });
 		await page.getByRole("button", { name: "Follow the search" }).click();
@@ -443,7 +443,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			search: { ...network.fakes[0].current.search, ...SHARED_SEARCH, verified_here: 1, on_others_word: 442 },
 		});
 		await show("search");
-		await page.getByText(/has verified 1 of the results itself. For 442, .* only the word of other nodes/).waitFor();
+		await page.getByText(/has verified 1 of the results itself. It relies on other nodes' reports for 442/).waitFor();
 		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
 		await card(0).getByText("86,243 (by Riesel)").waitFor();
@@ -577,10 +577,10 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		fake.log(pingEntry(1, 5002, 5001));
 		await card(0).locator(".row", { hasText: "PING" }).waitFor();
 		await server.close();
-		await page.getByText("the page's server does not answer").waitFor();
+		await page.getByText("the dashboard server is not responding").waitFor();
 		fake.log(pingEntry(2, 5002, 5001));
 		server = await serve();
-		await page.getByText("1 node, all well").waitFor();
+		await page.getByText("1 node, healthy").waitFor();
 		await expect.poll(() => card(0).locator(".row").count()).toBe(2);
 		await Promise.all([server.close(), node.close()]);
 	});

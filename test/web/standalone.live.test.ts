@@ -26,7 +26,7 @@ test("the command overwrites an earlier page, and no other file", async () => {
 	writeFileSync(other, "mine");
 	const refused = bed.run(["page", other]);
 	expect((await refused.ended).code).toBe(1);
-	expect(refused.stderr).toContain("exists already and was not written by this command");
+	expect(refused.stderr).toContain("already exists and was not written by this command");
 });
 
 test("beside somebody else's pyodide.js, the page is written and has no Python", async () => {
@@ -34,7 +34,7 @@ test("beside somebody else's pyodide.js, the page is written and has no Python",
 	writeFileSync(join(site, "pyodide.js"), "mine");
 	const command = bed.run(["page", join(site, "gossip.html")]);
 	expect((await command.ended).code).toBe(0);
-	expect(command.stderr).toMatch(/the exercise will have no Python: .*pyodide\.js exists already/);
+	expect(command.stderr).toMatch(/Python will not be available in the exercise: .*pyodide\.js already exists/);
 	expect(readFileSync(join(site, "pyodide.js"), "utf8")).toBe("mine");
 	expect(readFileSync(join(site, "gossip.html"), "utf8")).toBe(readFileSync(file, "utf8"));
 });

@@ -69,7 +69,7 @@ func (node *Node) respond(link *Link, message Message) {
 }
 
 // Level 3: connect to the peers in os.Args[2]. Ping them every 5 s, and evict silent ones every second.
-// Level 6: search for the next prime every 10 s, the first time after a random part of the 10 s.
+// Level 6: search for the next prime every 10 s, the first time after a random delay of up to 10 s.
 
 func main() {
 	port, err := strconv.ParseInt(os.Args[1], 10, 64)

@@ -41,6 +41,6 @@ function respond(link, message) {
 }
 
 // Level 3: connect to PEERS. Ping them every 5 s, and evict silent ones every second.
-// Level 6: search for the next prime every 10 s, the first time after a random part of the 10 s. Search in short steps, so that messages are answered.
+// Level 6: search for the next prime every 10 s, the first time after a random delay of up to 10 s. Search in short steps, so that messages are answered.
 
 createServer(open).listen(PORT, "127.0.0.1");

@@ -44,7 +44,7 @@ def respond(link, message):
 
 
 # Level 3: connect to PEERS. Ping them every 5 s, and evict silent ones every second.
-# Level 6: search for the next prime every 10 s, the first time after a random part of the 10 s.
+# Level 6: search for the next prime every 10 s, the first time after a random delay of up to 10 s.
 
 server = socket.create_server(("127.0.0.1", PORT))
 while True:

@@ -51,7 +51,7 @@ type Frame = Size & { readonly paint: Paint; readonly now: number };
 
 const OVERFLOW = "... Enlarge the terminal or open the dashboard to see the rest.";
 const GAP = "  ";
-const INVITATION = "The nodes search for Mersenne primes. Open the address to watch them gossip.";
+const INVITATION = "The nodes search for Mersenne primes. Open the dashboard to watch them gossip.";
 const MIN_EVENT_LINES = 4;
 const MAX_NAME_COLUMNS = 12;
 /**
@@ -137,7 +137,7 @@ function describeNode({ id, state }: Member, members: readonly Member[]): string
 	const count = Object.keys(peers).length;
 	const company = (count === 0 ? "no peers" : plural(count, "peer")).padEnd("no peers".length);
 	if (exponent <= FIRST_EXPONENT) return company;
-	const origin = finder === id ? "found by itself" : `from ${finderName({ finder }, members)}`;
+	const origin = finder === id ? "found locally" : `from ${finderName({ finder }, members)}`;
 	return `${company}${GAP}largest prime ${mersenne({ exponent })}, ${origin}`;
 }
 
@@ -261,12 +261,12 @@ function describeProblem(member: Member, { members, staleAfterSeconds }: Cluster
 
 /** Says why a node is not taking part, or returns "" if it is. */
 function describeAbsence({ pid, starts_at, ended_at, state, isReachable }: Member, now: number): string {
-	if (pid === null && starts_at === null) return ended_at === null ? "starts soon" : "ended";
+	if (pid === null && starts_at === null) return ended_at === null ? "starting soon" : "stopped";
 	if (pid === null) {
-		return `ended, starts again in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
+		return `stopped, restarting in ${Math.max(0, Math.ceil(Math.round(1_000 * starts_at! - now) / 1_000))} s`;
 	}
 	if (state === null) return "starting";
-	if (!isReachable) return "does not answer";
+	if (!isReachable) return "not responding";
 	return state.awake ? "" : "asleep";
 }
 
@@ -275,7 +275,7 @@ function describeLongTest({ state, isReachable }: Member): string {
 		isReachable && state?.awake ? state.search.testing.find(({ to_go }) => to_go > MIN_COUNTDOWN_SECONDS) : undefined;
 	return test?.exponent === undefined
 		? ""
-		: `tests ${mersenne(test)}, ${Math.floor(100 * test.done)} %, ${duration(test.to_go)} to go`;
+		: `testing ${mersenne(test)}, ${Math.floor(100 * test.done)}%, ${duration(test.to_go)} to go`;
 }
 
 /**

@@ -11,8 +11,8 @@ const MAX_EVENTS = 300;
  */
 const MERGE_WINDOW_MS = 3_000;
 const MERGE_LOOKBACK = 12;
-/** The text of the event that two nodes connected, as in "Cole and Gage met". */
-const MET = "met";
+/** The text of the event that two nodes connected, as in "Cole and Gage connected". */
+const CONNECTED = "connected";
 /**
  * These log lines would mostly repeat what the live view shows elsewhere: primes, the states of the
  * nodes, and which nodes have met.
@@ -35,7 +35,7 @@ const LOCAL_ADDRESS = /^(127\.0\.0\.1|localhost):/;
 /** The view of an assignment shows errors below the advice, and a reset follows each new version. */
 const SHOWN_WITH_ADVICE = ["respond-failed", "respond-reloaded"] as const;
 /** What a reset means in an assignment. */
-const STARTED_AFRESH = "started afresh with your file";
+const STARTED_AFRESH = "restarted with your file";
 
 /** A line that continues a pretty-printed value: it is indented, or starts with a closing bracket. */
 const CONTINUATION = /^(?:node \d+: )?([\s)\]}].*)/;
@@ -93,7 +93,7 @@ export class EventLog {
 	/** Both ends of a link report it, and only the first report is added. */
 	#addMeeting(at: number, node: number, peer: number): void {
 		this.#links.add(`${node} ${peer}`);
-		const meeting: LogEvent = { at, nodes: [node, peer].toSorted((a, b) => a - b), tone: "peer", text: MET };
+		const meeting: LogEvent = { at, nodes: [node, peer].toSorted((a, b) => a - b), tone: "peer", text: CONNECTED };
 		const isKnown = this.events.some(
 			(event) => isSimilar(event, meeting) && event.nodes.includes(node) && event.nodes.includes(peer),
 		);

@@ -42,7 +42,7 @@ export function openLiveView({
 }: LiveViewOptions): ClusterOutput {
 	const startedAt = Date.now();
 	const log = new EventLog({ isAssignment: assignment !== undefined });
-	let hint = "Ctrl-C ends all";
+	let hint = "Ctrl-C to stop";
 	let drawTimer: NodeJS.Timeout | undefined;
 	/**
 	 * For each node id, the process that was last seen to answer. The state of a restarted node is
@@ -95,7 +95,7 @@ export function openLiveView({
 		// Process ids and paths would crowd out the events. The last message says where the logs are.
 		reportProcess: () => {},
 		onStopping: () => {
-			hint = "ending ...";
+			hint = "stopping...";
 			draw();
 		},
 		close: (lastSentence) => {

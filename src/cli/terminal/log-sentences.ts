@@ -73,7 +73,7 @@ export function toEvent(record: LogRecord, names: NamesById): LogEvent {
 	};
 }
 
-/** Returns a line such as "13:02:12 Cole and Gage met". */
+/** Returns a line such as "13:02:12 Cole and Gage connected". */
 export function formatEvent(event: LogEvent, names: NamesById, paint: Paint): string {
 	return `${paint.dim(timeOfDay(event.at))} ${describeEvent(event, names, paint)}`;
 }

@@ -65,7 +65,7 @@ function asParagraph(lines: readonly string[]): string[] {
 function workLines({ reported, search }: ShownState): string[] {
 	return titled(
 		"Work done",
-		reported.has("search.tests_done") ? [`${plural(search.tests_done, "test")} since its start`] : [],
+		reported.has("search.tests_done") ? [`${plural(search.tests_done, "test")} since startup`] : [],
 	);
 }
 
@@ -157,7 +157,7 @@ function searchSummary(states: readonly ShownState[]): string[] {
 		`${factored} factored, ${tested} tested once, ${twice} double-checked, ${primes} prime, ${disputed} disputed`,
 	];
 	if (best.reported.has("search.verified_here")) {
-		done.push(`${verified_here} verified by ${best.label}, ${on_others_word} on other nodes' word`);
+		done.push(`${verified_here} verified by ${best.label}, ${on_others_word} reported by other nodes`);
 	}
 	const trust = Object.entries({
 		trusted: keys.known,

@@ -25,7 +25,7 @@ export async function locatePython(): Promise<{ readonly folder: string; readonl
 		throw new Error("Python needs the optional package pyodide: install it with npm install --include=optional");
 	}
 	if (!(await waitForBuiltFile(PYTHON_LIBRARY))) {
-		throw new Error("Python is not built yet: run `npm run build` in the project's folder");
+		throw new Error("Python support has not been built: run `npm run build` in the project folder");
 	}
 	return { folder: new URL(".", pathToFileURL(main)).href, libraryFile: fileURLToPath(PYTHON_LIBRARY) };
 }

@@ -77,7 +77,7 @@ export async function link(
 			if (name === "gimps-node/respond") return {};
 			const path = pathsOfImport(name, importer).find((each) => Object.hasOwn(helpers, each));
 			if (path !== undefined) return run(path);
-			throw new Error(`cannot import "${name}": a solution has no packages, and only its own files`);
+			throw new Error(`cannot import "${name}": a solution can import only its own files, not packages`);
 		};
 		const exported = run("");
 		// `module.exports = respond` makes the function the whole module.

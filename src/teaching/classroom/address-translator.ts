@@ -180,9 +180,7 @@ export class AddressTranslator {
 			return this.#options.sendToRelay({ type: "dials", ...ends });
 		}
 		if (!this.#reportedWrongPorts.has(port)) {
-			this.#options.warn(
-				`a program calls itself ${port}, which is not the {port} that it was given: its messages are ignored`,
-			);
+			this.#options.warn(`a program uses the id ${port} instead of its assigned {port}, so its messages are ignored`);
 		}
 		this.#reportedWrongPorts.add(port);
 		connection.socket.destroy();

@@ -47,7 +47,7 @@ export class ClassFiles {
 		const text = (await readIfPresent(file))?.toString().trim() ?? "";
 		const { students } = fieldsOf(attempt<unknown>(() => JSON.parse(text), {}));
 		if (text !== "" && !Array.isArray(students)) {
-			throw new CommandError(`${file} is not a list of students in JSON: repair it, or remove it to start a new class`);
+			throw new CommandError(`${file} is not a valid JSON list of students: fix it, or delete it to start a new class`);
 		}
 		return listOf(students)
 			.map(parseRecord)

@@ -31,7 +31,7 @@ const CHANGE_DELAY_MS = 100;
 /** How often the links are planned again. A prime spreads in less time. */
 const PLAN_INTERVAL_MS = 2_000;
 const LEFT_CLASS: ExitStatus = {
-	description: "was ended by the student",
+	description: "was stopped by the student",
 	isSuccess: true,
 	stderrTail: "",
 	hasLeftClass: true,
@@ -162,7 +162,7 @@ export class Classroom {
 		// The previous node no longer exists if the class was restarted with other ports.
 		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
 		if (id === null) {
-			connection.refuse("the class has no room for another node");
+			connection.refuse("the class is full");
 			return null;
 		}
 		const student = returning ?? this.#roster.add(newRecord(this.#roster.uniqueName(identity.name)));

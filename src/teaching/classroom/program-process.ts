@@ -51,7 +51,7 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 		},
 	});
 	child.once("error", (error) => {
-		error.message = problem ?? `${error.message}: check that ${file} is installed, and built for this system`;
+		error.message = problem ?? `${error.message}: check that ${file} is installed and built for this system`;
 	});
 	child.kill = (signal) => signalGroup(child, signal as NodeJS.Signals);
 	child.once("exit", () => child.kill("SIGKILL"));
@@ -103,7 +103,7 @@ export async function waitUntilListening(child: ChildProcess, port: number): Pro
  */
 export async function explainUnreachable(port: number, when: string): Promise<string> {
 	if (await canConnect(port, "::1")) return `the node listens on port ${port} of ::1 only: make it listen on 127.0.0.1`;
-	return `nothing listens on port ${port} ${when}; {port} in the command and PORT in the environment give your node this port`;
+	return `nothing is listening on port ${port} ${when}; your node must use the port passed as {port} or in the PORT environment variable`;
 }
 
 export async function canConnect(port: number, host = "127.0.0.1"): Promise<boolean> {

@@ -59,7 +59,7 @@ export class Programs {
 		const injectorId = basePort + PORT_OFFSET - 1;
 		const reportedFloods = new Set<number>();
 		const onFlood = (id: number): void => {
-			if (!reportedFloods.has(id)) warn(`node ${id} sends too many messages; it is slowed down`);
+			if (!reportedFloods.has(id)) warn(`node ${id} is sending too many messages and is being throttled`);
 			reportedFloods.add(id);
 		};
 		const sendToRelay = (event: LinkEvent): void => {

@@ -25,27 +25,27 @@ const FIRST_LINE_BYTES = 256;
 export function startProblem(program: string): string | undefined {
 	const runner = RUNNERS[extname(program).toLowerCase()];
 	// Windows has neither #! lines nor a permission to execute, and adds extensions to a name.
-	if (process.platform === "win32") return runner && `${program} is not a program: write "${runner} ${program}"`;
+	if (process.platform === "win32") return runner && `${program} is not a program: use "${runner} ${program}"`;
 	const path = program.includes("/") ? program : findOnPath(program);
 	if (path === undefined || !existsSync(path)) return explainMissing(program, runner);
-	if (!isFile(path)) return `${program} is a folder: give the command that starts the program in it`;
+	if (!isFile(path)) return `${program} is a folder: pass the command that starts your program`;
 	const start = attempt(() => readStart(path), undefined);
 	if (runner !== undefined && start?.startsWith("#!") === false) {
-		return `${program} does not begin with a #! line: write "${runner} ${program}"`;
+		return `${program} does not begin with a #! line: use "${runner} ${program}"`;
 	}
-	if (!isExecutable(path)) return `${program} is not executable: type "chmod +x ${program}", and start again`;
+	if (!isExecutable(path)) return `${program} is not executable: run "chmod +x ${program}" and try again`;
 	return start?.startsWith("#!") === true ? interpreterProblem(program, start.split("\n")[0]!, runner) : undefined;
 }
 
 function explainMissing(program: string, runner: string | undefined): string {
 	if (isFile(program)) {
 		const alternative = runner === undefined ? "" : ` or "${runner} ${program}"`;
-		return `${program} is in this folder, where commands are not looked for: write "./${program}"${alternative}`;
+		return `${program} is in the current folder, which is not on your PATH: use "./${program}"${alternative}`;
 	}
-	if (existsSync(program)) return `${program} is a folder: give the command that starts the program in it`;
+	if (existsSync(program)) return `${program} is a folder: pass the command that starts your program`;
 	if (program.includes(" ")) return `there is no program "${program}": do not put the whole command in quotes`;
 	if (program.includes("/")) return `there is no file ${program}: check its name, and that you are in the right folder`;
-	if (findOnPath(`${program}3`) !== undefined) return `the command "${program}" was not found: write ${program}3`;
+	if (findOnPath(`${program}3`) !== undefined) return `the command "${program}" was not found: use ${program}3`;
 	return `the command "${program}" was not found: check its spelling, or install it`;
 }
 
@@ -59,7 +59,7 @@ function interpreterProblem(program: string, firstLine: string, runner = "NAME")
 		return `${program} has Windows line endings (CRLF), which break its #! line: save it with LF`;
 	}
 	const missing = isExecutable(interpreter) ? command : interpreter;
-	return `the #! line of ${program} names ${missing}, which was not found: install that, or change the line, as in "#!/usr/bin/env ${runner}"`;
+	return `the #! line of ${program} names ${missing}, which was not found: install it, or change the line, as in "#!/usr/bin/env ${runner}"`;
 }
 
 function findOnPath(name: string): string | undefined {

@@ -47,7 +47,7 @@ const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
  * long text, which is where the error is.
  */
 const REPORTED_STDERR_CHARACTERS = 1_000;
-const CHECK_COMMAND = "check the command that the teacher's machine shows";
+const CHECK_COMMAND = "check the command shown on the teacher's machine";
 const CLASS_ENDED = "the class has ended, or cannot be reached";
 
 interface StudentOptions {
@@ -68,7 +68,9 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 	const { teacher, name, waitSeconds } = options;
 	let socket: Socket | null = await connectTo(teacher).catch(({ message }: Error) => {
 		const address = `${teacher.host}:${teacher.port}`;
-		throw new CommandError(`no class answers at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`);
+		throw new CommandError(
+			`cannot reach a class at ${address} (${message}): ${CHECK_COMMAND}, and the network connection`,
+		);
 	});
 	const student = new Student(options);
 	ignoreOutputErrors();
@@ -76,7 +78,7 @@ export async function attendClass(options: StudentOptions): Promise<void> {
 	const keys = studentKeys(name, options.dataFolder);
 	while (socket !== null) {
 		await student.attend(socket, { type: "joins", name, ...keys, version: CLASS_VERSION });
-		if (waitSeconds > 0) print(`${CLASS_ENDED}; trying to reach it again for ${waitSeconds} s`);
+		if (waitSeconds > 0) print(`${CLASS_ENDED}; retrying for ${waitSeconds} s`);
 		socket = await reconnect(teacher, waitSeconds);
 	}
 	await student.exit(CLASS_ENDED);
@@ -143,7 +145,7 @@ class Student {
 
 	#exitNotAClass(): Promise<void> {
 		const { host, port } = this.#options.teacher;
-		return this.exit(`another program answers at ${host}:${port}, not a class: ${CHECK_COMMAND}`);
+		return this.exit(`the program at ${host}:${port} is not a class: ${CHECK_COMMAND}`);
 	}
 
 	#handleMessage(message: TeacherMessage | null): void {
@@ -186,7 +188,7 @@ class Student {
 		const program = startProgram(this.#options.command, { port, peers: peerPorts, folder: this.#folder });
 		this.#program = program;
 		this.#reports.clear();
-		print(`you are node ${id} of the class; your node listens on ${port}. Ctrl-C leaves the class`);
+		print(`you are node ${id} of the class; your node listens on ${port}. Press Ctrl-C to leave`);
 		program.stdout.pipe(process.stdout);
 		void this.#exitWith(program);
 		this.#judging = this.#judge(program, port).catch((error: unknown) => {
@@ -225,14 +227,12 @@ class Student {
 			// PowerShell would read an unquoted {port} as a block of code.
 			const quoted = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
 			const verdict =
-				failed.level === 1
-					? "your node does not pass level 1 yet"
-					: `the judge passed your node up to level ${failed.level - 1}`;
+				failed.level === 1 ? "your node does not pass level 1 yet" : `your node passes up to level ${failed.level - 1}`;
 			return print(
 				`${verdict}; node bin/gimps-node.js judge --level ${failed.level} -- ${quoted} shows what is missing`,
 			);
 		}
-		print(`the judge passed your node up to level ${JUDGED_LEVELS.at(-1)}`);
+		print(`your node passes up to level ${JUDGED_LEVELS.at(-1)}`);
 	}
 
 	#report(message: StudentMessage): void {

@@ -64,7 +64,10 @@ const LONG_CONVERSATION = Array.from({ length: 24 }, (_, index) =>
 /** A new message on its own, and then after others. `what` completes "but not after ...". */
 function newAfterAll(earlier: readonly Message[], input: Message, what: string): Case[] {
 	const alone = simplest(input.msg_type === "PING" ? "pong" : "forward", input);
-	return [alone, unlike(alone, `if this message comes alone, but not after ${what}`, { rule: "duplicate", earlier })];
+	return [
+		alone,
+		unlike(alone, `if this message arrives on its own, but not after ${what}`, { rule: "duplicate", earlier }),
+	];
 }
 
 /** A new message after one for which a wrong key mistakes it. */
@@ -100,7 +103,7 @@ export const CASES: readonly Case[] = [
 	simplest("pong", ping(A), { id: B, peers: [YOU, A] }),
 
 	DUPLICATE,
-	unlike(DUPLICATE, "if both copies have the same msg_forwarder, but not if they differ in it", {
+	unlike(DUPLICATE, "if both copies have the same msg_forwarder, but not if they have different ones", {
 		input: prime({ msg_forwarder: B }),
 	}),
 	unlike(DUPLICATE, "if both copies have the same ttl, but not if the first had ttl 0", {
@@ -108,7 +111,7 @@ export const CASES: readonly Case[] = [
 	}),
 	unlike(DUPLICATE, "for a larger prime, but not for a smaller one", knowing(61)),
 	unlike(DUPLICATE, "for a PRIME, but not for a PING", { input: ping(A), earlier: [ping(A)] }),
-	unlike(DUPLICATE, "if the copy follows at once, but not with another message in between", {
+	unlike(DUPLICATE, "if the copy follows immediately, but not with another message in between", {
 		earlier: [prime(), prime({ msg_id: 9, data: 61 })],
 	}),
 	...newAfter(ping(A), ping(A, 8), "with the same msg_originator"),
@@ -116,9 +119,9 @@ export const CASES: readonly Case[] = [
 	...newAfter(ping(A, 0), ping(B, 0), "that also has msg_id 0"),
 	...newAfter(ping(A), ping(B, 6), "with the same sum of msg_originator and msg_id"),
 	...newAfter(ping(A), ping(B, 8), "with the same difference of msg_originator and msg_id"),
-	...newAfter(ping(10 * A + 1), ping(A, 17), "whose msg_originator and msg_id, joined, give the same digits"),
+	...newAfter(ping(10 * A + 1), ping(A, 17), "whose msg_originator and msg_id concatenate to the same digits"),
 	...newAfter(ping(A, B), ping(B, A), "with msg_originator and msg_id swapped"),
-	...newAfter(prime({ msg_id: 8, data: 61 }), prime(), "of the same node with a higher msg_id"),
+	...newAfter(prime({ msg_id: 8, data: 61 }), prime(), "from the same node with a higher msg_id"),
 	...newAfter(prime(), prime({ msg_id: 8 }), "with the same data"),
 	...newAfterAll(LONG_CONVERSATION, prime(), `${LONG_CONVERSATION.length} others`),
 	simplest("not-back", prime({ msg_originator: YOU, ttl: 1 }), { largest: { exponent: 31, finder: YOU } }),
@@ -143,10 +146,10 @@ export function situationOf(testCase: Case): string {
 		return `Silent: ${peers.map((peer, index) => `${nameOf(peer)} for ${silences[index]!} s`).join(", ")}`;
 	}
 	const previous = earlier.at(-1);
-	if (isDuplicate(input, testCase)) return "It gets this message for the second time";
+	if (isDuplicate(input, testCase)) return "It has received this message before";
 	if (previous !== undefined) {
 		return `It is new: the message before it had msg_originator ${previous.msg_originator} and msg_id ${previous.msg_id}`;
 	}
-	if (input.msg_originator === id) return `${nameOf(id)} found this prime, and has told all its peers`;
+	if (input.msg_originator === id) return `${nameOf(id)} found this prime and announced it to all its peers`;
 	return input.msg_type === "PRIME" ? `Its largest prime is ${largest.exponent}; its peers are ${namesOf(peers)}` : "";
 }

@@ -71,19 +71,20 @@ export const TARGETS: readonly Target[] = [
  */
 export function nextStep(score: Score): string {
 	const { fanOut, busyTicks, messagesPerPrime } = score;
-	const peers = `A node passes a new prime on to ${Math.round(fanOut)} of its peers.`;
+	const peers = `Each node forwards a new prime to ${Math.round(fanOut)} of its peers.`;
 	if (fanOut > CHALLENGE.peers / 2) {
-		return "Most messages tell a node what it knows already. What if it told only a few peers? The last function of the file picks some.";
+		return "Most messages are duplicates. What if each node forwarded to only a few peers? The last function in the file picks some at random.";
 	}
 	if (fanOut < 1.5 && !reachesAll(score)) {
-		return `${peers} The news dies out too early: tell two or three, chosen at random.`;
+		return `${peers} The prime stops spreading too early: send it to two or three, chosen at random.`;
 	}
 	if (fanOut > 0 && !score.isRandom) {
-		return "A node always tells the same peers, so some are rarely told. Choose them at random.";
+		return "Each node always sends to the same peers, so some rarely receive anything. Choose them at random.";
 	}
-	if (score.repeatsKnown) return "A node sends messages when it gets the prime that it has already. It need not.";
+	if (score.repeatsKnown)
+		return "Nodes send messages when they receive a prime they already have. Those messages are unnecessary.";
 	if (busyTicks === 0) {
-		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and nobody tells them later. In tick, a node could tell one random peer its largest prime.`;
+		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and they never catch up. In tick, a node could send its largest prime to one random peer.`;
 	}
 	if (score.tickFanOut > 1.5) {
 		return `Each message in tick costs up to ${TICKS_PER_PRIME} per prime. Send only one there.`;
@@ -92,18 +93,18 @@ export function nextStep(score: Score): string {
 		return "In tick, choose the peer at random, so that two nodes that are behind do not wait for each other.";
 	}
 	if (!score.answersOutdated) {
-		return "A node that is behind must wait until somebody happens to pick it. In respond, answer a smaller prime with your larger one.";
+		return "A node that is behind must wait until a peer happens to pick it. In respond, answer a smaller prime with your larger one.";
 	}
 	const skipsTicks = busyTicks < 0.9;
 	const budget = skipsTicks ? TIGHT_BUDGET : BUDGET;
 	if (fanOut > 2.5 && messagesPerPrime > budget) return `${peers} Now that tick repairs the gaps, fewer are enough.`;
 	if (!skipsTicks) {
-		return "Most ticks find nothing new. If a peer has sent a node the very prime that it has, the node is probably up to date: let it skip its next tick.";
+		return "Most ticks find nothing new. If a node receives the same prime that it already has, it is probably up to date: let it skip its next tick.";
 	}
-	const ticks = `${Math.round(100 * busyTicks)} % of the ticks send something.`;
+	const ticks = `${Math.round(100 * busyTicks)}% of ticks send something.`;
 	return reachesAll(score)
-		? `${ticks} A node that has just heard its own prime from a peer can skip more of them.`
-		: `${ticks} Some node stayed behind: skip fewer of them, or tell one more peer in respond.`;
+		? `${ticks} A node that has just received its current prime from a peer can skip more of them.`
+		: `${ticks} At least one node never caught up: skip fewer ticks, or send to one more peer in respond.`;
 }
 
 /** Names the known techniques by which the student has met a target. */
@@ -113,17 +114,15 @@ export function techniquesOf(score: Score): string[] {
 	if (reachesMost === true && score.fanOut > 0 && score.fanOut < CHALLENGE.peers / 2) {
 		techniques.push(
 			score.isRandom
-				? "Telling a few random peers is called gossip with a random fan-out."
-				: "Telling only a few peers is called limiting the fan-out. Gossip protocols pick them at random.",
+				? "Sending to a few random peers is called gossip with a random fan-out."
+				: "Sending to only a few peers is called limiting the fan-out. Gossip protocols pick them at random.",
 		);
 	}
 	if (isComplete === true && score.busyTicks > 0) {
 		techniques.push("Repairing gaps by a periodic exchange is called anti-entropy.");
 	}
 	if (isFrugal === true && score.busyTicks > 0) {
-		techniques.push(
-			"Leaving out periodic messages that would bring no news is called suppression, as in the Trickle algorithm.",
-		);
+		techniques.push("Skipping redundant periodic messages is called suppression, as in the Trickle algorithm.");
 	}
 	return techniques;
 }

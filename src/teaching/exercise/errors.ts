@@ -22,7 +22,7 @@ const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] 
 		'The last argument of send_message_to is False for a new message. With True, the message needs "msg_originator".',
 	],
 	[/the message has no /, 'A message is a dictionary with "msg_type" (PING, PONG or PRIME), "ttl" and "data".'],
-	[/not a list of actions/, 'Every way out of the function must return a list, as in "return actions".'],
+	[/not a list of actions/, 'Every path through the function must return a list, as in "return actions".'],
 	[/"ttl":-\d/, "Your code sent a ttl below 0. A copy has the ttl minus 1, and is sent only if the ttl is above 0."],
 	[
 		/^undefined is not a valid message/,
@@ -31,10 +31,13 @@ const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] 
 	[/bad-field data/, "The data of a PRIME is its exponent. A PING or PONG has null (in Python None)."],
 	[
 		/is not a valid message/,
-		"A message has six fields: msg_type, data, and the whole numbers msg_id, msg_forwarder, msg_originator and ttl.",
+		"A message has six fields: msg_type, data, and the integers msg_id, msg_forwarder, msg_originator and ttl.",
 	],
 	[/is not a PING, PONG or PRIME/, 'The msg_type is "PING", "PONG" or "PRIME", in capitals.'],
-	[/"to" must be a list/, "A node id is a number, and even a single one goes into [ ]. state.peers is such a list."],
+	[
+		/"to" must be a list/,
+		"A node id is a number, and even a single id must be wrapped in [ ]. state.peers is already a list.",
+	],
 	[
 		/exponent and sender must/,
 		"The prime is stored as its exponent, which is the message's data. Its finder is msg_originator.",
@@ -58,7 +61,7 @@ export function explainError(reason: string): string {
 export function splitError(reason: string): { readonly summary: string; readonly value: string | null } {
 	const [, value, rest = ""] = /^(\{.*\})(.*)$/.exec(reason) ?? [];
 	if (value === undefined) return { summary: reason, value: null };
-	const subject = rest.startsWith(":") ? "An action is not valid" : "What your code made";
+	const subject = rest.startsWith(":") ? "An action is not valid" : "The value from your code";
 	return { summary: subject + rest.replace(/bad-field (\w+)/, "its $1 is missing or wrong"), value };
 }
 

@@ -18,9 +18,9 @@ type Violations = Generator<Violation>;
 type Effects = ReturnType<typeof effectsOf>;
 
 const STALE_AFTER_SECONDS = 10;
-const IDENTITY = "Two messages are the same exactly if both msg_originator and msg_id are equal.";
+const IDENTITY = "Two messages are duplicates if and only if both msg_originator and msg_id match.";
 const COPY_REMINDER =
-	"The msg_forwarder of a copy is your node. Its msg_originator, msg_id and data stay, or others could not recognise it.";
+	"The msg_forwarder of a copy is your node. Its msg_originator, msg_id and data must not change, or other nodes cannot recognise it.";
 
 const broken = (rule: RuleId, should: string, reminder: string): Violation => ({ rule, should, reminder });
 
@@ -45,7 +45,7 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 				"duplicate",
 				input,
 				effects,
-				`A node remembers every new message, and stops at one that it has seen. ${IDENTITY}`,
+				`A node remembers every new message, and stops processing one that it has already seen. ${IDENTITY}`,
 			),
 			...checkPrimeKept(testCase, effects),
 		];
@@ -63,13 +63,14 @@ export function violationsOfValues({ message, wrongValues }: CallRecord, now: nu
 			return broken("copy", `give the copy msg_id ${message!.msg_id}, not ${wrong.value}`, COPY_REMINDER);
 		}
 		if (wrong.kind === "removed") {
-			const reminder = "A message changes only the entries of its forwarder and originator. All other peers stay.";
+			const reminder =
+				"A message changes only the entries of its forwarder and originator. All other peers are unaffected.";
 			return broken("alive", `keep ${nameOf(wrong.peer)} as a peer`, reminder);
 		}
 		return broken(
 			wrong.peer === message!.msg_forwarder ? "alive" : "learn",
 			`store the current time in seconds, ${now}, for ${nameOf(wrong.peer)}, not ${wrong.value}`,
-			`A peer is evicted once time.time() is more than ${STALE_AFTER_SECONDS} above the value that is stored for it.`,
+			`A peer is evicted once time.time() is more than ${STALE_AFTER_SECONDS} seconds past its stored timestamp.`,
 		);
 	});
 }
@@ -117,7 +118,7 @@ function* checkOwnMessages(
 	const rule = type === "PING" ? "ping" : "pong";
 	const should = `send a ${type} to ${namesOf(recipients)}`;
 	const reminder = {
-		PING: "A node that sends no PINGs is never heard from, so each peer gets exactly one.",
+		PING: "A node that sends no PINGs looks dead to its peers, so send exactly one to each.",
 		PONG: "A message whose msg_type is PING gets exactly one PONG, which goes to its msg_forwarder.",
 	}[type];
 	if (!recipients.every((peer) => sent.some(({ to, msg_type }) => to === peer && msg_type === type))) {
@@ -156,7 +157,7 @@ function* checkFind(
 		yield broken(
 			"accept",
 			should,
-			"The exponent is in data. If it is larger than biggest_prime it replaces that, whatever the ttl.",
+			"The exponent is in data. If it is larger than biggest_prime, accept it, regardless of the ttl.",
 		);
 	} else if (credited !== finder) {
 		yield broken("accept", should, "The finder is msg_originator. The forwarder only passed the prime on.");
@@ -199,7 +200,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 			yield broken(
 				"not-back",
 				`${forward} only`,
-				"Two nodes have the prime already: msg_forwarder and msg_originator.",
+				"Two nodes already have the prime: msg_forwarder and msg_originator.",
 			);
 		} else if (!others.includes(copy.to) || recipients.indexOf(copy.to) < index) {
 			yield broken("forward", `${forward} only, and once`, "Only peers get a copy, and one is enough for each.");
@@ -208,7 +209,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 			yield broken(
 				"ttl",
 				`${forward} with ttl ${ttl - 1}`,
-				"All copies have the ttl that came in, minus 1. That limits how far they travel.",
+				"Each copy gets the incoming ttl minus 1, which limits how far it travels.",
 			);
 		}
 		const expected = { ...message, msg_forwarder: id };
@@ -260,7 +261,7 @@ function* checkPings(testCase: Case, effects: Effects): Violations {
 
 function* checkEvictions({ peers, silences }: Case, { evicted }: Effects): Violations {
 	const stale = peers.filter((_, index) => silences[index]! > STALE_AFTER_SECONDS);
-	const reminder = `A peer's silence is the time now minus the time at which it was last heard from, in seconds. Up to ${STALE_AFTER_SECONDS} are allowed.`;
+	const reminder = `Subtract a peer's last-seen time from the current time, both in seconds. A peer may be silent for up to ${STALE_AFTER_SECONDS} seconds.`;
 	if (stale.some((peer) => !evicted.includes(peer))) yield broken("evict", `evict ${namesOf(stale)}`, reminder);
 	if (evicted.some((peer) => !stale.includes(peer))) yield broken("keep", `evict only ${namesOf(stale)}`, reminder);
 }

@@ -85,16 +85,16 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	const elsewhere = [...outcome.printedAtLoad, ...others];
 	return elsewhere.length === 0
 		? feedback
-		: { ...feedback, printed: evidence === null ? elsewhere : ["(not in this call, but:)", ...elsewhere] };
+		: { ...feedback, printed: evidence === null ? elsewhere : ["(from outside this call:)", ...elsewhere] };
 }
 
 export function describeFailure(failure: Failure): string {
-	if (failure.type === "page-error") return `The page has a problem; your code is not the cause. ${failure.reason}.`;
+	if (failure.type === "page-error") return `The exercise page failed; your code is not the cause. ${failure.reason}.`;
 	if (failure.type === "load-error") return withLine(failure.line, `The function cannot be loaded: ${failure.reason}`);
 	const { call, line } = failure;
 	if (call === null) return withLine(line, "The file never finishes loading.");
-	if (call.message === null) return withLine(line, `${call.name} never ends.`);
-	return withLine(line, `The function never ends when it gets a ${call.message.msg_type}.`);
+	if (call.message === null) return withLine(line, `${call.name} never returns.`);
+	return withLine(line, `The function never returns when it gets a ${call.message.msg_type}.`);
 }
 
 function withLine(line: number | null, text: string): string {
@@ -116,7 +116,7 @@ function onLoadError(failure: Extract<Failure, { readonly type: "load-error" }>,
 	const feedback = { tone: "error", title: describeFailure(failure), line: failure.line } as const;
 	if (!FOREIGN[source.language].test(source.code)) return { ...feedback, ...adviceOnError(failure, source) };
 	const language = source.language === "js" ? "py" : "js";
-	const advice = `This is ${LANGUAGES[language]}, but the ${LANGUAGES[source.language]} tab is chosen.`;
+	const advice = `This is ${LANGUAGES[language]}, but the ${LANGUAGES[source.language]} tab is selected.`;
 	return { ...feedback, advice, offer: { type: "move", language } };
 }
 
@@ -124,7 +124,7 @@ function onError(call: CallRecord, evidence: Evidence | null, source: Code): Fee
 	const error = call.error!;
 	const rows = [inputRow(call, evidence === null ? "" : situationOf(evidence.testCase))];
 	const { summary, value } = splitError(error.reason);
-	if (value !== null) rows.push({ label: "Your code", text: `made \`${value}\`` });
+	if (value !== null) rows.push({ label: "Your code", text: `produced \`${value}\`` });
 	// Every message asks for rule 1, so that would only distract from the error.
 	const expected = (evidence?.violations ?? []).filter(({ rule }) => rule !== "alive").map(({ should }) => should);
 	if (expected.length > 0) rows.push({ label: "Not done", text: `${expected.join("; ")}.` });
@@ -178,7 +178,7 @@ function onRule({ rule, call, testCase, violations, contrast, assigned }: Eviden
 		{ label: "Your code", text: `${describeActions(call)}.` },
 		{ label: "It should", text: `${violations.find((violation) => violation.rule === rule)!.should}.` },
 	];
-	if (contrast !== "") rows.push({ label: "Compare", text: `The rule holds ${contrast}.` });
+	if (contrast !== "") rows.push({ label: "Compare", text: `The rule passes ${contrast}.` });
 	if (assigned.length > 0) {
 		const fields = listOf(assigned.map((name) => `state.${name}`));
 		rows.push({
@@ -241,7 +241,7 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 		return {
 			tone: "open",
 			title: `Hard mode: ${unexported} does not run.`,
-			advice: 'Write "export" at the start of its first line.',
+			advice: 'Add "export" at the start of its first line.',
 		};
 	}
 	const advice = `For hard mode, write ${listOf(missing)} yourself, in the same file.`;
@@ -251,7 +251,11 @@ function onSuccess(result: Result | ChallengeResult, { code, language }: Code): 
 function onScore({ score, trace }: ChallengeResult): Feedback {
 	if (trace.floodedAt !== null) {
 		const title = `Stopped after ${formatCount(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s.`;
-		return { tone: "open", title, advice: "Pass a prime on only if it is new to the node, and send little in tick." };
+		return {
+			tone: "open",
+			title,
+			advice: "Forward a prime only if it is new to the node, and send few messages in tick.",
+		};
 	}
 	const next = TARGETS.find(({ isMet }) => !isMet(score));
 	const cost = `${formatCount(score.messagesPerPrime)} messages per prime`;

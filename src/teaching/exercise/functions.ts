@@ -163,10 +163,10 @@ export const FUNCTIONS = {
 	js: parseTemplate(JAVASCRIPT, [
 		["credits the forwarder", ["sender: message.msg_originator", "sender: message.msg_forwarder"]],
 		["does not lower the ttl", JS_KEEP_TTL],
-		["does not notice duplicates", JS_SKIP_DUPLICATE_CHECK],
+		["does not detect duplicates", JS_SKIP_DUPLICATE_CHECK],
 		["makes both of these mistakes", JS_KEEP_TTL, JS_SKIP_DUPLICATE_CHECK],
 		["throws an error", ["state.peers.filter", "state.neighbours.filter"]],
-		["never ends", ["if (message.ttl > 0)", "while (message.ttl > 0)"]],
+		["never returns", ["if (message.ttl > 0)", "while (message.ttl > 0)"]],
 	]),
 	py: parseTemplate(PYTHON, [
 		[
@@ -174,10 +174,10 @@ export const FUNCTIONS = {
 			['["biggest_prime_sender"] = msg_originator', '["biggest_prime_sender"] = msg_forwarder'],
 		],
 		["does not lower the ttl", ['"ttl": ttl - 1', '"ttl": ttl']],
-		["does not notice duplicates", [IF_DUPLICATE, "if False:"]],
+		["does not detect duplicates", [IF_DUPLICATE, "if False:"]],
 		["makes both of these mistakes", ['"ttl": ttl - 1', '"ttl": ttl'], [IF_DUPLICATE, "if False:"]],
 		["throws an error", ['list(STATE["peers"])', 'list(STATE["neighbours"])']],
-		["never ends", ["if ttl > 0:", "while ttl > 0:"]],
+		["never returns", ["if ttl > 0:", "while ttl > 0:"]],
 	]),
 } satisfies Readonly<Record<Language, unknown>>;
 
@@ -282,7 +282,7 @@ export function examplesOf(task: Task, language: Language): Example[] {
 		})),
 		{ id: "solved", name: "is correct", code: solutionOf(language) },
 		{ id: "hard", name: "solves hard mode", code: [solutionOf(language), ...routines].join("\n") },
-		{ id: "start", name: "has gaps (start over)", code: startOf(task, language) },
+		{ id: "start", name: "has blanks (start over)", code: startOf(task, language) },
 	];
 }
 

@@ -38,7 +38,7 @@ const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 	},
 	copy: {
 		js: "write { ...message, msg_forwarder: state.id, ttl: message.ttl - 1 }",
-		py: "put the msg_originator and data that came in into the copy, and pass True as the last argument of send_message_to",
+		py: "copy the incoming msg_originator and data, and pass True as the last argument of send_message_to",
 	},
 	duplicate: {
 		js: 'mark the sender as alive, then return the actions so far if state.hasSeen(message), and otherwise add { do: "remember" }',
@@ -84,7 +84,7 @@ export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | 
 	// An error may come from the code for any rule, so only an experiment can say more about it.
 	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
-	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule holds")];
+	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];
 	const isWritten = WRITTEN[rule][source.language].test(withoutComments(source).replaceAll(/\s/g, ""));
 	if (!isWritten) return [reminder, `One way is to ${WAYS[rule][source.language]}.`];
 	return [
@@ -95,8 +95,5 @@ export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | 
 
 function describeRepair({ line, from, to, meaning }: Repair, success: string): string[] {
 	const change = meaning === "" && to !== "" ? `With \`${to}\` in place of \`${from}\`` : `Without \`${from.trim()}\``;
-	return [
-		`Look at line ${line}. The checker has tried a small change there, and then ${success}.`,
-		`${change}, ${success}. ${meaning}`.trim(),
-	];
+	return [`Look at line ${line}. With a small change there, ${success}.`, `${change}, ${success}. ${meaning}`.trim()];
 }

@@ -17,7 +17,7 @@ function routine(head: string, empty: string, solution: string): RoutineCode {
 export const ROUTINES: Readonly<Record<Language, Readonly<Record<Routine, RoutineCode>>>> = {
 	js: {
 		send_pings_to_everyone: routine(
-			`// Runs every 5 seconds. Send each peer a PING with ttl 0, in your own name.
+			`// Runs every 5 seconds. Send each peer a PING with ttl 0, from your own id.
 // It needs all six fields: msg_type, msg_id (take state.msg_id),
 // msg_forwarder, msg_originator, ttl and data (null).
 export function send_pings_to_everyone(state) {

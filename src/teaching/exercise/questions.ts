@@ -25,10 +25,10 @@ const SENDER = { js: "message.msg_forwarder", py: "msg_forwarder", meaning: "is 
 const CREATOR = {
 	js: "message.msg_originator",
 	py: "msg_originator",
-	meaning: "is the node that created the message that came in",
+	meaning: "is the node that created the incoming message",
 };
 const SELF = { js: "state.id", py: "MY_PORT", meaning: "is your own node" };
-const NUMBER = { js: "message.msg_id", py: "msg_id", meaning: "numbers a message, not a node" };
+const NUMBER = { js: "message.msg_id", py: "msg_id", meaning: "identifies a message, not a node" };
 const NODES = [SENDER, CREATOR, SELF];
 
 const ttl = (change: string, meaning: string): Value => ({ js: `message.ttl${change}`, py: `ttl${change}`, meaning });
@@ -93,7 +93,7 @@ const TOPICS: readonly Topic[] = [
 	{
 		rule: "not-back",
 		line: /msg_forwarder, ___[\])]/,
-		text: "Apart from the sender, which peer has this prime for certain?",
+		text: "Apart from the sender, which peer is sure to have this prime already?",
 		choices: NODES,
 		right: CREATOR,
 	},
@@ -109,7 +109,7 @@ export function questionOn(source: Code): Question | null {
 function questionAt(index: number, { code, language }: Code): Question {
 	const line = lineAt(code, index);
 	const topic = TOPICS.find((each) => each.line.test(code.split("\n")[line - 1]!));
-	if (topic === undefined) return { rule: null, line, text: `What belongs in place of ${BLANK}?`, answers: [] };
+	if (topic === undefined) return { rule: null, line, text: `What should replace ${BLANK}?`, answers: [] };
 	const filled = code.slice(0, index) + topic.right[language] + code.slice(index + BLANK.length);
 	const answers = topic.choices.map((value) => ({
 		text: value[language],

@@ -60,7 +60,7 @@ const storesTooEarly = (nothing: string): Slip => ({
 	appliesTo: ({ rule, call }) =>
 		rule === "pong" && call.error === null && call.actions.every((action) => action.do !== "send"),
 	meaning:
-		"So that line stores the message before the check for duplicates, which then finds it. Move it below the check.",
+		"That line stores the message before the duplicate check, so every message looks like a duplicate. Move it below the check.",
 });
 
 const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
@@ -116,7 +116,7 @@ const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
 			pattern: /\b\w+ = (?:set\(\)|\[\]|\{\})/g,
 			meant: ["pass"],
 			appliesTo: ({ rule }) => rule === "duplicate",
-			meaning: "That line starts with an empty collection, without the messages from before.",
+			meaning: "That line creates an empty collection, so earlier messages are forgotten.",
 		},
 		slip(/\.(?:append|push)\(/g, ".add("),
 		slip(/(== \w+) or (?:PING|PONG|PRIME)\b/g, "$1"),

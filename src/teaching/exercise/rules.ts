@@ -42,14 +42,14 @@ export const RULES: readonly Rule[] = [
 	},
 	{
 		id: "ttl",
-		text: "The copy has ttl \u2212 1. With ttl 0 there is no copy.",
+		text: "The copy has ttl \u2212 1. Nothing is forwarded at ttl 0.",
 		level: 4,
 		checks: ["forward-ttl", "ttl-one", "ttl-zero"],
 		needs: ["forward"],
 	},
 	{
 		id: "copy",
-		text: "In the copy only ttl and msg_forwarder change.",
+		text: "Forwarding changes only ttl and msg_forwarder.",
 		level: 4,
 		checks: ["forward-id", "forward-originator", "forward-forwarder"],
 		needs: ["forward"],
@@ -88,7 +88,7 @@ export const HARD_RULES: readonly Rule[] = [
 	},
 	{
 		id: "keep",
-		text: "All other peers stay.",
+		text: "All other peers are kept.",
 		level: 3,
 		checks: ["not-too-soon"],
 		needs: ["evict"],

@@ -130,7 +130,7 @@ function refuseUnreadable(tree: Entry): void {
 
 function describeCodePage([first, ...others]: readonly string[]): string {
 	const where = others.length === 0 ? first : `${first} and ${others.length} more`;
-	return `Some names in ${where} are in an unknown code page, so their letters may be wrong.`;
+	return `Some names in ${where} are in an unknown code page, so some characters may be wrong.`;
 }
 
 /** The sentences that a lecturer should read before the grades. */

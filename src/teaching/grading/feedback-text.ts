@@ -28,7 +28,7 @@ export function feedbackText(row: Row): string {
 	const paragraphs = paragraphsOf(row, heading);
 	if (row.others.length > 0) {
 		const others = row.others.map((other) => `  ${other.name}: ${verdictOf(other)}`);
-		paragraphs.push(["Your best solution counts. You have also handed in:", ...others]);
+		paragraphs.push(["Your best solution counts. You also handed in:", ...others]);
 	}
 	return `${paragraphs.map((lines) => lines.map(sanitize).join("\n")).join("\n\n")}\n`;
 }
@@ -88,7 +88,7 @@ function ruleLines({ statuses }: Row): string[] {
 		statuses[rule.id] === "fails" && !REQUIRED_RULES.includes(rule) ? OPEN_MARK : TICKS[statuses[rule.id]];
 	const lines = rules.map((rule) => `${markOf(rule)} ${labelOf(rule)} ${rule.text}`);
 	const hasUnchecked = rules.some(({ id }) => statuses[id] === "waits");
-	return hasUnchecked ? [...lines, `(${TICKS.waits} could not be checked until the problem below is solved)`] : lines;
+	return hasUnchecked ? [...lines, `(${TICKS.waits} cannot be checked until the problem below is fixed)`] : lines;
 }
 
 function adviceLines(row: Row): string[] {

@@ -35,7 +35,7 @@ export function isZip(path: string): boolean {
 	return /\.zip$/i.test(path);
 }
 
-export const NOT_A_ZIP = "the archive is not a zip; unpack it, and grade again";
+export const NOT_A_ZIP = "the archive is not a zip; extract it and try again";
 
 export function isOtherArchive(path: string): boolean {
 	return /\.(tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path);

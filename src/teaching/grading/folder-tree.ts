@@ -79,12 +79,13 @@ export function listPaths(entries: readonly Entry[]): string {
 /** The row of a student who has no solution in these entries. */
 export async function explainMissingWork(entries: readonly Entry[], read: ReadFile): Promise<Submission | Unreadable> {
 	const unread = entries.flatMap(leavesOf).find(({ problem }) => problem !== undefined);
-	if (unread && entries.includes(unread)) return { file: unread.path, reason: `It was not read: ${unread.problem}.` };
+	if (unread && entries.includes(unread))
+		return { file: unread.path, reason: `It could not be read: ${unread.problem}.` };
 	const entry = entries.find(({ children }) => children !== null) ?? entries.at(-1)!;
 	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
-	const sentences = ["The folder has no .py, .ts or .js file with a function respond."];
+	const sentences = ["The folder has no .py, .ts or .js file that defines respond."];
 	if (entries.some(hasClone)) sentences.push("The files that came with the repository do not count.");
-	if (unread !== undefined) sentences.unshift(`${unread.name} was not read: ${unread.problem}.`);
+	if (unread !== undefined) sentences.unshift(`${unread.name} could not be read: ${unread.problem}.`);
 	return { file: entry.path, reason: sentences.join(" ") };
 }
 
@@ -99,7 +100,7 @@ async function listFolder(
 	depth: number,
 ): Promise<Entry> {
 	if (depth > MAX_DEPTH) {
-		return { ...place, children: [], problem: `it is deeper than the depth limit of ${MAX_DEPTH} folders` };
+		return { ...place, children: [], problem: `it exceeds the depth limit of ${MAX_DEPTH} folders` };
 	}
 	let names: readonly string[];
 	try {

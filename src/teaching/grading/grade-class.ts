@@ -19,7 +19,7 @@ interface Dependencies {
 
 type Result = Solution & { readonly report: Report };
 
-const INTERRUPTED = "The grading was stopped early.";
+const INTERRUPTED = "Grading was interrupted.";
 
 export async function gradeClass(
 	works: readonly Work[],

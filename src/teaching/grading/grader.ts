@@ -77,7 +77,7 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 	};
 	const onError = ({ message }: Error): void => reject(new GradingError(`the checker did not start: ${message}`));
 	const onClose = (code: number | null, signal: string | null): void => {
-		const ending = `its process ended with ${signal ?? `code ${code}`}`;
+		const ending = `its process exited with ${signal ?? `code ${code}`}`;
 		if (running === undefined) return onError(new Error(ending));
 		const { file } = job.submission;
 		if (isOutOfMemory) resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });

@@ -27,8 +27,8 @@ export const ARCHIVE_LIMITS = {
 	nesting: 4,
 } as const;
 
-export const TOO_LARGE = `it has more than ${MAX_SOURCE_BYTES / 1e6} MB`;
-export const OUT_OF_MEMORY = `The code needs more memory than the limit of ${MAX_MEMORY_MIB} MiB.`;
+export const TOO_LARGE = `it is larger than ${MAX_SOURCE_BYTES / 1e6} MB`;
+export const OUT_OF_MEMORY = `The code exceeded the memory limit of ${MAX_MEMORY_MIB} MiB.`;
 
 export function describeTimeLimit(limitMs: number): string {
 	return `The time limit is ${limitMs / 1_000} s.`;

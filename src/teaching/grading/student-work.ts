@@ -116,7 +116,9 @@ export async function readWork(student: Student, read: ReadFile, { identity, han
 		? candidates.filter((file, index) => index === 0 || isSolution(file))
 		: currentOf(candidates);
 	const unread = files.filter((file) => file.problem !== undefined && !current.includes(file));
-	const problems = unread.slice(0, MAX_NAMED_PROBLEMS).map(({ path, problem }) => `${path} was not read: ${problem}.`);
+	const problems = unread
+		.slice(0, MAX_NAMED_PROBLEMS)
+		.map(({ path, problem }) => `${path} could not be read: ${problem}.`);
 	const workOf = (solutions: readonly Solution[], passedOver: readonly OwnFile[] = []): Work => ({
 		student: identity,
 		solutions,

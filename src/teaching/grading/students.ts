@@ -18,7 +18,8 @@ import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.t
 /** Rosters, grades and the metadata of platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
 const CLASS_FOLDER = /(?<![a-z])(class|section|tutorial|submissions)(?![a-z])/i;
-const TWO_READINGS = "The names may or may not be Canvas's, so every solution has a row. Choose a layout to decide.";
+const TWO_READINGS =
+	"It is unclear whether these are Canvas file names, so every solution has its own row. Choose a layout to override this.";
 
 /**
  * First takes the entries that a platform has named, grouped by person. Each remaining file or folder
@@ -31,7 +32,7 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 	const labelled = labelledIn(root, platforms);
 	const used = [...new Set(labelled.map(({ platform }) => platform))].join(" and ");
 	if (used !== "") notes.push(`Assumed that ${root.path || "this"} is a download from ${used}.`);
-	else if (platforms.length === 1) notes.push(`No name is like those of ${LAYOUTS[layout]}.`);
+	else if (platforms.length === 1) notes.push(`No file name matches the ${LAYOUTS[layout]} format.`);
 	if (layout === "auto" && !platforms.includes("Canvas") && canvasGroups(root).some((entries) => entries.length > 1))
 		notes.push(TWO_READINGS);
 
@@ -47,7 +48,7 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 		return own.flatMap((entry) => {
 			if (isSource(entry)) return { platforms: [], entries: [entry], files: looseFiles([entry]), helpers };
 			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections))) return studentOf([entry]);
-			notes.push(`Assumed that ${entry.path} is not a student, but has students in it.`);
+			notes.push(`Assumed that ${entry.path} contains several students.`);
 			return othersIn(entry);
 		});
 	};

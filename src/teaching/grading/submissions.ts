@@ -63,7 +63,7 @@ export async function readSubmission(
 			if (helper === null) continue;
 			if (helper instanceof Error) unread ||= `The imported file ${path} cannot be read: ${helper.message}.`;
 			else if (isOurSolution(path)) {
-				refused ||= `The imported file ${path} came with the repository, and does not count.`;
+				refused ||= `The imported file ${path} came with the repository and does not count.`;
 			} else if (texts.size > MAX_IMPORTED_FILES) {
 				unread ||= `The code imports more than the limit of ${MAX_IMPORTED_FILES} files.`;
 			} else texts.set(path, decodeSource(helper));

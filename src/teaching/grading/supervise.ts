@@ -119,7 +119,7 @@ export function supervise({ file, language }: Submission, { start, elapsedMs, on
 	start({
 		onMessage,
 		onCrash: (reason) =>
-			fail(call === undefined ? `the checker did not start: ${reason}` : `The code has ended its check: ${reason}`),
+			fail(call === undefined ? `the checker did not start: ${reason}` : `The code terminated the checker: ${reason}`),
 		onOutOfMemory: () => fail(OUT_OF_MEMORY),
 	});
 	const timer = setInterval(checkTime, POLL_INTERVAL_MS);
@@ -134,5 +134,5 @@ function describeHang(call: unknown): string {
 	if (call === null) return "The file never finishes loading.";
 	const { name, message } = fieldsOf(call);
 	const type = textOf(fieldsOf(message)["msg_type"]);
-	return type === "" ? `${textOf(name)} never ends.` : `The function never ends when it gets a ${type}.`;
+	return type === "" ? `${textOf(name)} never returns.` : `The function never returns when it gets a ${type}.`;
 }

@@ -160,7 +160,7 @@ async function unpackRanges(entry: FileEntry, ranges: readonly Range[]): Promise
 
 /** The data of a link is the path to which it leads. */
 function refuseLink({ symlink }: FileEntry): void {
-	if (symlink) throw new ArchiveError("it is a link, and not a file");
+	if (symlink) throw new ArchiveError("it is a link, not a file");
 }
 
 /** Why a file cannot be unpacked, even if it is intact. */
@@ -169,7 +169,7 @@ function obstacleOf({ encrypted, compressionMethod: method }: FileEntry): string
 	if (method === METHODS.stored || method === METHODS.deflate) return undefined;
 	const name =
 		method === METHODS.deflate64 ? "the compression method Deflate64" : "a compression method other than Deflate";
-	return `the archive has ${name}; unpack it, and grade again`;
+	return `the archive uses ${name}; extract it and try again`;
 }
 
 function explain(error: Error): never {

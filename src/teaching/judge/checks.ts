@@ -13,10 +13,10 @@ export const PART_TITLES: Readonly<Record<Part, string>> = {
 	"1": "answers PING",
 	"2": "reads messages from the byte stream, and survives invalid input",
 	"3": "connects to its peers, pings them and evicts silent ones",
-	"4": "gossips: forwards each message once, unchanged, and not back",
+	"4": "gossips: forwards each message once, unchanged, and never to its sender",
 	"5a": "learns new peers, and reconnects to lost ones",
 	"5b": "handles duplicate links, links to itself and restarts",
-	"6": "finds primes, and verifies those of others",
+	"6": "finds primes, and verifies other nodes' claims",
 	"7": "keeps running when a claim takes too long to test",
 };
 
@@ -44,13 +44,13 @@ export const TRIALS = {
 		"closed-link": [4, "The node keeps running when a link closes without a message."],
 	}),
 	always: checksOf("2", {
-		lines: [2, "Every line that the node sends is one JSON object in UTF-8 with all six fields in their ranges."],
+		lines: [2, "Every line that the node sends is one JSON object in UTF-8 with all six fields in range."],
 		"own-id": [2, "msg_forwarder of every message that the node sends is its own id."],
 		counter: [2, "Each message that the node creates has a larger msg_id than the one before."],
 	}),
 	framing: checksOf("2", {
 		"two-in-one": [1, "Two lines that arrive in one packet are two messages."],
-		"half-line": [1, "A line may arrive in pieces, cut anywhere, even within a character."],
+		"half-line": [1, "A line may arrive in pieces, split anywhere, even within a character."],
 		"carriage-return": [1, "A \\r before the \\n is accepted."],
 		"long-line": [
 			1,
@@ -73,7 +73,7 @@ export const TRIALS = {
 			2,
 			"A line with a field of the wrong type or out of range has no effect, and does not crash the node.",
 		],
-		"others-unharmed": [9, "One peer's violations do not affect the links of others."],
+		"others-unharmed": [9, "One peer's violations do not affect other peers' links."],
 	}),
 	pinging: checksOf("3", {
 		dials: [8, "The node connects to its configured peers."],
@@ -101,7 +101,7 @@ export const TRIALS = {
 		"forward-address": [3, "msg_originator_addr is forwarded unchanged."],
 		"forward-large-id": [2, "A msg_id up to 2^53 - 1 is forwarded exactly."],
 		"forward-smaller": [3, "A PRIME is forwarded even if it is not the largest."],
-		"not-back": [3, "A PRIME is never forwarded to the peer from which it came."],
+		"not-back": [3, "A PRIME is never forwarded to the peer that sent it."],
 		"not-to-originator": [3, "A PRIME is never forwarded to its originator."],
 		"ttl-one": [3, "A PRIME with ttl 1 is forwarded with ttl 0."],
 		"ttl-zero": [3, "A PRIME with ttl 0 is not forwarded."],
@@ -126,7 +126,7 @@ export const TRIALS = {
 			3,
 			"The originator of a PRIME becomes a peer: the node connects to it on this machine, using its id as the port.",
 		],
-		"learned-pinged": [4, "A peer learned from a PRIME is sent a PING at once, and then regularly."],
+		"learned-pinged": [4, "A peer learned from a PRIME is sent a PING immediately, and then regularly."],
 		"learns-address": [8, "The node connects to an originator at its msg_originator_addr, if it has one."],
 	}),
 	returning: {
@@ -164,7 +164,7 @@ export const TRIALS = {
 		"third-link": [4, "If two nodes have three links, one of them is closed."],
 		"link-silent": [
 			4,
-			"A silent link is closed after 10 s, even if messages of that peer still arrive through others.",
+			"A silent link is closed after 10 s, even if that peer's messages still arrive over other links.",
 		],
 	}),
 	restarting: checksOf("5b", {
@@ -229,9 +229,9 @@ export const UNTESTED_RULES: readonly (readonly [section: number, sentence: stri
 	[
 		5,
 		"Ids after a restart are larger than all earlier ones.",
-		"a choice of gimps-node; a counter from 0 works as well",
+		"specific to gimps-node; a counter from 0 works as well",
 	],
-	[6, "Each side introduces itself and its peers with PRIMEs for the exponent 2.", "a choice of gimps-node"],
+	[6, "Each side introduces itself and its peers with PRIMEs for the exponent 2.", "specific to gimps-node"],
 ];
 
 function checksOf<Id extends string>(

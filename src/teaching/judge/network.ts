@@ -215,7 +215,7 @@ class TestNetwork {
 		if (await Promise.race([program.listening, falseAtTimeout])) return;
 		program.kill();
 		const { stderrTail } = await program.ended;
-		throw new CommandError(`a node did not begin to listen on its {port}. ${stderrTail}`.trim());
+		throw new CommandError(`a node did not start listening on its {port}. ${stderrTail}`.trim());
 	}
 
 	async #reportCrash(id: number, program: Program): Promise<void> {
@@ -277,7 +277,7 @@ class TestNetwork {
 			);
 			if (count < MIN_LOCKSTEP_NODES) continue;
 			const observation = `${count} nodes found 2^${exponent} - 1 within ${JITTER_MS / 1_000} s, and each announced it`;
-			return [`${observation}: let each node start its search after a random part of its 10 s`];
+			return [`${observation}: delay each node's first search by a random time of up to 10 s`];
 		}
 		return [];
 	}

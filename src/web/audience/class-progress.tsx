@@ -34,7 +34,7 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 				))}
 			</ul>
 			{students.some(({ rules, level }) => rules.length === 0 && level > 0) && (
-				<p class="small">Round ticks are the levels of the judge, for students with a program of their own.</p>
+				<p class="small">Round marks show judge levels, for students who run their own program.</p>
 			)}
 			<ul class="troubles small">
 				{troubled

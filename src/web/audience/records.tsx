@@ -56,7 +56,7 @@ export function latestRecordReached(exponent: number): HistoricPrime | undefined
 export function Records({ largest }: { readonly largest: number }) {
 	const years = HISTORY.filter(({ year }, index) => HISTORY[index - 1]?.year !== year);
 	return (
-		<ol class="records" aria-label="Record primes of history">
+		<ol class="records" aria-label="Historical record primes">
 			{years.map(({ year, by, exponent }) => (
 				<li key={year} class={exponent <= largest ? "reached" : undefined}>
 					<b>{year}</b>

@@ -42,13 +42,13 @@ export function PhoneInvitation({ url }: { readonly url: string | null }) {
 		<Invitation button="Join from your phone" title="Join from your phone">
 			{url === null ? (
 				<p>
-					Start this program with <code>--visitors 8090</code>, and phones on your network can join.
+					Start gimps-node with <code>--visitors 8090</code>, and phones on your network can join.
 				</p>
 			) : (
 				<>
 					<QrCode text={url} />
 					<p>
-						Scan this, or open <VisitorsLink url={url} />. Your phone becomes a node of this network.
+						Scan this, or open <VisitorsLink url={url} />. Your phone becomes a node in this network.
 					</p>
 				</>
 			)}

@@ -32,7 +32,7 @@ export function Rules({ statuses, onHardMode }: RulesProps) {
 				{written.map(item)}
 				{written.length < HARD_RULES.length && (
 					<p class="soft">
-						The page runs the routines that you have not written.{" "}
+						Built-in routines run until you write your own.{" "}
 						<button disabled={statuses === null} onClick={onHardMode}>
 							Write them myself
 						</button>

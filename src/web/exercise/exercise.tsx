@@ -25,13 +25,13 @@ import { useRun } from "./use-run.ts";
 import "./exercise.css";
 
 const LOADING: Readonly<Record<Language, Feedback>> = {
-	js: { tone: "open", title: "One moment ..." },
-	py: { tone: "open", title: "Python is loading ...", advice: "The first time, that takes several seconds." },
+	js: { tone: "open", title: "One moment..." },
+	py: { tone: "open", title: "Python is loading...", advice: "This takes several seconds the first time." },
 };
 const DEFAULT_NEXT_STEP = (
 	<>
 		<a href="#challenge">Spread a prime with fewer messages</a> in the challenge, or{" "}
-		<a href="#nodes=100&links=4&function=own">run 100 complete nodes with your function</a>.
+		<a href="#nodes=100&links=4&function=own">run 100 complete nodes</a>.
 	</>
 );
 
@@ -176,7 +176,7 @@ function fileNameOf(task: Task): string {
 function forClass(feedback: Feedback): Feedback {
 	if (feedback.offer?.type === "step") return { ...feedback, offer: undefined };
 	if (feedback.offer?.type !== "hard mode") return feedback;
-	const advice = "Your function keeps running in the class. The best scores of the challenge are shown to everybody.";
+	const advice = "Your function keeps running in the class. The top challenge scores are shown to everyone.";
 	return { ...feedback, advice, offer: { type: "challenge" } };
 }
 

@@ -33,38 +33,38 @@ export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 	const { nodes, peers, lossRate, offlineNodes, offlineMs } = CHALLENGE;
 	if (task === "challenge") {
 		return [
-			`Tell ${nodes} nodes, in few messages.`,
+			`Reach ${nodes} nodes with few messages.`,
 			`Each has about ${peers} peers. Whenever one finds a prime, ${offlineNodes} are offline for ${offlineMs / 1_000} s. One message in ${1 / lossRate} is lost.`,
 		];
 	}
 	if (outcome?.type === "result") return describeNetwork(outcome);
 	if (outcome?.type === "load-error" || outcome?.type === "hang") {
-		return ["Your code does not run.", "The picture is not of this version."];
+		return ["Your code does not run.", "The simulation does not reflect this version."];
 	}
 	return ["Twelve nodes, one function", ""];
 }
 
 function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	const primes = spreadOfPrimes(trace).filter(({ at }) => at < trace.durationMs - MIN_SPREAD_MS);
-	if (failed !== null) return ["Your function fails.", "The message then stays unanswered, and the node carries on."];
+	if (failed !== null) return ["Your function fails.", "The message goes unanswered, and the node keeps running."];
 	if (trace.floodedAt !== null) {
 		const traffic = `${formatInt(trace.messages.length)} messages in ${Math.round(trace.floodedAt / 1_000)} s`;
 		return [
-			"They drown in copies.",
-			`${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them brought news.`,
+			"Duplicates flood the network.",
+			`${traffic}, and only ${sum(primes.map(({ reached }) => reached))} of them delivered a new prime.`,
 		];
 	}
 	if (connectedCount(trace) < NODE_COUNT / 2) {
-		const cause = trace.contacts.length > 0 ? "" : ", and your function records no contact";
-		return ["They forget each other.", `A node evicts a peer after 10 seconds of silence${cause}.`];
+		const cause = trace.contacts.length > 0 ? "" : ", and your function never marks one as alive";
+		return ["The nodes forget each other.", `A node evicts a peer after 10 seconds of silence${cause}.`];
 	}
 	const harm = trace.outages.length > 0 ? describeHarm(trace) : null;
 	if (harm !== null) return harm;
 	const { reached = 0, messages = 0 } = typicalSpread(primes) ?? {};
-	const cost = `It takes ${formatInt(messages)} messages to tell ${reached} others about a prime.`;
+	const cost = `It takes ${formatInt(messages)} messages to deliver a prime to ${reached} other nodes.`;
 	if (trace.outages.length > 0) {
 		const keepsHardRules = isFinished(statuses) && firstFailing(statuses)?.routine === undefined;
-		const title = keepsHardRules ? "Your network survives change." : "They gossip, but not by all rules.";
+		const title = keepsHardRules ? "Your network survives churn." : "The nodes gossip, but some rules fail.";
 		return [title, `${DEAD} left and were evicted, and ${NEWCOMER} joined. ${cost}`];
 	}
 	if (isFinished(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
@@ -72,11 +72,11 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
 	if (reached < others - 1) {
 		return [
-			"They stay in touch, but news does not travel.",
+			"Nodes stay in touch, but primes don't spread.",
 			`A new prime reaches ${reached} of ${others} other nodes.`,
 		];
 	}
-	return ["They gossip, but not by all rules.", cost];
+	return ["The nodes gossip, but some rules fail.", cost];
 }
 
 /** What went wrong when nodes died and joined in hard mode; null if nothing did. */
@@ -88,11 +88,13 @@ function describeHarm(trace: Trace): Headline | null {
 	const lost = trace.messages.filter(({ isLost }) => isLost).length;
 	const harms: string[] = [];
 	if (outdated > 0) {
-		harms.push(`${DEAD} died, but stay on ${plural(outdated, "peer list")}: ${plural(lost, "message")} went nowhere.`);
+		harms.push(
+			`${DEAD} died, but are still on ${plural(outdated, "peer list")}: ${plural(lost, "message")} went nowhere.`,
+		);
 	}
-	if (!peerLists.flat().includes(CHURN.newcomer)) harms.push(`${NEWCOMER} joined, but nobody has it as a peer.`);
+	if (!peerLists.flat().includes(CHURN.newcomer)) harms.push(`${NEWCOMER} joined, but no node added it as a peer.`);
 	if (harms.length === 0) return null;
-	return [outdated > 0 ? "They keep talking to dead nodes." : "A new node is left out.", harms.join(" ")];
+	return [outdated > 0 ? "Nodes keep sending to dead peers." : "A new node is left out.", harms.join(" ")];
 }
 
 /**

@@ -9,7 +9,7 @@ const STEPS = [
 		incoming: "PING",
 		reply: "PONG",
 	},
-	{ text: "A node that finds a prime tells its peers, in a message called PRIME.", incoming: "PRIME" },
+	{ text: "A node that finds a prime announces it to its peers in a PRIME message.", incoming: "PRIME" },
 	{
 		text: "Each peer forwards a copy to its own peers, with the ttl (time to live) lowered by 1.",
 		incoming: "PRIME, ttl 2",

@@ -9,7 +9,7 @@ import type { Answer } from "../../teaching/exercise/questions.ts";
 const OFFERS = {
 	step: "Do this step for me",
 	"hard mode": "Start hard mode",
-	challenge: "Go on to the challenge",
+	challenge: "Continue to the challenge",
 	retry: "Try again",
 };
 

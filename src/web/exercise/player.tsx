@@ -75,8 +75,8 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 			</div>
 			{trace === null || selected === null ? (
 				<p class="small">
-					Click a node to look inside. Each shows p of its largest prime 2ᵖ − 1, in the colour of the finder.
-					{trace !== null && trace.outages.length > 0 && " Pale ones are offline."}
+					Click a node to look inside. Each shows the exponent of its largest prime 2ᵖ − 1, in the finder's colour.
+					{trace !== null && trace.outages.length > 0 && " Faded nodes are offline."}
 				</p>
 			) : (
 				<NodeDetails trace={trace} node={selected} time={time} onClose={() => setSelected(null)} />
@@ -105,12 +105,12 @@ function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 			<h2>{`${nameOfNode(node)}, node ${FIRST_ID + node}, at ${seconds(time)}`}</h2>
 			<p>
 				<b>Largest prime:</b> <Mersenne exponent={largest.exponent} />
-				{largest.exponent === 2 ? ", as at the start" : `, found by ${nameOfNode(largest.finder)}`}
+				{largest.exponent === 2 ? ", the initial value" : `, found by ${nameOfNode(largest.finder)}`}
 			</p>
 			<p>
 				<b>{evicts ? "Peers, and how long they have been silent:" : "Peers:"}</b> {peerTexts.join(", ") || "none"}
 			</p>
-			<ol aria-label="Messages, the latest first" tabIndex={0}>
+			<ol aria-label="Messages, newest first" tabIndex={0}>
 				{log.slice(0, MAX_LOG_ENTRIES).map((entry, index) => (
 					<li key={index} class={entry.kind}>
 						<span class="soft">{seconds(entry.at)}</span> {describeEntry(entry)}
@@ -126,7 +126,7 @@ function describeEntry(entry: LogEntry): string {
 	if (entry.kind === "printed") return `printed: ${entry.text}`;
 	const { kind, peer, message } = entry;
 	const { msg_type, msg_id, msg_originator, ttl, data } = message;
-	const what = msg_type === "PRIME" ? `PRIME ${data} of ${nameOf(msg_originator)}` : msg_type;
+	const what = msg_type === "PRIME" ? `PRIME ${data} found by ${nameOf(msg_originator)}` : msg_type;
 	const event = kind === "sent" || kind === "lost" ? `sent ${what} to` : `got ${what} from`;
 	return `${event} ${nameOfNode(peer)}, msg_id ${msg_id}, ttl ${ttl}${kind === "lost" || kind === "duplicate" ? ` (${kind})` : ""}`;
 }

@@ -42,7 +42,7 @@ async function loadFiles(): Promise<PythonFiles> {
 	if (loaded !== undefined) return loaded;
 	const remedy =
 		location.protocol === "file:"
-			? "`gimps-node page` writes it next to the page"
+			? "`gimps-node page` writes it next to this HTML file"
 			: "Check the connection, and try again";
 	throw new InterpreterError(`Python needs the file ${FILE}, which could not be loaded. ${remedy}`);
 }

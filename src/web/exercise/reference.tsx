@@ -4,16 +4,16 @@ import type { Language } from "../../teaching/exercise/languages.ts";
 type Definition = readonly [name: string, meaning: string];
 const MESSAGE_FIELDS: readonly Definition[] = [
 	["msg_type", "PING, PONG or PRIME"],
-	["msg_id", "the number that its originator gave it"],
+	["msg_id", "the sequence number assigned by its originator"],
 	["msg_forwarder", "the node that sent this copy"],
 	["msg_originator", "the node that created the message: the finder of a PRIME"],
 	["ttl", "how many more times it may be forwarded"],
-	["data", "for a PRIME the exponent: 31 stands for 2\u00b3\u00b9 \u2212 1"],
+	["data", "the exponent, in a PRIME: 31 stands for 2\u00b3\u00b9 \u2212 1"],
 ];
 const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 	js: [
 		...MESSAGE_FIELDS.map(([name, meaning]): Definition => [`message.${name}`, meaning]),
-		["state.id, state.peers", "your own id, and those of your peers"],
+		["state.id, state.peers", "your id, and your peers' ids"],
 		["state.biggest_prime", "the largest exponent that you know; biggest_prime_sender found it"],
 		["state.hasSeen(message)", "whether you have already remembered it, or created it yourself"],
 		["state.now, state.last_heard[peer]", "the time, and when you last heard from a peer, in seconds"],

@@ -106,7 +106,7 @@ export class Runner {
 		const { attempt, traceFrom, calls, openCall, startedAt } = this.#current!;
 		if (traceFrom === null && startedAt !== null && this.#waiting === null) void this.#start(attempt, calls);
 		else if (openCall !== null) this.#finish({ type: "hang", call: openCall.call, line: null, printed: [] });
-		else this.#finish({ type: "page-error", reason: "The simulation did not answer in time" });
+		else this.#finish({ type: "page-error", reason: "The simulation timed out" });
 	}
 
 	#finish(outcome: Outcome): void {

@@ -34,7 +34,7 @@ export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
 	/**
-	 * The label after its name: "starting", "asleep", "stopped", "gone", or "reset since" if it has
+	 * The label after its name: "starting", "asleep", "stopped", "gone", or "was reset" if it has
 	 * forgotten this prime; "" if the node runs normally.
 	 */
 	readonly absence: string;
@@ -62,6 +62,8 @@ export interface BroadcastProps {
  * when a paused cluster resumes.
  */
 const LOST_AFTER_SECONDS = 1.5;
+/** A finder announces its prime within this time. */
+const MAX_ANNOUNCE_DELAY_SECONDS = 2;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;
 
@@ -71,7 +73,12 @@ const MAX_GAP_FACTOR = 25;
  */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
-	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - find.found));
+	// After a reset, a node finds a prime again, and may announce it for the first time only then.
+	const [firstSent = find.found] = find.hops
+		.flatMap(({ from, sent }) => (from === find.finder ? (sent ?? []) : []))
+		.toSorted((a, b) => a - b);
+	const start = firstSent - find.found > MAX_ANNOUNCE_DELAY_SECONDS ? firstSent : find.found;
+	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - start));
 	const hops = find.hops.map((hop) => {
 		const sentMs = msSinceStart(hop.sent ?? hop.received ?? find.found);
 		// The clocks of two machines may differ, but a copy must not arrive before it was sent.

@@ -54,7 +54,7 @@ export function captionOf(props: CaptionProps): Caption {
 	if (inTransit > 0) return { headline, emphasis: `${plural(inTransit, "message")} still in transit.` };
 	if (broadcast.transmissions.length === 0) {
 		return {
-			headline: `${network.nameOf(broadcast.find.finder)} has nobody to tell`,
+			headline: `${network.nameOf(broadcast.find.finder)} has no peers`,
 			detail: "It has no connections.",
 		};
 	}
@@ -64,11 +64,11 @@ export function captionOf(props: CaptionProps): Caption {
 }
 
 /**
- * A node that was reset after it confirmed the displayed prime is marked "reset since", but still
+ * A node that was reset after it confirmed the displayed prime is marked "was reset", but still
  * runs.
  */
 function isRunning({ absence }: ShownNode): boolean {
-	return absence === "" || absence === "reset since";
+	return absence === "" || absence === "was reset";
 }
 
 /** The caption while there is no broadcast to show. */
@@ -81,8 +81,8 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 	}
 	if (nodes.length === 1) {
 		const detail =
-			"It searches alone. Start another node with --peers and the port of this one, and they share their work and results.";
-		return { headline: "One node, and nobody to tell", detail };
+			"It is searching alone. Start another node with --peers set to this node's port, and they will share work and results.";
+		return { headline: "One node, with no peers", detail };
 	}
 	if (running < 2) {
 		return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
@@ -130,7 +130,7 @@ function describeSuccess(broadcast: Broadcast, { context, fallback }: CaptionPro
 		return {
 			headline: `It ${reachedAll} again`,
 			emphasis: describeNewLink(context.link),
-			detail: "No server told it to.",
+			detail: "No server was involved.",
 		};
 	}
 	if (context.kind === "cut" && context.previous !== null) {
@@ -230,7 +230,7 @@ function describePartition(
 	const canReconnect = missed.some((a) => informed.some((b) => !network.isCut(a, b)));
 	const outlook = canReconnect
 		? "But an isolated node looks for new neighbours \u2026"
-		: "No link is left that could reconnect them.";
+		: "No remaining link can reconnect them.";
 	return {
 		// The cuts may come from a shared URL, or from another user of the cluster.
 		headline: network.hasUserCut ? `You cut off ${names}` : `${names} ${cutOff.length === 1 ? "is" : "are"} cut off`,
@@ -255,7 +255,7 @@ function describeClass(broadcast: Broadcast | null, nodes: readonly ShownNode[])
 	);
 	if (broadcast === null) {
 		const headline =
-			present.length === 0 ? "Your code will run this network" : `0 of ${present.length} have a prime yet`;
+			present.length === 0 ? "Your code will run this network" : `0 of ${present.length} have a prime so far`;
 		return { headline, detail: "A node starts to search once its code can accept a prime." };
 	}
 	const { finder, exponent } = broadcast.find;
@@ -265,7 +265,7 @@ function describeClass(broadcast: Broadcast | null, nodes: readonly ShownNode[])
 	return {
 		headline: `${count} of ${present.length} ${count === 1 ? "has" : "have"} the newest prime`,
 		emphasis: [`${network.nameOf(finder)} found `, <Mersenne exponent={exponent} />, "."],
-		detail: "Your node is filled once your code has accepted it.",
+		detail: "Your node's circle fills in once your code accepts it.",
 	};
 }
 
@@ -289,7 +289,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
 	// A cluster runs a short test once, for all nodes that ask (daemon/compute/shared-checks.ts).
 	if (network.cluster !== null) {
-		detail = `No node accepts it unchecked, and ${count} agree. The nodes of this cluster share their short tests.`;
+		detail = `No node accepts it unchecked, and ${count} agree. Nodes in this cluster share the results of short tests.`;
 	}
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
@@ -297,7 +297,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 		detail += " The others already knew a larger prime, and skipped this one.";
 	}
 	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
-	if (network.states.some(({ key }) => key === "")) detail = `By now ${count} have received it.`;
+	if (network.states.some(({ key }) => key === "")) detail = `So far, ${count} have received it.`;
 	// A node can also find the prime itself, or learn it when it connects. The diagram marks it "never".
 	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
 	if (broadcast.isComplete && bypassed.length > 0) {
@@ -307,7 +307,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 		headline,
 		emphasis:
 			firstCopies.size > 1 &&
-			`The news reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`,
+			`The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`,
 		// A page that was just opened does not know any node yet.
 		detail: total === 0 ? "Each node tests it." : detail,
 	};
@@ -369,7 +369,7 @@ function falseClaimNotice(): ComponentChild {
 	const emphasis = [
 		`${network.nameOf(first.peer)} claims that `,
 		<Mersenne exponent={exponent} />,
-		" is prime. No node believes it:",
+		" is prime. No node accepts it:",
 	];
 	return (
 		<Explanation

@@ -32,7 +32,7 @@ export function ReplayControls({ replay, isDisabled }: { readonly replay: Replay
 				onInput={onSlide}
 			/>
 			{button("\u2190", replay.stepBack, "Back to the previous node that received it")}
-			{button("\u2192", replay.stepForward, "On to the next node that receives it")}
+			{button("\u2192", replay.stepForward, "Forward to the next node that receives it")}
 		</>
 	);
 }

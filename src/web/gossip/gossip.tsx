@@ -60,8 +60,8 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 		const command = (label: string, path: string): NodeAction => ({ label, run: () => void send(path) });
 		if (network.foreignNodes.some((foreign) => foreign.id === id)) {
 			return {
-				label: "not controlled by this page",
-				run: () => setError(`${name} is someone else's node: this page cannot control it.`),
+				label: "not controlled by this dashboard",
+				run: () => setError(`${name} is someone else's node: this dashboard cannot control it.`),
 			};
 		}
 		if (absence === "stopped") return command("start it again", `cluster/start/${id}`);
@@ -107,10 +107,10 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 				{!isClass && <SpaceTimeDiagram {...props} />}
 			</div>
 			<p class="legend wrap soft">
-				<span class="delivered">brought the news</span>
+				<span class="delivered">delivered it first</span>
 				<span class="duplicate">carried only duplicates</span>
 				{cluster !== null && !isClass && !isUnfinished && broadcast?.isRumour === false && (
-					<b>Can you stop the news? Click a link to cut it, and a test message sets out.</b>
+					<b>Can you stop the gossip? Click a link to cut it and send a test message.</b>
 				)}
 			</p>
 			{!isClass && (
@@ -216,7 +216,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 		const wasReset = !network.isClass && id in confirmedBy && state !== null && state.biggest_prime < exponent;
 		let absence: string = network.conditionOf(node);
 		if (absence === "unknown") absence = "starting";
-		if (absence === "awake") absence = wasReset ? "reset since" : "";
+		if (absence === "awake") absence = wasReset ? "was reset" : "";
 		return {
 			id,
 			name,

@@ -98,7 +98,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 				{width > 0 && (
 					<>
 						<text class="soft" x={isNarrow ? left : Math.max(0, Math.min(left, width - TITLE_WIDTH))} y={12}>
-							When each node received it{isNarrow ? "" : ". Lines are messages, grey if duplicates."}
+							When each node received it{isNarrow ? "" : ". Lines are messages; duplicates are grey."}
 						</text>
 						<Memo stamp={`${width} ${ids.length} ${left}`} draw={drawRowLines} />
 						{Object.entries(paths).map(([name, d]) => (

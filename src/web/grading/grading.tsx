@@ -43,15 +43,15 @@ export function Grading() {
 			<a href="#exercise">Exercise</a>
 			<h1>Grade submissions</h1>
 			<p>
-				Choose the download of your learning platform, or a folder with one file or one folder for each student, in
-				Python, TypeScript or JavaScript. Nothing is uploaded. Each submission runs on its own, without access to your
-				files or the network.
+				Choose the zip from your learning platform, or a folder with one file or subfolder per student. Solutions can be
+				in Python, TypeScript or JavaScript. Nothing is uploaded. Each submission runs in isolation, without access to
+				your files or the network.
 			</p>
 			<p class="wrap">
 				<label class="chooser">
-					Choose a zip or single files <input type="file" multiple onChange={onFiles} />
+					Choose a zip or individual files <input type="file" multiple onChange={onFiles} />
 				</label>
-				<label class="chooser" title="The browser leaves out folders that are completely empty.">
+				<label class="chooser" title="Browsers skip empty folders.">
 					Choose a folder <input type="file" {...{ webkitdirectory: true }} onChange={onFiles} />
 				</label>
 				<label>
@@ -70,7 +70,9 @@ export function Grading() {
 				{choice.files.length > 0 && <span class="chosen">Chosen: {describeChoice(choice.files)}</span>}
 			</p>
 			{progress !== null && <Results {...progress} onStop={() => latestRun.current.abort()} />}
-			<p class="soft">A submission is finished if these rules of the original exercise hold. The rest is a bonus.</p>
+			<p class="soft">
+				A submission is finished when it passes these rules from the original exercise. All other rules are a bonus.
+			</p>
 			<ol class="soft">
 				{REQUIRED_RULES.map(({ id, text }) => (
 					<li key={id}>{text}</li>

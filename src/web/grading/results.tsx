@@ -19,7 +19,7 @@ export interface Progress {
 	readonly error: string;
 }
 
-const STATUS_WORDS = { holds: "holds", fails: "fails", waits: "was not checked", absent: "" };
+const STATUS_WORDS = { holds: "passes", fails: "fails", waits: "was not checked", absent: "" };
 /** By then the browser has begun to save the file. */
 const DOWNLOAD_START_MS = 60_000;
 
@@ -62,7 +62,7 @@ function describeProgress({ stage, rows, total }: Progress): string {
 	if (stage === "reading") return "Reading the files\u2026";
 	if (stage === "grading") return `Grading\u2026 ${total - rows.length} of ${plural(total, "submission")} to go`;
 	const { finished, notGraded } = countOutcomes(rows);
-	const outcome = `All ${REQUIRED_RULES.length} rules hold in ${finished} of ${plural(total, "submission")}`;
+	const outcome = `All ${REQUIRED_RULES.length} rules pass in ${finished} of ${plural(total, "submission")}`;
 	return `${stage === "done" ? "Done" : "Stopped"}. ${outcome}${notGraded === 0 ? "" : `; ${notGraded} not graded`}.`;
 }
 
@@ -118,7 +118,7 @@ function Ticks({ row: { statuses } }: { readonly row: Row }) {
 		<span class="ticks">
 			{REQUIRED_RULES.map((rule) => {
 				const status = statuses[rule.id];
-				const label = `${labelOf(rule)} ${rule.text} This ${STATUS_WORDS[status]}.`;
+				const label = `${labelOf(rule)} ${rule.text} This rule ${STATUS_WORDS[status]}.`;
 				return (
 					<span key={rule.id} class={`tick-${status}`} role="img" aria-label={label} title={label}>
 						{TICKS[status]}

@@ -24,7 +24,7 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 	// Bound now, so that code which replaces the method does not get hold of the port.
 	const post: (message: WorkerMessage) => void = port.postMessage.bind(port);
 	if (await canFetch()) {
-		return post({ type: "broken", reason: "This browser does not keep submissions off the network" });
+		return post({ type: "broken", reason: "This browser cannot block network access for submissions" });
 	}
 	await new SubmissionChecker({ startInterpreter: () => startPyodide(python!), loadJavaScript, post }).check(job);
 }

@@ -17,7 +17,7 @@ const POLICY =
 	"default-src 'none'; script-src blob: data: 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
 /** A timer that is later than this was held up by the browser, as in a hidden tab. */
 const MAX_COUNTED_GAP_MS = 1_000;
-const FRAME_ENDED = "The browser stopped running the code, as it does when its memory limit is exceeded.";
+const FRAME_ENDED = "The browser terminated the code, which usually means that it exceeded the memory limit.";
 
 let idleFrame: WorkerFrame | undefined;
 let latestInFrame: Promise<unknown> = Promise.resolve();

@@ -13,9 +13,7 @@ export class EngineWorker {
 		node.addEventListener("message", ({ data }) => this.#worker.postMessage(data, []));
 		node.start();
 		this.#worker.addEventListener("message", ({ data }) => node.postMessage(data, []));
-		this.#worker.addEventListener("error", ({ message }) =>
-			onCrash(message || "the script of the tests could not be loaded"),
-		);
+		this.#worker.addEventListener("error", ({ message }) => onCrash(message || "the test script could not be loaded"));
 	}
 
 	terminate(): void {

@@ -60,7 +60,7 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 	return (
 		<main class="welcome">
 			<h1>Search for primes, together</h1>
-			<p class="caption">This device becomes a node of a peer-to-peer network. There is nothing to install.</p>
+			<p class="caption">This device becomes a node in a peer-to-peer network. There is nothing to install.</p>
 			<form onSubmit={submit}>
 				<label>
 					Your name, as others will see it

@@ -34,7 +34,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 	if (node.crash !== null) {
 		return (
 			<Stopped title="Your node has stopped" button="Reload">
-				{`This is a fault of the page or the browser, not yours. The error was: ${node.crash}`}
+				{`This is a problem with gimps-node or the browser, not something you did. The error was: ${node.crash}`}
 			</Stopped>
 		);
 	}
@@ -52,7 +52,7 @@ export function Phone({ node }: { readonly node: BrowserNode }) {
 				<button class="main" disabled={peers.length === 0} onClick={() => node.startRumour()}>
 					Start a rumour
 				</button>
-				<Invitation button="Invite others" title="Let them scan this">
+				<Invitation button="Invite others" title="Ask them to scan this">
 					<QrCode text={url} />
 					<p>
 						Or they can open <VisitorsLink url={url} />.
@@ -104,16 +104,16 @@ function useIsRecent(key: string | undefined, durationMs: number): boolean {
 function greetingOf(node: BrowserNode): readonly [title: string, caption: string] {
 	const { peers, isStorageFailing } = node.status;
 	if (node.isolation === "not started") {
-		return ["Your node has not started yet", "If this lasts, close other tabs with this page, and reload it."];
+		return ["Your node has not started yet", "If this persists, close any other gimps-node tabs and reload."];
 	}
 	if (peers.length === 0 && node.isolation === "server gone") {
 		return [
-			"The server is gone",
+			"The server is unreachable",
 			"It has stopped, or this device has left its network. Your node rejoins as soon as it can.",
 		];
 	}
 	if (peers.length === 0 && node.isolation === "refused") {
-		return ["The server does not let you in", "It may have no room for another device. Your node keeps trying."];
+		return ["The server refused the connection", "It may be full. Your node will keep trying."];
 	}
 	if (isStorageFailing) {
 		return [
@@ -122,7 +122,7 @@ function greetingOf(node: BrowserNode): readonly [title: string, caption: string
 		];
 	}
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));
-	const caption = `This device is a node of a peer-to-peer network. Its neighbours: ${neighbours}.`;
+	const caption = `This device is a node in a peer-to-peer network. Its neighbours: ${neighbours}.`;
 	return [`Hello, ${node.name}`, peers.length === 0 ? "Your node is looking for its neighbours." : caption];
 }
 
@@ -130,7 +130,7 @@ function headlineOf(broadcast: PassingBroadcast, node: BrowserNode): readonly [t
 	const { exponent, originator, from, sentTo } = broadcast;
 	const receivers = joinNames(sentTo.map((id) => node.nameOf(id)));
 	const passedOn =
-		sentTo.length === 0 ? "You had nobody left to tell." : `You told ${receivers}, and they tell their neighbours.`;
+		sentTo.length === 0 ? "There was no one to forward it to." : `You told ${receivers}, and they will pass it on.`;
 	if (exponent === TEST_BROADCAST_EXPONENT) {
 		return [from === null ? "You started a rumour" : `${node.nameOf(from)} told you a rumour`, passedOn];
 	}
@@ -158,7 +158,7 @@ function Comparison({ node }: { readonly node: BrowserNode }) {
 	const seconds = ownFind === undefined ? benchmarkSeconds : ownFind.seconds;
 	const reached = latestRecordReached(node.largest);
 	return (
-		<section class="comparison" aria-label="Compared with history">
+		<section class="comparison" aria-label="Historical comparison">
 			{record !== undefined && seconds !== null && (
 				<p>
 					<b class="year">{record.year}</b> <Mersenne exponent={record.exponent} />: {record.story}{" "}

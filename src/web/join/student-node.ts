@@ -54,7 +54,7 @@ export class StudentNode {
 	#failureReason = "";
 	readonly #watchdog = new Watchdog(() => {
 		this.#stopWorker();
-		this.error = "your function did not return, so your node has stopped; it starts again when you change the function";
+		this.error = "your function did not return, so your node has stopped; it restarts when you change the function";
 		this.#sendToClass({ type: "ends", words: "the function does not return" });
 		this.onChange();
 	});
@@ -189,8 +189,8 @@ export class StudentNode {
 
 	#onCrash(reason: string): void {
 		this.#stopWorker();
-		this.error = `your node has stopped through a fault of the page or the browser, not of your code (${reason}); reload the page`;
-		this.#sendToClass({ type: "ends", words: `the page has failed: ${reason}` });
+		this.error = `your node stopped because of a problem with the exercise page or the browser, not your code (${reason}); reload the page`;
+		this.#sendToClass({ type: "ends", words: `the exercise page failed: ${reason}` });
 		this.onChange();
 	}
 

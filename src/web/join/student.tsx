@@ -40,7 +40,7 @@ function Status({ name, node }: { readonly name: string; readonly node: StudentN
 	let problem = node.error === "" ? "" : `But ${node.error}.`;
 	// Drafts are stored for one address only.
 	if (node.id !== null && !node.isConnected) {
-		problem = "Reconnecting to the class ... If the teacher shows a new address, copy your code and open that.";
+		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}
 	return (
 		<p class="student-status soft">

@@ -42,7 +42,7 @@ export function Search() {
 			{search !== undefined && search.on_others_word > 0 && (
 				<p class="soft">
 					{`${reporter!.name} has verified ${formatInt(search.verified_here)} of the results itself. `}
-					{`For ${formatInt(search.on_others_word)}, tested twice or not, it has only the word of other nodes.`}
+					{`It relies on other nodes' reports for ${formatInt(search.on_others_word)}, whether double-checked or not.`}
 				</p>
 			)}
 			{search?.listed != null && <p class="soft">{`From GIMPS lists: ${search.listed}.`}</p>}
@@ -150,11 +150,7 @@ function describeLatestPrime() {
 	const latest = network.finds.at(-1);
 	if (latest === undefined && largestPrime() === 2) return "No prime found yet.";
 	if (latest === undefined) {
-		return [
-			"No prime found since the start. The largest prime so far is ",
-			<Mersenne exponent={largestPrime()} />,
-			".",
-		];
+		return ["No prime found since startup. The largest prime so far is ", <Mersenne exponent={largestPrime()} />, "."];
 	}
 	const age = Math.max(1, nowSeconds() - latest.found);
 	if (age > RECENT_PRIME_SECONDS) return `No prime found since ${formatDate(latest.found)}.`;

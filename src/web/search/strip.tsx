@@ -89,8 +89,8 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 				{Object.entries(STATE_LABELS).map(([state, label]) => legendItem("", `var(--${state})`, label))}
 				{legendItem("dot", "var(--ink)", "prime")}
 				{legendItem("bar", "var(--ink)", "frontier")}
-				{workingNodes.map((node) => legendItem("lane", nodeColour(node.index), `${node.name.slice(0, 24)} at work`))}
-				{otherCount > 0 && legendItem("lane", nodeColour(-1), `${plural(otherCount, "other")} at work`)}
+				{workingNodes.map((node) => legendItem("lane", nodeColour(node.index), `${node.name.slice(0, 24)} working`))}
+				{otherCount > 0 && legendItem("lane", nodeColour(-1), `${plural(otherCount, "other")} working`)}
 			</ul>
 			<p class="sr-only">{`Exponents from ${range}: ${describeStrip(search, strip, holders)}`}</p>
 		</figure>

@@ -74,7 +74,7 @@ const view: ClusterView = {
 	],
 	log: new EventLog(),
 	staleAfterSeconds: 10,
-	hint: "Ctrl-C ends all",
+	hint: "Ctrl-C to stop",
 };
 
 const draw = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): string[] =>
@@ -83,8 +83,8 @@ const draw = (changes: Partial<ClusterView> = {}, columns = 100, rows = 24): str
 describe("a cluster on a terminal", () => {
 	it("has a line for each prime: its finder, the nodes that received it, and those that confirmed it", () => {
 		expect(draw()).toEqual([
-			"4 nodes, all healthy · 10 tests per second · http://localhost:8080                   Ctrl-C ends all",
-			"The nodes search for Mersenne primes. Open the address to watch them gossip.",
+			"4 nodes, all healthy · 10 tests per second · http://localhost:8080                    Ctrl-C to stop",
+			"The nodes search for Mersenne primes. Open the dashboard to watch them gossip.",
 			"",
 			"Primes and finders. Each dot is a node: ● confirmed  ◐ received  ○ not received",
 			"12:00:00  2^19937 - 1  Hurwitz  Cole ●  Robinson ●  Riesel ●     all agree, 3.2 s",
@@ -104,7 +104,7 @@ describe("a cluster on a terminal", () => {
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(2_040) } })];
 		const lines = draw({ members, finds });
 		expect(lines[4]).toBe("12:00:00  2^19937 - 1  Cole  Robinson ●  Riesel ○  all agree");
-		expect(lines[5]).toBe("Cole      tests 2^2000093 - 1, 3 %, 10 min to go");
+		expect(lines[5]).toBe("Cole      testing 2^2000093 - 1, 3%, 10 min to go");
 	});
 
 	it("leaves out names if there is no room for them, so that 16 nodes fit into 80 columns", () => {
@@ -117,7 +117,7 @@ describe("a cluster on a terminal", () => {
 		const peers = { 5001: later(0), 5002: later(0), 5003: later(-7.4), 5004: later(0) };
 		const members = view.members.map((each) => ({ ...each, state: state({ peers }) }));
 		expect(draw({ members, finds: [] }).toSpliced(1, 1)).toEqual([
-			"4 nodes, 3 healthy · http://localhost:8080                                           Ctrl-C ends all",
+			"4 nodes, 3 healthy · http://localhost:8080                                            Ctrl-C to stop",
 			"",
 			"Riesel    silent for 7 s, will be evicted in 3 s",
 		]);
@@ -131,10 +131,10 @@ describe("a cluster on a terminal", () => {
 			member(3, { isReachable: false }),
 		];
 		expect(draw({ members, finds: [] }).slice(3)).toEqual([
-			"Cole      ended, starts again in 14 s",
+			"Cole      stopped, restarting in 14 s",
 			"Robinson  asleep",
 			"Riesel    starting",
-			"Hurwitz   does not answer",
+			"Hurwitz   not responding",
 		]);
 		expect(draw({ members: [member(0, { state: null })], finds: [] })[0]).toMatch(/^1 node, starting · /);
 	});
@@ -142,7 +142,7 @@ describe("a cluster on a terminal", () => {
 	it("distinguishes a node that has not started yet from one that has ended", () => {
 		const notRunning = { pid: null, state: null };
 		const members = [member(0, notRunning), member(1, { ...notRunning, ended_at: NOON / 1_000 }), member(2)];
-		expect(draw({ members, finds: [] }).slice(3)).toEqual(["Cole      starts soon", "Robinson  ended"]);
+		expect(draw({ members, finds: [] }).slice(3)).toEqual(["Cole      starting soon", "Robinson  stopped"]);
 	});
 
 	it("expects no confirmation from nodes that know a larger prime", () => {
@@ -210,7 +210,7 @@ describe("a cluster on a terminal", () => {
 			"             (Robinson), ttl 0]",
 			"",
 			"These nodes run your function. They keep only the peers that it marks as alive.",
-			"Cole      no peers  largest prime 2^7 - 1, found by itself",
+			"Cole      no peers  largest prime 2^7 - 1, found locally",
 			"Robinson  1 peer    largest prime 2^7 - 1, from Cole",
 		]);
 	});

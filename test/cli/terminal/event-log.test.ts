@@ -28,12 +28,12 @@ it("a new link is shown once for both nodes, and evictions of peers without a li
 		[41, 5001, "peer joined", linked],
 		[52, 5001, "peer evicted", evicted],
 	);
-	expect(texts(log)).toEqual(["5001 5003: met", "5001: evicted 5003: silent for 10 s"]);
+	expect(texts(log)).toEqual(["5001 5003: connected", "5001: evicted 5003: silent for 10 s"]);
 });
 
 it("a link event that is read late is not merged with a later one of the same nodes", () => {
 	const log = logOf([60, 5001, "link opened", linked], [0, 5001, "link opened", linked]);
-	expect(texts(log)).toEqual(["5001 5003: met", "5001 5003: met"]);
+	expect(texts(log)).toEqual(["5001 5003: connected", "5001 5003: connected"]);
 });
 
 it("an event that several nodes report appears once, with their ids in ascending order", () => {

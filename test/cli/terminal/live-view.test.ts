@@ -32,7 +32,7 @@ it("shows a node that was started again as starting, and one that hangs as not a
 	try {
 		latest.reach.reachable = false;
 		view.onStopping();
-		expect(shown).toMatch(/Cole +does not answer/);
+		expect(shown).toMatch(/Cole +not responding/);
 		node.pid = 101;
 		view.onStopping();
 		expect(shown).toMatch(/Cole +starting/);

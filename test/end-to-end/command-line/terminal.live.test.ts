@@ -58,10 +58,10 @@ const untilShown = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 
 test.skipIf(!hasScript)("a cluster shows the live view, and restores the terminal", async () => {
 	const { started, port, folder } = await cluster();
-	await untilShown(started, /\w+ and \w+\S* \S*met/);
+	await untilShown(started, /\w+ and \w+\S* \S*connected/);
 	await untilShown(started, /2 nodes, all healthy/);
 	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
-	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C ends all/);
+	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C to stop/);
 	expect(started.stdout).not.toContain('"level"');
 	started.child.stdin!.write(CTRL_C);
 	await started.ended;
@@ -77,7 +77,7 @@ test.skipIf(!hasScript)("a cluster shows the live view, and restores the termina
 
 test.skipIf(!hasScript)("the live view counts down to the eviction of a silent node", async () => {
 	const { started } = await cluster();
-	await untilShown(started, /\w+ and \w+\S* \S*met/);
+	await untilShown(started, /\w+ and \w+\S* \S*connected/);
 	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
 	const { nodes } = (await (await fetch(`http://127.0.0.1:${dashboardPort}/cluster`)).json()) as ClusterState;
 	const pid = nodes[0]!.pid!;

@@ -192,15 +192,13 @@ test.each([
 	const student = new DaemonProcess(["class", "--join", `127.0.0.1:${otherPort}`, "--data-dir", folder]);
 	const { code } = await student.ended;
 	other.close();
-	expect(student.stderr).toMatch(
-		/^gimps-node: another program answers at 127\.0\.0\.1:\d+, not a class: check the command.*\n$/,
-	);
+	expect(student.stderr).toMatch(/^gimps-node: the program at 127\.0\.0\.1:\d+ is not a class: check the command.*\n$/);
 	expect(code).toBe(1);
 });
 
 test("a student who has corrected the function is no longer shown as crashed, even after a restart", async () => {
 	const { sendToClass } = await joinClass("anna", "machine 1");
-	sendToClass({ type: "ends", words: "the function never ends" });
+	sendToClass({ type: "ends", words: "the function never returns" });
 	sendToClass({ type: "listens", isJudged: true });
 	sendToClass({ type: "passes", level: 7, next: "" });
 	await until("she was judged", () => classroom.students[0]?.level === 7);
@@ -336,7 +334,7 @@ test("a burst of results is saved a few times, and the last one is kept", async 
 
 test("a class.json that was damaged in an editor stops the class instead of being overwritten", async () => {
 	await writeFile(join(folder, "class.json"), '{"students": [{"id": 11, "name": "anna"},]}');
-	await expect(openClass()).rejects.toThrow(/class\.json is not a list of students.*repair it/);
+	await expect(openClass()).rejects.toThrow(/class\.json is not a valid JSON list of students.*fix it/);
 });
 
 test("a prime reaches the table of results while the class is still running", async () => {

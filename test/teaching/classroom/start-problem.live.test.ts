@@ -15,7 +15,7 @@ function script(name: string, text: string, mode = 0o755): string {
 }
 
 it.each([
-	["a script without permission", script("a.py", "#!/bin/sh\n", 0o644), /not executable: type "chmod \+x /],
+	["a script without permission", script("a.py", "#!/bin/sh\n", 0o644), /not executable: run "chmod \+x /],
 	["a folder", bed.folder(), /is a folder/],
 	["a missing ./", "package.json", /write "\.\/package\.json"/],
 	["a missing file", "./none", /there is no file/],

@@ -31,7 +31,7 @@ test("each submission of a folder gets its own verdict", { timeout: 300_000 }, a
 	}));
 	expect(JSON.parse(stdout)).toMatchObject({ passed: false, files: rows });
 	expect(code).toBe(1);
-	expect(stderr).toContain("no sandbox");
+	expect(stderr).toContain("not sandboxed");
 });
 
 test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
@@ -158,8 +158,8 @@ test("a zip above 4 GiB is read", async ({ skip }) => {
 });
 
 test.each([
-	[["missing.py"], /there is no file missing\.py/],
-	[["--level", "4", "respond.py"], /--level is not for files/],
+	[["missing.py"], /missing\.py does not exist/],
+	[["--level", "4", "respond.py"], /--level does not apply to files/],
 	[["--layout", "canva", "."], /--layout: must be one of auto, canvas/],
 	[["--csv", "--json", "respond.py"], /either --csv or --json/],
 ])("judge %j is refused", async (args, message) => {

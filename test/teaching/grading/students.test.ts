@@ -37,9 +37,9 @@ test("each student of a generated class has one row, with exactly their own code
 test.each([
 	["*respond.py report.pdf docs/a.png", 1, ""],
 	["*respond.py *respond-1.py", 2, ""],
-	["*hw_1_501_respond.py *hw_1_502_respond.py", 2, "may not be Canvas"],
-	["*cs_101_501_respond.py *cs_101_502_respond.py *cs_101_503_respond.py", 3, "may not be Canvas"],
-	["*cs_101_1001_ann.py *cs_101_1002_bob.pdf *math_102_1003_cy.py", 3, "may not be Canvas"],
+	["*hw_1_501_respond.py *hw_1_502_respond.py", 2, "unclear whether"],
+	["*cs_101_501_respond.py *cs_101_502_respond.py *cs_101_503_respond.py", 3, "unclear whether"],
+	["*cs_101_1001_ann.py *cs_101_1002_bob.pdf *math_102_1003_cy.py", 3, "unclear whether"],
 	["*project1_31_70_respond.py project1_31_71_a.pdf *project2_32_72_respond.py *by_mail.py", 3, "from Canvas"],
 	["ann_31_70_respond-7.py *ann_31_71_respond-0b6f1c52-9d3e-4a77-8c21-5e90d4a3f6b8.py", 1, "from Canvas"],
 	["*ann/respond.py ann/respond_2026_01_15.py ann/thoughts.pdf *bob.py *cy.py", 3, ""],
@@ -47,9 +47,9 @@ test.each([
 	["*ann_1_70_respond.py ann_1_71_flood.py *bob_2_72_respond.py bob_2_73_respond_v2.py", 2, "from Canvas"],
 	["ann_1_70_solution.py *ann_1_71_solution_final.py *bob_2_72_hw.py *cy_3_73_hw.py", 3, "from Canvas"],
 	["al_1_70_node.py *al_1_71_respond.py bo_2_72_node.py *bo_2_73_respond.py *cy_3_74_node.py", 3, "from Canvas"],
-	["*cs_1_70_solution.py *cs_1_71_hw.py *math_2_72_hw.py", 3, "may not be Canvas"],
-	["*monday/ann.py *monday/bob.pdf *friday/cy.py *friday/di.py", 4, "c/monday/ is not a student"],
-	["*ann/respond.py ann.zip *bob.zip", 2, "c/bob.zip was not read"],
+	["*cs_1_70_solution.py *cs_1_71_hw.py *math_2_72_hw.py", 3, "unclear whether"],
+	["*monday/ann.py *monday/bob.pdf *friday/cy.py *friday/di.py", 4, "c/monday/ contains several"],
+	["*ann/respond.py ann.zip *bob.zip", 2, "c/bob.zip could not be read"],
 	["*ann.py ann_findings.pdf *anna.pdf", 2, "not submissions: c/ann_findings.pdf"],
 	["*ann/respond.py ann/figures/a.png ann/thoughts.pdf", 1, ""],
 	["*ann/src/respond.py ann/figures/a.png ann/thoughts.pdf", 1, ""],
@@ -57,9 +57,9 @@ test.each([
 	["ann/attempt1/respond.py *ann/attempt2/respond.py", 1, ""],
 	["ann/respond.py *ann/respond(1).py ann/respond_old.py", 1, ""],
 	["*ann/part1/respond.py ann/part2/respond.py", 1, "one student wrote"],
-	["*monday/ann.py *monday/bob.py *friday/cy/respond.py *friday/di/respond.py", 4, "c/monday/ is not a student"],
-	["*all/respond.py *all/ann.py *all/bob.py", 3, "c/all/ is not a student"],
-	["*monday/respond.py *monday/ann.py *monday/bob.py *cy.py", 4, "c/monday/ is not a student"],
+	["*monday/ann.py *monday/bob.py *friday/cy/respond.py *friday/di/respond.py", 4, "c/monday/ contains several"],
+	["*all/respond.py *all/ann.py *all/bob.py", 3, "c/all/ contains several"],
+	["*monday/respond.py *monday/ann.py *monday/bob.py *cy.py", 4, "c/monday/ contains several"],
 	["*ann/src/respond.py ann/bin/gimps-node.js ann/test/judge/solutions/node.py", 1, ""],
 	["*submission_1/respond.py *submission_2/respond.py", 2, "Gradescope"],
 	["*a/submission_1/respond.py *a/submission_2/respond.py a/submission_metadata.yml *cy.py", 3, "Gradescope"],
@@ -89,7 +89,7 @@ test.each([
 
 test("an archive beside a file without a solution is pointed out", async () => {
 	const { notes } = await read({ "ann/respond.py": "", "ann/work.zip": "PK", "bob.py": solutionOf("py") });
-	expect(notes).toEqual(["c/ann/work.zip was not read: the archive is damaged."]);
+	expect(notes).toEqual(["c/ann/work.zip could not be read: the archive is damaged."]);
 });
 
 test("a file of an earlier attempt does not make the latest solution its helper", async () => {
@@ -176,7 +176,7 @@ test("of too many solutions the likeliest are graded, and a note says so", async
 
 test("a starter beside an archive that cannot be read is not graded", async () => {
 	const { submissions } = await read({ "ann/respond.py": starterOf("respond.py"), "ann/work.7z": "", "bob.py": "" });
-	expect(submissions[0]).toEqual({ file: "c/ann/", reason: expect.stringContaining("work.7z was not read") });
+	expect(submissions[0]).toEqual({ file: "c/ann/", reason: expect.stringContaining("work.7z could not be read") });
 });
 
 test.each([
@@ -204,7 +204,7 @@ test.each([
 	expect(await rowsOf("auto")).not.toEqual(await rowsOf(layout));
 });
 
-test("names that may not be Canvas's still find their own helpers", async () => {
+test("names that unclear whether's still find their own helpers", async () => {
 	const code = `import util\n${solutionOf("py")}`;
 	const files = {
 		"cs_1_70_respond.py": code,

@@ -14,7 +14,7 @@ import { judgeFunction } from "./simulated.ts";
 
 describe.each(LANGUAGES)("%s: page and judge agree on a function that", (language) => {
 	const examples = examplesOf("exercise", language).filter(
-		({ name }) => name !== "never ends" && name !== "throws an error",
+		({ name }) => name !== "never returns" && name !== "throws an error",
 	);
 
 	test.each(examples)("$name", async ({ code }) => {

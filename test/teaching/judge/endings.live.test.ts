@@ -68,7 +68,7 @@ describe("judge --network", () => {
 	test("gives one clear line for a program that does not listen", async () => {
 		const judge = bed.run(["judge", "--network", "--", process.execPath, "-e", "throw new Error('no table')"]);
 		expect((await judge.ended).code).toBe(1);
-		expect(judge.stderr).toMatch(/^gimps-node: a node did not begin to listen on its \{port\}\. .*no table/m);
+		expect(judge.stderr).toMatch(/^gimps-node: a node did not start listening on its \{port\}\. .*no table/m);
 	});
 });
 
@@ -119,7 +119,7 @@ test.concurrent("a node may take long to start, within the limit", async () => {
 		runJudge(bed, node, ["--level", "1", "--start-within", "2"]),
 	]);
 	expect(late).toMatchObject({ passed: true, code: 0 });
-	expect(failures(tooLate, "not reached")["pong"]).toMatch(/^nothing listens on port \d+ after 2 s; \{port\}/);
+	expect(failures(tooLate, "not reached")["pong"]).toMatch(/^nothing is listening on port \d+ after 2 s; .*\{port\}/);
 });
 
 /** Answers each PING, and hangs when a message has an empty type. */

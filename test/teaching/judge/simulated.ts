@@ -160,7 +160,7 @@ function onSimulatedMachine(clock: Clock, respond: Respond | undefined): TrialDe
 			return { ending: null, isCrashed: null, stdout: "", stderr: "", stop: async () => node.stop() };
 		},
 		canConnect: async (port) => connections.hostAt(port)?.isUp === true,
-		explainUnreachable: async (port, when) => `nothing listens on port ${port} ${when}`,
+		explainUnreachable: async (port, when) => `nothing is listening on port ${port} ${when}`,
 	};
 }
 

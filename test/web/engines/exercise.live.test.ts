@@ -54,14 +54,14 @@ for (const engine of ENGINES) {
 				await tab.waitFor("#code-error", /^Line 3: .*nobody/);
 				await tab.waitFor(".feedback .printed", "got PING");
 				await tab.fill("textarea", MISTAKES[language].endless);
-				await tab.waitFor("#code-error", "never ends when it gets a PING");
+				await tab.waitFor("#code-error", "never returns when it gets a PING");
 
 				await tab.fill("textarea", solutionOf(language));
 				await tab.click(".feedback button", "Start hard mode");
 				await tab.waitFor(".feedback", "Each peer gets a PING");
 				await screenshot(`${language}-hard`);
 				await tab.fill("select[aria-label=Examples]", "hard");
-				await tab.click(".feedback button", "Go on to the challenge");
+				await tab.click(".feedback button", "Continue to the challenge");
 				await tab.waitFor(".feedback", "90 of 100 nodes with 1,871 messages");
 			}
 			expect(await tab.errors()).toEqual([]);

@@ -34,9 +34,9 @@ for (const engine of ENGINES) {
 			await tab.waitFor("input[multiple]");
 			await tab.evaluate(CHOOSE_FILES);
 			await until("grading has ended", () => tab.waitFor("a[download], [role=alert]"), 300_000);
-			expect(await tab.waitFor("main")).toContain("hold in 2 of 3 submissions");
+			expect(await tab.waitFor("main")).toContain("pass in 2 of 3 submissions");
 			await tab.evaluate(CHOOSE_LAYOUT);
-			await tab.waitFor("main", "hold in 2 of 4 submissions");
+			await tab.waitFor("main", "pass in 2 of 4 submissions");
 		});
 	});
 }

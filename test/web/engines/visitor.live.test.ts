@@ -61,7 +61,7 @@ for (const engine of ENGINES) {
 			await tab.waitFor("h1", "You started a rumour");
 
 			await node.end("SIGTERM");
-			await tab.waitFor("h1", "The server is gone");
+			await tab.waitFor("h1", "The server is unreachable");
 			await startNode(4_100, 4_300);
 			await tab.waitFor(".caption", "Its neighbours");
 

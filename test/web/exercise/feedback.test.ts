@@ -42,7 +42,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"duplicates by the forwarder",
-		/second time[^]*same msg_forwarder, but not/,
+		/this message before[^]*same msg_forwarder, but not/,
 		{ js: jsSeenBy("`${message.msg_forwarder} ${message.msg_id}`"), py: pySeenBy("(msg_forwarder, msg_id)") },
 	],
 	[
@@ -57,7 +57,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"storing another key",
-		/second time[^]*in place of `.add\(msg_id\)`/,
+		/this message before[^]*in place of `.add\(msg_id\)`/,
 		{ py: [[PY_REMEMBER, "RECEIVED_MESSAGES.add(msg_id)"]] },
 	],
 	["< for >", /`data >` in place of `data <`/, { js: [["data >", "data <"]], py: [["data >", "data <"]] }],
@@ -74,17 +74,17 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"nothing remembered",
-		/second time[^]*remembers every new message/,
+		/this message before[^]*remembers every new message/,
 		{ js: [[JS_REMEMBER, ""]], py: [[PY_REMEMBER, ""]] },
 	],
 	[
 		"remembering before the check",
-		/stores the message before the check/,
+		/stores the message before the duplicate check/,
 		{ py: [[PY_HEAR, `${PY_HEAR}; ${PY_REMEMBER}`]] },
 	],
 	[
 		"the sender marked alive after the check",
-		/second time[^]*comes before the check for duplicates/,
+		/this message before[^]*comes before the check for duplicates/,
 		{
 			js: [
 				[JS_HEAR, ""],
@@ -168,7 +168,7 @@ const MISTAKES: readonly Mistake[] = [
 		{ js: [["] > 10", "] > 5"]], py: [["heard > 10", "heard > 5"]] },
 	],
 	["deleting in a loop", /Loop over a copy/, { py: [['list(STATE["peers"].items())', 'STATE["peers"].items()']] }],
-	["a routine that is not exported", /Write "export"/, { js: [["export function evict", "function evict"]] }],
+	["a routine that is not exported", /Add "export"/, { js: [["export function evict", "function evict"]] }],
 ];
 
 describe.each(LANGUAGES)("%s", (language) => {
@@ -181,7 +181,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 			"It should: mark Robinson as alive.",
 			language === "js" ? "Remove the // in line 6." : "Remove the # in line 5.",
 		]);
-		expect(headlineOf(outcome, "exercise")[0]).toBe("They forget each other.");
+		expect(headlineOf(outcome, "exercise")[0]).toBe("The nodes forget each other.");
 	});
 
 	test("taps alone lead to the last rule, and no tick is lost on the way", async () => {
@@ -224,7 +224,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(text).toMatch(/^Hard mode: Each peer gets a PING/);
 		expect(grade).toMatchObject({ level: 2, rules: [...Array.from({ length: 9 }, () => true), false, false, false] });
 		expect(trace.messages.filter(({ message }) => message.msg_type === "PING")).toEqual([]);
-		expect(headlineOf(outcome, "exercise").join(" ")).toMatch(/dead nodes.*joined, but nobody/);
+		expect(headlineOf(outcome, "exercise").join(" ")).toMatch(/dead peers.*joined, but no node/);
 	});
 
 	test("correct routines lead to the challenge, and one can look inside their nodes", async () => {
@@ -233,7 +233,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect(grade.level).toBe(7);
 		expect(grade.next).toBe("");
 		expect(feedback.offer).toEqual({ type: "challenge" });
-		expect(headlineOf(outcome, "exercise")[0]).toBe("Your network survives change.");
+		expect(headlineOf(outcome, "exercise")[0]).toBe("Your network survives churn.");
 		const { peers, largest, log } = viewOfNode(trace, 5, 40_000);
 		expect(peers.length).toBeGreaterThan(1);
 		expect(peers.filter(({ silentMs }) => silentMs < 0 || silentMs > 11_000)).toEqual([]);

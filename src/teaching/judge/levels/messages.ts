@@ -58,7 +58,7 @@ type Corruption = (ping: Fields) => string | Buffer;
 const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[] = [
 	["two-in-one", 2, (link) => writeLines(link, `${pingJson(link)}\n${pingJson(link)}\n`, "both in one packet")],
 	["half-line", 1, writeInPieces],
-	["carriage-return", 1, (link) => writeLines(link, `${pingJson(link)}\r\n`, "with \\r\\n at its end")],
+	["carriage-return", 1, (link) => writeLines(link, `${pingJson(link)}\r\n`, "ending in \\r\\n")],
 	["long-line", 2, writeLongestLines],
 	["nesting", 1, (link) => writeLines(link, `${pingJson(link, { deep: nestedArray(MAX_DEPTH - 1) })}\n`)],
 	["last-field", 1, (link) => writeLines(link, `${pingJson(link).replace('"PING"', '"PONG","msg_type":"PING"')}\n`)],
@@ -129,7 +129,7 @@ export async function framing(trial: Trial): Promise<void> {
 		await trial.eventually(
 			() => bystander.messages("PONG", ping.at)[0],
 			RESPONSE_MS,
-			"a well-behaved peer gets no more answers",
+			"the node stopped answering a well-behaved peer",
 			ping,
 		);
 	});

@@ -42,7 +42,7 @@ export async function pinging(trial: Trial): Promise<void> {
 		link.send("PING");
 		await trial.sync(link);
 		const ping = link.sendUnanswerable("PING", { msg_forwarder: otherId, msg_originator: otherId });
-		await trial.assertUnanswered(link, "the node answered a message with another forwarder", ping);
+		await trial.assertUnanswered(link, "the node answered a message with a different forwarder", ping);
 	});
 	await trial.check("pings-in-time", async () => {
 		const link = firstLinkTo(configured);
@@ -448,7 +448,7 @@ export async function restarting(trial: Trial): Promise<void> {
 		const link = await trial.eventually(findNewLink, FIRST_DIAL_MS, "it did not connect to its peer again", configured);
 		for (const first of [link.received[0], incoming.received[0]]) {
 			const isOwn = first === undefined || messageOf(first)?.msg_originator === trial.id;
-			assert(isOwn, "its first message on a new link has another originator", first);
+			assert(isOwn, "its first message on a new link has a different originator", first);
 		}
 	});
 }

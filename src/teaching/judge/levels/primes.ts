@@ -142,7 +142,7 @@ function assertFields(copy: Entry | undefined, expected: Fields, sent: Entry): v
 		const actual = fieldsOf(copy)[name];
 		assert(
 			actual === value,
-			`${name} should be ${JSON.stringify(value) ?? "left out"}, and is ${JSON.stringify(actual)}`,
+			`${name} should be ${JSON.stringify(value) ?? "omitted"}, but is ${JSON.stringify(actual)}`,
 			sent,
 			copy,
 		);
@@ -217,7 +217,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 	});
 	await trial.check("credit", () => {
 		const { msg_originator } = requireReceivedPrime();
-		assert(msg_originator === originator, `${msg_originator} is credited, and ${originator} found it`, sent, received);
+		assert(msg_originator === originator, `${msg_originator} is credited, but ${originator} found it`, sent, received);
 	});
 	await trial.check("hand-over-originator", async () => {
 		requireReceivedPrime();
@@ -285,7 +285,7 @@ export async function finding(trial: Trial): Promise<void> {
 		const exponent = primeOf(found)!.data;
 		assert(MERSENNE_EXPONENTS.includes(exponent), `2^${exponent} - 1 is not prime`, found);
 		// The exponents 3 and 5 may have been found before the peers joined.
-		assert(exponent <= 7, `the first find is 2^${exponent} - 1`, found);
+		assert(exponent <= 7, `the first prime found is 2^${exponent} - 1`, found);
 	});
 	const [first] = finds();
 	if (first === undefined) throw new NotReached("it announced no prime");
