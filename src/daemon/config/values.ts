@@ -201,7 +201,10 @@ export const networkName = parser("number | string", (given): string => {
 	const text = textOf(given, "the name of a network");
 	// Many scripts need combining marks and joiners, and Tibetan and Japanese have their own separators.
 	const isName = /^[\p{L}\p{N}](?:[\p{L}\p{N}\p{M} ._\u0F0B\u30FB\u3000-]|\p{Join_Control}){0,63}$/u.test(text);
-	if (!isName || /^(true|false|yes|no)$/.test(text)) {
+	if (/^(true|false|yes|no|off|0)$/i.test(text.trim())) {
+		throw new Error("must be the name of a network (omit it to join none)");
+	}
+	if (!isName) {
 		throw new Error("must be the name of a network: up to 64 letters, digits, spaces, dots, _ and -");
 	}
 	return text.normalize();

@@ -299,3 +299,7 @@ test.for([
 		expect(() => readConfig(table, { [name]: empty }, {})).toThrow(`--${name}: must be`);
 	}
 });
+
+test.for(["false", "False", "NO", "off", "0"])("GIMPS_NODE_JOIN=%s joins no network", (value) => {
+	expect(() => readConfig(NODE_OPTIONS, {}, { GIMPS_NODE_JOIN: value })).toThrow("omit it to join none");
+});
