@@ -94,9 +94,15 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 	}
 }
 
+/** Uses numeric ids, because for a container the command is typed on the host, by another user. */
 function ownerAdvice(path: string): string {
-	const existing = existsSync(path) ? path : dirname(path);
-	return `: after a run with sudo, "sudo chown -R $(id -u) ${existing}" makes the files yours again`;
+	const owner = attempt(() => statSync(path).uid, undefined);
+	if (owner === undefined) return dirname(path) === path ? "" : ownerAdvice(dirname(path));
+	const user = process.getuid!();
+	if (owner === user) return `: check the permissions of ${path} with "ls -ld"`;
+	const facts = `: ${path} belongs to user ${owner}, but this process runs as user ${user}`;
+	if (dirname(path) === path) return `${facts}; use another folder`;
+	return `${facts}; use another folder, or if this one is meant for gimps-node, run "sudo chown -R ${user} ${path}" (for a Docker bind mount, on the host and with the host's path)`;
 }
 
 /**

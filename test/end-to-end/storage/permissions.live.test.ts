@@ -76,7 +76,7 @@ describe.skipIf(skipReason !== undefined)("a node", () => {
 
 test.skipIf(skipReason !== undefined).each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
-	["saves", "gimps-data", /permission denied.*gimps-data.*sudo chown/],
+	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*sudo chown -R \d+ /],
 ])(
 	"work reports before its first test that its %s belong to root, for example after a run with sudo",
 	async (_, owned, message) => {
