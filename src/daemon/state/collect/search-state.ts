@@ -94,7 +94,12 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });
 	const blocksByLease = shownLeases.map((lease) => lease.blocks);
-	const strip = stripState(layout, core.countStates(layout.bounds), blocksByLease);
+	// The search tracks only odd exponents, since every node knows from the start that 2^2 - 1 is prime.
+	const evenPrimes = from === 2 ? 1 : 0;
+	const columns = core.countStates(layout.bounds);
+	columns[0] = { ...columns[0]!, primes: columns[0]!.primes + evenPrimes };
+	const testedHere = status.testedHere + evenPrimes;
+	const strip = stripState(layout, columns, blocksByLease);
 	return {
 		mode: "shared",
 		frontier,
@@ -111,8 +116,8 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 			primes: sum(strip.primes),
 		},
 		...countLeft(core, frontier, to),
-		verified_here: sum(strip.factored) + status.testedHere,
-		on_others_word: sum(strip.tested) + sum(strip.double_checked) + sum(strip.primes) - status.testedHere,
+		verified_here: sum(strip.factored) + testedHere,
+		on_others_word: sum(strip.tested) + sum(strip.double_checked) + sum(strip.primes) - testedHere,
 		journals: status.journals,
 		records: status.records,
 		strip,

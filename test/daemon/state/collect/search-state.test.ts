@@ -1,6 +1,6 @@
 // The state of a shared search as GET /state reports it, for several nodes in virtual time.
 import { assert, integer, option, property } from "fast-check";
-import { describe, expect, it } from "vitest";
+import { beforeEach, describe, expect, it } from "vitest";
 import { SearchRate } from "../../../../src/daemon/logging/search-rate.ts";
 import { createSearchReport } from "../../../../src/daemon/state/collect/search-state.ts";
 import { stripBounds, stripState } from "../../../../src/daemon/state/collect/strip.ts";
@@ -73,11 +73,15 @@ it("lists the long test of a node that is switched off, and when it was last see
 });
 
 describe(`what a node reports about a shared search (seed ${SEED})`, () => {
-	const network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
-	const [daemon] = network.daemons as [SimulatedDaemon];
+	let network: SharedNetwork;
+	let daemon: SimulatedDaemon;
+	beforeEach(() => {
+		network = new SharedNetwork({ seed: SEED, nodes: 3, secondsPerTest: 0.5, ...RANGE });
+		daemon = network.daemons[0]!;
+		network.start();
+	});
 
 	it("contains the progress, the leases and the trusted keys during the search", () => {
-		network.start();
 		network.run(40_000);
 		const readSearch = reportOf(network, daemon);
 		const report = readSearch();
