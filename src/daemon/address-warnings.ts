@@ -1,8 +1,8 @@
 // Finds the mistakes in --host, --http-host and --advertise that let a node start, but keep other
 // machines from reaching it. They show only in the address that the system has really bound.
-import { lookup } from "node:dns/promises";
 import { isIPv4, isIPv6 } from "node:net";
 import { isLoopback, isName, parseAddress } from "../common/address.ts";
+import { resolveName } from "../platform/dns.ts";
 import type { NodeConfig } from "./config/options.ts";
 
 /**
@@ -15,7 +15,7 @@ export async function addressWarnings(
 	const warnings: string[] = [];
 	const httpHost = config["http-host"];
 	const isHttpName = config.http !== null && isName(httpHost);
-	const httpBound = isHttpName ? (await lookup(httpHost).catch(() => undefined))?.address : undefined;
+	const httpBound = isHttpName ? (await resolveName(httpHost).catch(() => []))[0]?.address : undefined;
 	for (const [option, host, address = ""] of [
 		["--host", config.host, bound],
 		["--http-host", httpHost, httpBound],

@@ -6,6 +6,7 @@ import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
+import { cachedLookup } from "../../platform/dns.ts";
 import type { NodeApi, NodeEvent } from "./node-api.ts";
 import { type Fields, fieldsOf, listOf } from "../../common/loose-json.ts";
 import type { Password } from "../../common/password.ts";
@@ -65,6 +66,8 @@ const MIN_RECONNECT_DELAY_MS = 100;
 const MAX_RECONNECT_DELAY_MS = 1_000;
 /** A node sends a heartbeat every 5 s, so a longer silence means that it hangs. */
 const MAX_SILENCE_MS = 12_000;
+/** The time for each address of a name. Node's default is shorter than a round trip on a slow line. */
+const ADDRESS_TIMEOUT_MS = 1_500;
 const MAX_ERROR_BODY_BYTES = 300;
 const MAX_EVENT_CHARACTERS = 4 * 1024 * 1024;
 /** As many log entries as a node itself stores. */
@@ -232,8 +235,9 @@ export async function sendRequest(
 ): Promise<IncomingMessage> {
 	const send = process.getBuiltinModule(url.startsWith("https:") ? "node:https" : "node:http").request;
 	const headers = { ...options.headers, ...password?.headers };
+	const connecting = { lookup: cachedLookup(options.signal), autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS };
 	return new Promise((resolve, reject) =>
-		send(`${url}/${path}`, { ...options, headers }, resolve)
+		send(`${url}/${path}`, { ...options, ...connecting, headers }, resolve)
 			.on("error", reject)
 			.end(),
 	);

@@ -109,6 +109,8 @@ declare module "hyperdht" {
 		createRawStream(options: { readonly framed?: boolean }): RawStream;
 		createServer(options: ServerOptions, onConnection: (stream: SecretStream) => void): DhtServer;
 		connect(remotePublicKey: Buffer, options?: ConnectOptions): SecretStream;
+		/** The UDP library, which also resolves the names of bootstrap nodes. */
+		readonly udx: { lookup: (name: string) => Promise<{ host: string }> };
 		lookup(topic: Buffer): Query;
 		unannounce(topic: Buffer, keyPair: KeyPair): Promise<void>;
 		announce(topic: Buffer, keyPair: KeyPair, relayAddresses: readonly DhtAddress[]): Query;

@@ -4,12 +4,12 @@
 // Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different
 // port (hyperdht calls it "randomized"). If both nodes are behind one, it is impossible, and they
 // need a relay (relay.ts).
-import { lookup } from "node:dns/promises";
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type HyperDHT from "hyperdht";
 import type { DhtAddress, DhtPackage, DhtServer, Query, SecretStream, ServerOptions } from "hyperdht";
-import { isLoopback, isName } from "../../common/address.ts";
+import { isLoopback } from "../../common/address.ts";
+import { resolveName } from "../../platform/dns.ts";
 import { reachableAddress } from "../../platform/own-addresses.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
@@ -65,7 +65,7 @@ export class Rendezvous {
 	/** Keys of relays. Looked up if this node may need one. */
 	#relays: readonly Buffer[] = [];
 	readonly #twinCheck = new TwinCheck();
-	#isClosed = false;
+	readonly #closing = new AbortController();
 
 	constructor(options: RendezvousOptions) {
 		this.#options = options;
@@ -77,10 +77,10 @@ export class Rendezvous {
 	 */
 	async restart(): Promise<void> {
 		const { package: Dht, seed, isDiscoverable, admits, onAccepted } = this.#options;
-		const bootstrap = this.#options.bootstrap && (await Promise.all(this.#options.bootstrap.map(asOthersReachIt)));
+		const { bootstrap } = this.#options;
 		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
 		if (this.#dht !== undefined) await destroy(this.#dht);
-		if (this.#isClosed) return;
+		if (this.#closing.signal.aborted) return;
 		// If all bootstrap nodes are on this machine, nothing is sent beyond it.
 		const isLocal = bootstrap?.every(({ host }) => isLoopback(host)) === true;
 		const dht = new Dht({
@@ -92,6 +92,8 @@ export class Rendezvous {
 			...(isLocal ? { host: "127.0.0.1" } : {}),
 			...(isDiscoverable ? {} : { ephemeral: true }),
 		});
+		// hyperdht has no option for this, and its own lookups would delay the shutdown.
+		dht.udx.lookup = (name) => resolveBootstrap(name, this.#closing.signal);
 		this.#dht = dht;
 		this.#server = undefined;
 		if (!isDiscoverable) return;
@@ -132,7 +134,7 @@ export class Rendezvous {
 	async #lookForTwin(dht: HyperDHT): Promise<void> {
 		const { onTwinFound } = this.#options;
 		if (onTwinFound === undefined) return;
-		if ((await this.#twinCheck.hasTwin(dht)) && !this.#isClosed) onTwinFound();
+		if ((await this.#twinCheck.hasTwin(dht)) && !this.#closing.signal.aborted) onTwinFound();
 	}
 
 	get canRelay(): boolean {
@@ -159,7 +161,7 @@ export class Rendezvous {
 	}
 
 	async close(): Promise<void> {
-		this.#isClosed = true;
+		this.#closing.abort();
 		const dht = this.#dht;
 		if (dht === undefined) return;
 		const { relay, topic } = this.#options;
@@ -212,8 +214,8 @@ export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffe
  * Debian resolves a machine's own name to 127.0.1.1. A node that contacted a DHT on its own machine
  * in that way would be announced with a loopback address, so it uses the machine's network address.
  */
-async function asOthersReachIt({ host, port }: DhtAddress): Promise<DhtAddress> {
-	if (isLoopback(host) || !isName(host)) return { host, port };
-	const resolved = await lookup(host, { family: 4 }).catch(() => undefined);
-	return { host: isLoopback(resolved?.address ?? "") ? reachableAddress() : host, port };
+async function resolveBootstrap(name: string, signal: AbortSignal): Promise<{ host: string }> {
+	const host = (await resolveName(name, signal)).find(({ family }) => family === 4)?.address;
+	if (host === undefined) throw new Error(`${name} has no IPv4 address`);
+	return { host: isLoopback(host) && !isLoopback(name) ? reachableAddress() : host };
 }
