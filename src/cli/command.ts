@@ -67,7 +67,8 @@ function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {
-	const common = { group, describe: fallback ? `${help} (default ${fallback})` : help };
+	// The spaces let a long list wrap between its items.
+	const common = { group, describe: fallback ? `${help} (default ${fallback.replaceAll(",", ", ")})` : help };
 	if (isFlag) return { ...common, type: "boolean" };
 	if (bareValue === undefined) return { ...common, type: "string", requiresArg: true };
 	return { ...common, type: "string", coerce: (text: unknown) => (text === "" ? bareValue : text) };

@@ -11,7 +11,8 @@ Runs a node of a peer-to-peer search for Mersenne primes.
 
   --port PORT     TCP port to listen on (default 5001)
   --peers LIST    peers to connect to: PORT or HOST:PORT, separated by commas
-  --http PORT     also serve a live page on this port
+  --lan           work with nodes on other machines
+  --http PORT     also serve the dashboard on this port
 `;
 const CLOSING = `gimps-node run --help lists all options of a node, and COMMAND --help those of
 a command. See also gimps-node --version, and gimps-node completion.

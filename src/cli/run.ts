@@ -23,10 +23,7 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 	examples: [
 		["$0 --port 5001", "the first node"],
 		["$0 --port 5002 --peers 5001", "a second node on the same machine"],
-		[
-			"$0 --host 0.0.0.0 --advertise lab7:5001 --peers lab1:5001 --id 7",
-			"a node on a LAN, where each needs its own id",
-		],
+		["$0 --lan --peers lab1:5001", "the same command for every machine on a LAN"],
 		["$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"],
 	],
 	handler: (config, argv) => {

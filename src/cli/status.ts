@@ -62,6 +62,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 				describe:
 					"show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
 			})
+			.option("addresses", switchOption("also list every known peer address, with its state and its last failure"))
 			.option("json", switchOption("print JSON, one line for each node"))
 			.option("watch", switchOption("update the output every 2 seconds, until Ctrl-C")),
 	examples: [
@@ -85,7 +86,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			if (argv.dir !== undefined && exponent === null) return renderWork(argv.dir);
 			const selection = await select({ ...config, node: number ?? config.node });
 			if (exponent !== null) return textOfAnswers(await askNodes(selection, { command: "explain", exponent }));
-			const nodes = findStates(query, selection).then((report) => formatReport(report, argv.json, maxWidth));
+			const nodes = findStates(query, selection).then((report) => formatReport(report, argv, maxWidth));
 			const wantsNodes = query.isFolderNamed || (argv.json && selection.runningNodes.length > 0);
 			const hasWork = selection.hasWork || (!wantsNodes && selection.chosen.some(({ kind }) => kind === "work"));
 			if (argv["http"] !== undefined || !hasWork) return nodes;
@@ -213,8 +214,12 @@ function mentionOmitted({ states, remarks }: Report, selection: Selection, root:
 	};
 }
 
-function formatReport({ states, remarks }: Report, isJson: boolean, maxWidth: number): string {
-	if (!isJson) return statusTable(states, maxWidth) + remarks;
+function formatReport(
+	{ states, remarks }: Report,
+	{ json, addresses }: { readonly json: boolean; readonly addresses: boolean },
+	maxWidth: number,
+): string {
+	if (!json) return statusTable(states, maxWidth, addresses) + remarks;
 	process.stderr.write(remarks);
 	return states.map((state) => `${JSON.stringify(state)}\n`).join("");
 }

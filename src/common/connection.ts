@@ -54,8 +54,12 @@ export type LinkInfo = ConnectionInfo & { readonly link: number; readonly loopba
  */
 export type LinkQuality = { readonly kind: "useful" } | { readonly kind: "answers"; readonly afterMs: number };
 
-/** The reason for the end of a link whose other end has said that it has no room for it. */
+// Reasons why a connection fails. They are public, as values of the log field `reason`.
 export const PEER_IS_FULL = "the peer is full";
+export const OTHER_KEY = "another network key";
+export const PEER_HAS_NO_KEY = "no network key there";
+export const ONLY_PEER_HAS_KEY = "the peer has a network key, this node has none";
+export const NAME_OF_THIS_NODE = "the name leads only to this node";
 
 /**
  * How long a line may take while its bytes keep arriving. That is enough for the longest one if

@@ -22,6 +22,7 @@ import { hashText } from "../storage/signatures.ts";
 import { Conditions } from "./conditions.ts";
 import { type Computation, createComputation, type Engines } from "./create-computation.ts";
 import { createStorage } from "./create-storage.ts";
+import { createAddressCheck } from "./lan.ts";
 import { coreOptions, transportOptions } from "./node-options.ts";
 import type { CreateSwarm } from "./optional-parts.ts";
 import { PeerMemory } from "./peer-memory.ts";
@@ -94,6 +95,11 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		hasTwin = true;
 		conditions.check();
 	};
+	const advertise = (address: string): void => {
+		emit("address-changed", { address });
+		feed({ type: "address-changed", address });
+	};
+	const checkOwnAddress = createAddressCheck(config, () => peer.transport.localHosts, advertise);
 	const network = { ...transportOptions(config), swarm: resources.swarm?.({ identity, emit, feed, onTwinFound }) };
 	const peer: Peer<Input, Output> = createPeer<Input, Output>(network, {
 		core,
@@ -107,9 +113,10 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		storage,
 		observer: recorder,
 		afterInput: () => conditions.check(),
+		afterDial: checkOwnAddress,
 	});
 	const conditions = new Conditions(peer.driver);
-	const peerMemory = new PeerMemory({ core, database }, identity.publicKey, nodeFolder(config));
+	const peerMemory = new PeerMemory({ core, database, now: clock.now }, identity.publicKey, nodeFolder(config));
 	const clubResults = new ClubResults({ database }, nodeFolder(config));
 
 	return {
@@ -122,6 +129,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 		recorder,
 		ownResults,
 		peerMemory,
+		checkOwnAddress,
 		soleCopies: new SoleCopies(
 			{
 				clock,

@@ -32,6 +32,7 @@ import { Members } from "./state/collect/members.ts";
 import { createView } from "./state/collect/create-view.ts";
 import { OwnStatus } from "./own-status.ts";
 import type { RecentEvents } from "./logging/recent-events.ts";
+import { withLanAddress } from "./lan.ts";
 import { foldersLeftBehind } from "./left-behind.ts";
 import { loadSwarm, protectRespond } from "./optional-parts.ts";
 import { restoreCore, whyRetired } from "./restore.ts";
@@ -93,7 +94,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 			emit("tests-left-behind", { folder: idle, hint });
 		}
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
-		const config = await withCores(given, folder, dependencies);
+		const config = await withCores(given.lan ? withLanAddress(given) : given, folder, dependencies);
 		const { workers, threads, nice, throttle, kernel, memory } = config;
 		const limits = { workers, threads, nice, throttle, kernel, ...(memory === null ? {} : { memoryMib: memory }) };
 		const onReady = (report: KernelReport): void => emit("kernels", report);
@@ -168,8 +169,8 @@ function identify(config: NodeConfig, key: string, { defaultId }: Dependencies):
 		const id = idOfKey(key);
 		return { key, id, name: config.name ?? computerName() ?? defaultName(id) };
 	}
-	const id = config.id ?? defaultId?.(key) ?? config.port;
-	return { key, id, name: config.name ?? defaultName(id) };
+	const id = config.id ?? defaultId?.(key) ?? (config.lan ? idOfKey(key) : config.port);
+	return { key, id, name: config.name ?? (config.lan ? computerName() : undefined) ?? defaultName(id) };
 }
 
 /** Builds the node and its controls. Nothing listens or runs yet. */
@@ -206,7 +207,17 @@ async function openServers(parts: Parts, { view }: Reports, address: Address): P
 	const http = await httpServers.open({ id, name }, view, createControl(node));
 	const visitors = config.visitors === null ? undefined : reachableUrl(config.visitors, config["public-url"]);
 	const folder = absolute(nodeFolder(config));
-	node.recorder.write("listening", { ...address, join: config.join ?? undefined, visitors, name, http, key, folder });
+	const advertise = config.advertise ?? undefined;
+	node.recorder.write("listening", {
+		...address,
+		advertise,
+		join: config.join ?? undefined,
+		visitors,
+		name,
+		http,
+		key,
+		folder,
+	});
 	if (!isLoopback(address.host) && config["network-key"] === null) {
 		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
 		node.recorder.write("open-to-all", { host: address.host, hint });
@@ -225,7 +236,9 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 	// Times that were assigned to the records of an earlier release must outlast the next batch.
 	const { unwrittenTimes = [] } = database.restored;
 	if (unwrittenTimes.length > 0) database.write({ unwrittenTimes }, { durable: false }).catch(() => {});
-	node.start({ type: "start", restored });
+	const peers = config["forget-peers"] ? [] : restored.node.peers;
+	node.start({ type: "start", restored: { ...restored, node: { ...restored.node, peers } } });
+	logRememberedPeers(node);
 	if (node.peerMemory.deliveredSeq > 0) driver.feed({ type: "peers-expected" });
 	node.transport.join();
 	await node.lists.read();
@@ -236,6 +249,14 @@ async function load(config: NodeConfig, node: DaemonNode, { identity, searchEngi
 		driver.feed({ type: "files-found", saves, downloads: node.proofs.interrupted });
 	}
 	driver.feed({ type: "loaded" });
+}
+
+function logRememberedPeers({ core, clock, recorder }: DaemonNode): void {
+	const remembered = core.addresses(clock.now()).filter(({ source }) => source === "remembered");
+	if (remembered.length === 0) return;
+	const addresses = remembered.map(({ address }) => address);
+	const hint = "pass --forget-peers to start without them";
+	recorder.write("peers-remembered", { peer_count: addresses.length, addresses, hint });
 }
 
 /** Tells the other members this node's name and state. */
@@ -250,7 +271,7 @@ function publishSelf({ config, self, node }: Parts, { ownStatus, members }: Repo
 }
 
 /**
- * The default name with --join. Undefined if the host name says nothing: it is empty, "localhost",
+ * The default name with --join or --lan. Undefined if the host name says nothing: it is empty, "localhost",
  * a number, or the hex id of a container.
  */
 function computerName(): string | undefined {

@@ -14,6 +14,7 @@ import type { Change } from "../storage/types.ts";
 export const PEER_MEMORY_INTERVAL_MS = 1_000;
 
 interface Dependencies {
+	readonly now: () => number;
 	readonly core: Pick<Core, "addressesToStore" | "deliveredSeq">;
 	readonly database: Pick<NodeDatabase, "restored" | "write">;
 }
@@ -40,9 +41,9 @@ export class PeerMemory {
 
 	/** Writes only if something has changed. Call this only after the core has started. */
 	save(): void {
-		const { core, database } = this.#node;
+		const { core, database, now } = this.#node;
 		const seq = this.deliveredSeq;
-		const change = { peers: core.addressesToStore(), delivered: seq > 0 ? { key: this.#key, seq } : undefined };
+		const change = { peers: core.addressesToStore(now()), delivered: seq > 0 ? { key: this.#key, seq } : undefined };
 		if (isDeepStrictEqual(change, this.#stored)) return;
 		this.#stored = change;
 		database.write(change, { durable: false }).catch(() => (this.#stored = null));

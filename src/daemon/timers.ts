@@ -1,8 +1,6 @@
 // The periodic work of a daemon outside its core: statistics, the progress log, and cleaning up.
-import { formatAddress, parseAddress } from "../common/address.ts";
-import { watchOwnAddress } from "../platform/own-addresses.ts";
-import type { NodeConfig } from "./config/options.ts";
 import type { DaemonNode } from "./create-node.ts";
+import { ADDRESS_CHECK_INTERVAL_MS } from "./lan.ts";
 import { createProgressLog } from "./logging/progress-log.ts";
 import { SAMPLE_INTERVAL_MS } from "./logging/search-rate.ts";
 import { OWN_STATUS_INTERVAL_MS } from "./own-status.ts";
@@ -24,7 +22,9 @@ export function startTimers({ config, node }: Parts, { members, ownStatus }: Rep
 		setInterval(() => maintain(node, logProgress), MAINTENANCE_INTERVAL_MS).unref(),
 	];
 	if (ownStatus.isPublished) timers.push(setInterval(() => ownStatus.publish(), OWN_STATUS_INTERVAL_MS).unref());
-	if (config.followsOwnAddress === true) timers.push(followOwnAddress(config, node));
+	if (config.followsOwnAddress === true) {
+		timers.push(setInterval(node.checkOwnAddress, ADDRESS_CHECK_INTERVAL_MS).unref());
+	}
 	return timers;
 }
 
@@ -48,12 +48,4 @@ function maintain(
 	for (const { exponent, done, to_go } of proofs.running()) {
 		recorder.write("checking-proof", { exponent, percent: Number((100 * done).toFixed(2)), seconds_to_go: to_go });
 	}
-}
-
-function followOwnAddress({ advertise, port }: NodeConfig, { feed, recorder }: DaemonNode): NodeJS.Timeout {
-	return watchOwnAddress(parseAddress(advertise ?? "")?.host, (host) => {
-		const address = formatAddress({ host, port });
-		recorder.write("address-changed", { address });
-		feed({ type: "address-changed", address });
-	});
 }

@@ -12,6 +12,8 @@ export interface TableOptions {
 	readonly port?: number | string | undefined;
 	/** peers to connect to: PORT on this machine, or HOST:PORT */
 	readonly peers?: List<number | string> | undefined;
+	/** work with other machines: listen on all interfaces, advertise this machine's address, and derive the id from the key; default: false */
+	readonly lan?: Flag | undefined;
 	/** address to listen on; 0.0.0.0 for all network interfaces; default: 127.0.0.1 */
 	readonly host?: string | undefined;
 	/** HOST:PORT at which other machines reach this node */
@@ -26,9 +28,9 @@ export interface TableOptions {
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
-	/** name that the other nodes show for this one; default: a name such as Euler, or with `join` this computer's name */
+	/** name that the other nodes show for this one; default: a name such as Euler, or with `join` or `lan` this computer's name */
 	readonly name?: number | string | null | undefined;
-	/** without `join`: number that identifies the node; default: its port */
+	/** without `join`: number that identifies the node; default: its port, or with `lan` a number derived from its key */
 	readonly id?: number | string | null | undefined;
 	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT has the exponent */
 	readonly onPrime?: string | null | undefined;
@@ -102,6 +104,8 @@ export interface TableOptions {
 	readonly primeTtl?: number | string | undefined;
 	/** key file from gimps-node key; only nodes with the same key can connect */
 	readonly networkKey?: string | URL | null | undefined;
+	/** start without the peers remembered from earlier runs; the key and the results are kept; default: false */
+	readonly forgetPeers?: Flag | undefined;
 	/** maximum number of connections to peers; in a private network 2048, unless you give it; default: 128 */
 	readonly maxLinks?: number | string | undefined;
 	/** with `visitors`: accept many visitors from one public address or network, as from a private one; default: false */

@@ -7,6 +7,7 @@ import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { connect, createSecureContext, type SecureContext, type SecureContextOptions, TLSSocket } from "node:tls";
+import { ONLY_PEER_HAS_KEY, OTHER_KEY, PEER_HAS_NO_KEY } from "../common/connection.ts";
 import type { NetworkKey } from "./network-key.ts";
 
 /**
@@ -44,14 +45,11 @@ export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
  */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 
-const OTHER_KEY = "another network key";
-const PEER_HAS_NO_KEY = "no network key there";
 /**
  * The connection ended during the handshake. This does not mean that the key is wrong: the other
  * node may have stopped.
  */
 const HUNG_UP = "hung up in the handshake";
-export const ONLY_PEER_HAS_KEY = "the peer has a network key, this node has none";
 /** Reasons that mean that the two nodes do not belong to the same network. */
 export const KEY_REASONS: ReadonlySet<string> = new Set([OTHER_KEY, PEER_HAS_NO_KEY, ONLY_PEER_HAS_KEY]);
 

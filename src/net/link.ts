@@ -3,9 +3,9 @@
 // decides when each may read. A link reports closed() exactly once and asynchronously, delivers no
 // line once it has begun to close, and leaves no timer or socket behind.
 import type { Duplex } from "node:stream";
-import { type ConnectionInfo, type LinkInfo, PEER_IS_FULL } from "../common/connection.ts";
+import { type ConnectionInfo, type LinkInfo, ONLY_PEER_HAS_KEY, PEER_IS_FULL } from "../common/connection.ts";
 import { MAX_DISCARDED_BYTES, MAX_CHUNK_BYTES, type TransportLimits } from "./limits.ts";
-import { HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES, ONLY_PEER_HAS_KEY } from "./handshake.ts";
+import { HANDSHAKE_BYTE, KEY_REQUIRED_BYTES, NO_KEY_BYTES } from "./handshake.ts";
 import { SendQueue, type OutboundLine, type Traffic } from "./send-queue.ts";
 import { LineSplitter, type LineSplitterSink } from "./line-splitter.ts";
 import type { Reader, ReadScheduler } from "./read-scheduler.ts";
@@ -16,6 +16,8 @@ import type { Reader, ReadScheduler } from "./read-scheduler.ts";
  */
 export interface Connection extends ConnectionInfo {
 	readonly stream: Duplex;
+	/** For TCP to another machine: the IP address of this end. */
+	readonly localHost?: string | undefined;
 }
 
 interface LinkDependencies {

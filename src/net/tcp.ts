@@ -2,14 +2,15 @@
 // TLS handshake if the network is private. Each dial ends in exactly one event, connected() or
 // dialFailed().
 import { once } from "node:events";
-import { type AddressInfo, createServer, type Server, Socket } from "node:net";
-import { type Address, formatAddress, parseAddress, parseHost, type Reach } from "../common/address.ts";
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
+import { type Address, formatAddress, isLoopback, parseAddress, parseHost, type Reach } from "../common/address.ts";
 import { type ConnectionGate, PendingConnections } from "./admission.ts";
+import { connectToAny } from "./connect.ts";
 import { bindingOf, type Direction, secure } from "./handshake.ts";
 import { MAX_LINKS, READ_AHEAD_BYTES, type TransportLimits } from "./limits.ts";
 import type { Connection } from "./link.ts";
 import type { NetworkKey } from "./network-key.ts";
-import { createLookup } from "./name-lookup.ts";
+import { hostsToDial } from "./name-lookup.ts";
 
 /** What the transport gives to its two sources of connections, TCP and the DHT. */
 export interface ConnectorDependencies {
@@ -40,8 +41,8 @@ const SOCKET_OPTIONS = {
 
 export class Tcp {
 	readonly #dependencies: ConnectorDependencies;
-	/** Outbound sockets that are still connecting or in their handshake. */
-	readonly #dials = new Set<Socket>();
+	/** The dials that are still resolving a name, connecting, or in their handshake. */
+	readonly #dials = new Set<AbortController>();
 	/**
 	 * Inbound sockets that are still in their handshake. If there are too many, a new one displaces
 	 * one of them.
@@ -85,21 +86,29 @@ export class Tcp {
 	 * the dial fails with this reason without connecting.
 	 */
 	async dial(address: string, learnedFrom: Reach | null, refusal: string | undefined): Promise<void> {
-		// The socket may emit an error even after destroy().
-		const socket = new Socket(SOCKET_OPTIONS).on("error", () => {});
-		this.#dials.add(socket);
+		const dial = new AbortController();
+		this.#dials.add(dial);
+		if (refusal !== undefined) dial.abort(new Error(refusal));
+		const outcome = await this.#connect(address, learnedFrom, dial.signal).catch(reasonOf);
+		this.#dials.delete(dial);
+		if (typeof outcome === "string") return this.#dependencies.dialFailed(address, outcome);
+		this.#onConnected(outcome.socket, "dialled", address, outcome.hosts);
+	}
+
+	/** The lookup, the connection and the handshake each have their own timeout. */
+	async #connect(
+		address: string,
+		learnedFrom: Reach | null,
+		signal: AbortSignal,
+	): Promise<{ socket: Socket; hosts: string[] }> {
+		signal.throwIfAborted();
 		const target = parseAddress(address);
-		let hostsOfName: readonly string[] = [];
-		if (target === undefined || refusal !== undefined) socket.destroy(new Error(refusal ?? "not an address"));
-		else {
-			const onFound = (hosts: readonly string[]): void => void (hostsOfName = hosts);
-			const lookup = createLookup({ port: target.port, bound: this.#bound, learnedFrom, onFound });
-			socket.connect({ ...target, autoSelectFamily: true, lookup });
-		}
-		const outcome = await this.#establish(socket, "dialled");
-		this.#dials.delete(socket);
-		if (typeof outcome !== "string") return this.#onConnected(outcome, "dialled", address, hostsOfName);
-		this.#dependencies.dialFailed(address, outcome);
+		if (target === undefined) throw new Error("not an address");
+		const hosts = await hostsToDial(target, { bound: this.#bound, learnedFrom, signal });
+		const timeoutMs = this.#dependencies.limits.dialTimeoutMs;
+		const socket = await connectToAny(hosts, { port: target.port, timeoutMs, signal, socketOptions: SOCKET_OPTIONS });
+		signal.addEventListener("abort", () => socket.destroy(signal.reason));
+		return { socket: await this.#secure(socket, "dialled"), hosts: hosts.length > 1 ? hosts : [] };
 	}
 
 	/**
@@ -108,7 +117,8 @@ export class Tcp {
 	 */
 	async stop(): Promise<void> {
 		const closed = this.#server?.[Symbol.asyncDispose]();
-		for (const socket of [...this.#dials, ...this.#handshakes.hosts.keys()]) socket.destroy(new Error("stopped"));
+		for (const dial of this.#dials) dial.abort(new Error("stopped"));
+		for (const socket of this.#handshakes.hosts.keys()) socket.destroy(new Error("stopped"));
 		await closed;
 	}
 
@@ -129,7 +139,7 @@ export class Tcp {
 		}
 		const address = formatAddress({ host, port });
 		if (this.#dependencies.networkKey === undefined) return this.#onConnected(socket, "accepted", address);
-		const securing = this.#establish(socket, "accepted");
+		const securing = this.#secure(socket, "accepted").catch(reasonOf);
 		const displaced = this.#handshakes.enter(socket, host);
 		displaced?.destroy(new Error("silent while others wait"));
 		const outcome = await securing;
@@ -139,23 +149,12 @@ export class Tcp {
 		this.#dependencies.refused(host, outcome);
 	}
 
-	/**
-	 * Waits for the connection and the handshake, if any. Resolves with the socket that will carry
-	 * the lines, or with the reason for the failure.
-	 */
-	async #establish(socket: Socket, direction: Direction): Promise<Socket | string> {
+	/** Runs the handshake if the network is private. Resolves with the socket that will carry the lines. */
+	async #secure(socket: Socket, direction: Direction): Promise<Socket> {
 		const { limits, networkKey } = this.#dependencies;
+		if (networkKey === undefined) return socket;
 		const timer = setTimeout(() => socket.destroy(new Error("timeout")), limits.dialTimeoutMs);
-		try {
-			if (direction === "dialled") await waitForConnect(socket);
-			return networkKey === undefined ? socket : await secure(socket, direction, networkKey);
-		} catch (error) {
-			// A system error code such as ECONNREFUSED is easier to look up than its message.
-			const { code, message } = error as NodeJS.ErrnoException;
-			return code ?? message;
-		} finally {
-			clearTimeout(timer);
-		}
+		return secure(socket, direction, networkKey).finally(() => clearTimeout(timer));
 	}
 
 	/**
@@ -166,16 +165,14 @@ export class Tcp {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
 		// Those of the other family, IPv4 or IPv6, are most likely the same machines again.
 		const otherHosts = hostsOfName.filter((other) => other !== host && other.includes(":") === host.includes(":"));
-		const connection = { stream, direction, address, host, binding: bindingOf(stream) };
+		const ownHost = parseHost(stream.localAddress ?? "");
+		const localHost = ownHost === host || isLoopback(host) ? undefined : ownHost;
+		const connection = { stream, direction, address, host, localHost, binding: bindingOf(stream) };
 		this.#dependencies.connected(otherHosts.length === 0 ? connection : { ...connection, otherHosts });
 	}
 }
 
-async function waitForConnect(socket: Socket): Promise<void> {
-	await once(socket, "connect");
-	// If nobody listens on a local port, the system may choose this very port for the outgoing
-	// connection, which then reaches itself.
-	if (socket.localPort !== socket.remotePort || socket.localAddress !== socket.remoteAddress) return;
-	socket.destroy();
-	throw new Error("ECONNREFUSED");
+/** A system error code such as ECONNREFUSED is easier to look up than its message. */
+function reasonOf({ code, message }: NodeJS.ErrnoException): string {
+	return code ?? message;
 }

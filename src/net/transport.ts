@@ -5,10 +5,9 @@
 // hangUp(), and every opened link is closed exactly once.
 import { setTimeout as sleep } from "node:timers/promises";
 import { type Address, isLoopback, keyOfAddress, type Reach, reachOf } from "../common/address.ts";
-import type { ConnectionInfo, LinkQuality, LinkInfo } from "../common/connection.ts";
+import { type ConnectionInfo, type LinkInfo, type LinkQuality, ONLY_PEER_HAS_KEY } from "../common/connection.ts";
 import { ConnectionGate } from "./admission.ts";
 import { ConnectionSlots } from "./connection-slots.ts";
-import { ONLY_PEER_HAS_KEY } from "./handshake.ts";
 import { DEFAULT_LIMITS, MEMBER_LIMITS, type TransportLimits } from "./limits.ts";
 import { type Connection, Link, sayFull } from "./link.ts";
 import { type ConnectorDependencies, Tcp } from "./tcp.ts";
@@ -56,6 +55,7 @@ export class Transport {
 	readonly #traffic: Traffic = { bytesReceived: 0, bytesSent: 0, queuedBytes: 0 };
 	readonly #scheduler = new ReadScheduler();
 	readonly #links = new Map<number, Link>();
+	readonly #localHosts = new Map<number, string>();
 	readonly #gate: ConnectionGate;
 	readonly #tcp: Tcp;
 	readonly #swarm: Swarm | undefined;
@@ -102,6 +102,11 @@ export class Transport {
 		if (this.#swarm !== undefined && keyOfAddress(address) !== undefined && !isFull) {
 			this.#swarm.dial(address, udpAddress);
 		} else void this.#tcp.dial(address, learnedFrom, isFull ? "too many links" : undefined);
+	}
+
+	/** The IP addresses of this machine that carry a link to another machine. */
+	get localHosts(): ReadonlySet<string> {
+		return new Set(this.#localHosts.values());
 	}
 
 	get lineLimitBytes(): number {
@@ -223,7 +228,7 @@ export class Transport {
 		else this.#events.refused(info.host, reason);
 	}
 
-	#open({ stream, ...details }: Connection): void {
+	#open({ stream, localHost, ...details }: Connection): void {
 		const info: LinkInfo = { ...details, link: ++this.#lastLink, loopback: isLoopback(details.host) };
 		const dependencies = { limits: this.#limits, scheduler: this.#scheduler, traffic: this.#traffic };
 		const link: Link = new Link(info, stream, dependencies, {
@@ -236,6 +241,7 @@ export class Transport {
 			closed: (reason) => this.#onClosed(link, reason),
 		});
 		this.#links.set(info.link, link);
+		if (localHost !== undefined) this.#localHosts.set(info.link, localHost);
 		this.#events.opened(info);
 		const evicted = info.direction === "dialled" ? undefined : this.#slots.add(info.link, info, performance.now());
 		if (evicted !== undefined) this.#links.get(evicted)?.destroy("silent while others wait");
@@ -243,6 +249,7 @@ export class Transport {
 
 	#onClosed(link: Link, reason: string): void {
 		this.#links.delete(link.info.link);
+		this.#localHosts.delete(link.info.link);
 		this.#slots.remove(link.info.link);
 		if (link.rest !== "") this.#events.unfinished?.(link.info, link.rest);
 		if (reason === ONLY_PEER_HAS_KEY) this.#events.refused(link.info.host, reason);

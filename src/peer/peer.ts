@@ -33,6 +33,8 @@ export interface PeerDependencies<Input, Output extends AnyOutput> {
 	readonly storage?: Storage;
 	readonly observer?: Observer<Output>;
 	readonly afterInput?: () => void;
+	/** Called when a dial has connected, before the two nodes greet each other. */
+	readonly afterDial?: () => void;
 }
 
 /** For metrics and the web page. It never influences the peer. */
@@ -57,7 +59,7 @@ export interface Peer<Input, Output extends AnyOutput> {
 
 export function createPeer<Input, Output extends AnyOutput>(
 	options: TransportOptions,
-	{ core, clock, log, handlers, storage, observer, afterInput }: PeerDependencies<Input, Output>,
+	{ core, clock, log, handlers, storage, observer, afterInput, afterDial }: PeerDependencies<Input, Output>,
 ): Peer<Input, Output> {
 	// Others can connect between listen() and start(). Until then, their inputs wait here.
 	let early: (Input | PeerInput)[] | null = [];
@@ -73,7 +75,10 @@ export function createPeer<Input, Output extends AnyOutput>(
 		} else if (conditioner.admits(received)) feed({ type: "received", link, received });
 	};
 	const transport = new Transport(options, {
-		opened: (opened) => feed({ type: "opened", opened }),
+		opened: (opened) => {
+			feed({ type: "opened", opened });
+			if (opened.direction === "dialled") afterDial?.();
+		},
 		dialFailed: (address, reason) => feed({ type: "dial-failed", address, reason }),
 		line: onLine,
 		receiving: (link) => feed({ type: "receiving", link }),

@@ -11,9 +11,6 @@ const VPN_ADAPTER = /^(u?tun|tap|wg|ppp|ipsec|zt|cscotun|gpd)\d*|vpn|tailscale|w
 /** What the system reports for a tunnel, which has no hardware address. */
 const NO_MAC = "00:00:00:00:00:00";
 
-/** Shorter than links take to time out, so that the next ones are greeted with the new address. */
-const WATCH_INTERVAL_MS = 4_000;
-
 type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>
 >;
@@ -25,20 +22,21 @@ export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
 
-/** Calls back whenever the likeliest address is another than before, until the timer is cleared. */
-export function watchOwnAddress(first: string | undefined, onChange: (address: string) => void): NodeJS.Timeout {
-	let current = first;
+/**
+ * Returns a function that picks the address to advertise. An address that already carries a connection
+ * to another machine is known to work, so it beats any guess from routes and adapter names.
+ */
+export function createAddressChooser(): (inUse: ReadonlySet<string>) => string | undefined {
+	let ranked: string[] = [];
 	let lastList = "";
-	const look = (): void => {
+	return (inUse) => {
 		// Reading the routes takes a child process on some systems, so that waits for a change.
 		const list = rankAddresses(attempt(networkInterfaces, {}), () => []).join();
-		if (list === lastList) return;
+		if (list !== lastList) ranked = ownAddresses();
 		lastList = list;
-		const [address = current] = ownAddresses();
-		if (address !== undefined && address !== current) onChange(address);
-		current = address;
+		const ipv6 = [...inUse].find((host) => host.includes(":") && !host.startsWith("fe80:"));
+		return ranked.find((address) => inUse.has(address)) ?? ipv6 ?? ranked[0];
 	};
-	return setInterval(look, WATCH_INTERVAL_MS).unref();
 }
 
 /**

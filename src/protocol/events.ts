@@ -43,6 +43,8 @@ export interface NodeDependencies extends Omit<Base.Dependencies, "rules" | "isR
 	readonly evidenceFor?: (exponent: number, key: string) => number;
 	/** The primes that several keys say they have found. By default there are none. */
 	readonly contestedPrimes?: () => readonly number[];
+	/** How far Unix time is ahead of `now`, for example after a suspension; default: 0. */
+	readonly clockLagMs?: () => number;
 	/** Returns 32 random bytes in base64url, for a peer to sign. */
 	readonly challenge: () => string;
 	/** Signs the text with this node's key. Returns the signature in base64url. */
@@ -67,6 +69,8 @@ export interface StoredPeer {
 	/** HOST:PORT for TCP, or dht:KEY. */
 	readonly address: string;
 	readonly id: number;
+	/** When the peer was last connected, or else first stored, in Unix milliseconds. */
+	readonly lastSeenAt?: number;
 	/** Whether the node wants the link back even if it has enough others. */
 	readonly isLost?: boolean;
 	/**
@@ -209,19 +213,25 @@ interface NodeEvents extends Base.Events {
 		readonly faults: number;
 		readonly still_linked?: true;
 	};
-	readonly "dial-failed": { readonly address: string; readonly reason: string };
+	readonly "dial-failed": { readonly address: string; readonly reason: string; readonly hint?: string };
 	/**
-	 * The first failure to reach a configured peer. The loss of a peer that was connected is reported
-	 * as "link-closed" instead.
+	 * A configured peer cannot be reached, for a cause that was not yet reported. The loss of a
+	 * connected peer is reported as "link-closed" instead.
 	 */
-	readonly "peer-missed": { readonly address: string; readonly reason: string };
+	readonly "peer-missed": { readonly address: string; readonly reason: string; readonly hint?: string };
 	readonly "claim-queued": Base.ClaimFacts & { readonly forwarder: number };
 	/** No longer emitted. It remains defined because its log line is part of the public interface. */
 	readonly "claim-dropped": Base.ClaimFacts & { readonly forwarder: number };
 	readonly "first-fault": { readonly peer: number | null; readonly address: string } & Fault;
 	readonly banned: { readonly host: string; readonly minutes: number };
 	readonly "key-proved": { readonly peer: number; readonly key: string };
-	readonly "own-id-met": { readonly address: string; readonly direction: LinkOpened["direction"] };
+	readonly "own-id-met": {
+		readonly address: string;
+		readonly direction: LinkOpened["direction"];
+		readonly hint?: string;
+	};
+	/** Two nodes with the id `peer` try to connect to the same third node. */
+	readonly "duplicate-id": { readonly peer: number; readonly address: string; readonly hint: string };
 	readonly "unknown-type": { readonly peer: number; readonly msg_type: string };
 	readonly "rumour-started": { readonly msg_id: number; readonly ttl: number };
 	readonly started: { readonly peers: string };

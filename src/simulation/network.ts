@@ -93,6 +93,7 @@ export class SimulatedNode implements Host {
 	isUp = true;
 	readonly #node: Node;
 	readonly #driver: CoreDriver;
+	readonly #clock: Clock;
 	readonly #connections: Connections;
 
 	constructor(
@@ -101,6 +102,7 @@ export class SimulatedNode implements Host {
 	) {
 		const port = options.id;
 		this.port = port;
+		this.#clock = clock;
 		this.#connections = connections;
 		connections.attach(this);
 		// A secondsPerCheck of 0 would mean "too long to test". With 1 the node asks for a test of an
@@ -163,7 +165,7 @@ export class SimulatedNode implements Host {
 	}
 
 	get peersToStore(): StoredPeer[] {
-		return this.#node.links.addressBook.addressesToStore();
+		return this.#node.links.addressBook.addressesToStore(this.#clock.now);
 	}
 
 	/** Ends the node as a crash would: its links close, and its port refuses new ones. */

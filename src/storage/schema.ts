@@ -131,8 +131,8 @@ const withFields =
 		Object.entries(checks).every(([name, check]) => check(fieldsOf(value)[name]));
 
 function isStoredPeer(value: unknown): boolean {
-	const { address, id, contact, dht } = fieldsOf(value);
-	if (typeof address !== "string" || !isCount(id)) return false;
+	const { address, id, contact, dht, lastSeenAt = 0 } = fieldsOf(value);
+	if (typeof address !== "string" || !isCount(id) || !isCount(lastSeenAt)) return false;
 	if (contact !== undefined && contact !== "none" && contact !== "indirect") return false;
 	const { join, udpAddress } = fieldsOf(dht);
 	return (
@@ -222,9 +222,12 @@ export function readSmallTables(
 
 /** Joins the rows of the table "peers" with the note that has their details and the other nodes. */
 function withDetails(rows: readonly Row[], details: readonly StoredPeer[]): StoredPeer[] {
-	const overTcp = rows.flatMap(([address, id]) => {
+	const overTcp = rows.flatMap(([address, id, seconds]) => {
 		if (typeof address !== "string" || typeof id !== "number") return [];
-		return details.find((peer) => peer.address === address && peer.id === id) ?? { address, id };
+		// Up to 1.5.0 the column held the time of the last write, which is an upper bound.
+		const lastSeenAt = Math.round(1_000 * Number(seconds));
+		const peer = details.find((each) => each.address === address && each.id === id) ?? { address, id };
+		return isCount(lastSeenAt) ? { ...peer, lastSeenAt } : peer;
 	});
 	return [...overTcp, ...details.filter((peer) => !belongsInPeersTable(peer))];
 }

@@ -214,8 +214,13 @@ export class Store {
 	/** As in earlier releases, the table has the TCP addresses of former peers. All else is in a note. */
 	#setPeers(peers: readonly StoredPeer[]): void {
 		this.#query("DELETE FROM peers");
-		for (const { address, id } of peers.filter(belongsInPeersTable)) {
-			this.#query("INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, unixepoch())", address, id);
+		for (const { address, id, lastSeenAt = Date.now() } of peers.filter(belongsInPeersTable)) {
+			this.#query(
+				"INSERT OR REPLACE INTO peers (address, id, last_good_at) VALUES (?, ?, ?)",
+				address,
+				id,
+				lastSeenAt / 1_000,
+			);
 		}
 		const detailed = peers.filter(
 			({ isLost, contact, dht }) => isLost === true || contact !== undefined || dht !== undefined,

@@ -90,8 +90,9 @@ describe.skipIf(skipReason !== undefined)("the commands of", () => {
 
 	test("networks.md connect two computers, and join a public and a private network", async () => {
 		const { find, start, run } = await openGuide("networks");
-		await start(find("--advertise lab1")).prints("listening");
-		await start(find("--advertise lab2"), "lab2").prints('"forwarder":1,');
+		await start(find("--lan")).prints("listening");
+		await start(find("--lan"), "lab2").prints('"gossip"');
+		await expect.poll(() => run(find("status --addresses")), SLOWLY).toMatch(/10.77.0.2:5001 +learned +connected/);
 
 		await start("gimps-node dht").prints("49737");
 		await run(find("gimps-node key"));

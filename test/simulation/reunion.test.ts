@@ -1,26 +1,27 @@
 /** @module-tag rounds */
-// A network always finds together again: reunion.ts draws its size, --links, retired seeds, restarts
+// A partitioned network always reconnects. reunion.ts randomizes its size, --links, retired seeds, restarts
 // and partitions. GIMPS_SEEDS=200 draws more networks.
 import { expect, it } from "vitest";
 import { MAX_REUNION_MS, simulateReunion } from "./reunion.ts";
 import { seedsOf } from "./seeds.ts";
 
 function expectReunion(seed: number, maxSize: number): void {
-	const { history, reunionMs, isWholeAtEnd, lateChanges } = simulateReunion(seed, maxSize);
+	const { history, reunionMs, ...atEnd } = simulateReunion(seed, maxSize);
 	expect(reunionMs, history).toBeLessThanOrEqual(MAX_REUNION_MS);
-	expect({ isWholeAtEnd, lateChanges }, history).toEqual({ isWholeAtEnd: true, lateChanges: 0 });
+	expect(atEnd, history).toEqual({ isWholeAtEnd: true, lateChanges: 0, excessLinks: 0 });
 }
 
 // In these, the only peer of most nodes retires after they have restarted.
 const SEEDS_THAT_FAILED = [27, 96];
 
-it.for([...SEEDS_THAT_FAILED, ...seedsOf(4, 20)])(
-	"a small network is whole again, and then rests (seed %i)",
+it.for([...SEEDS_THAT_FAILED, ...seedsOf(4, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
+	expectReunion(seed, 20);
+});
+
+it.for(seedsOf(2))(
+	"a network of up to 300 nodes reconnects and settles (seed %i)",
+	{ tags: "long", timeout: 600_000 },
 	(seed) => {
-		expectReunion(seed, 20);
+		expectReunion(seed, 300);
 	},
 );
-
-it.for(seedsOf(2))("so is one of up to 300 nodes (seed %i)", { tags: "long", timeout: 600_000 }, (seed) => {
-	expectReunion(seed, 300);
-});

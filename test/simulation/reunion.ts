@@ -26,6 +26,8 @@ export interface Reunion {
 	readonly isWholeAtEnd: boolean;
 	/** The links that opened or closed while the network should rest. */
 	readonly lateChanges: number;
+	/** The dialled links that nodes keep at the end, beyond what their options allow. */
+	readonly excessLinks: number;
 }
 
 export function simulateReunion(seed: number, maxSize: number): Reunion {
@@ -36,7 +38,8 @@ export function simulateReunion(seed: number, maxSize: number): Reunion {
 	if (!network.isWhole) reunionMs = Infinity;
 	network.pass(SETTLE_MS);
 	const lateChanges = network.countChanges(REST_MS);
-	return { history: network.history.join(", "), reunionMs, isWholeAtEnd: network.isWhole, lateChanges };
+	const { history, isWhole, excessLinks } = network;
+	return { history: history.join(", "), reunionMs, isWholeAtEnd: isWhole, lateChanges, excessLinks };
 }
 
 class DrawnNetwork {
@@ -132,6 +135,17 @@ class DrawnNetwork {
 		const indexes = new Map(nodes.map(({ port }, index) => [port, index]));
 		const graph = nodes.map(({ links }) => links.flatMap(({ peer }) => indexes.get(peer!) ?? []));
 		return reachedFromFirst(graph) === nodes.length;
+	}
+
+	/** A node with all its seeds stays within --links. Any other may keep three learned links in addition to its seeds. */
+	get excessLinks(): number {
+		const excess = this.#liveNodes.map(({ port, links }) => {
+			const seeds = this.#nodes.slice(0, Math.min(port - FIRST_PORT, this.#seedCount));
+			const hasAllSeeds = seeds.length > 0 && seeds.every(({ isUp }) => isUp);
+			const limit = hasAllSeeds ? Math.max(this.#links, seeds.length) : Math.max(this.#links, 3) + seeds.length;
+			return Math.max(0, links.filter(({ opened }) => opened.direction === "dialled").length - limit);
+		});
+		return excess.reduce((a, b) => a + b);
 	}
 
 	countChanges(ms: number): number {

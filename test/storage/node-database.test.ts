@@ -91,8 +91,8 @@ describe.each([true, false])("the node database, in a separate thread: %s", (isT
 			{ exponent: 61, finder: 5001, message: null, isTested: false },
 		];
 		const peers = [
-			{ address: "127.0.0.1:5002", id: 5002 },
-			{ address: "127.0.0.1:5003", id: 5003, isLost: true },
+			{ address: "127.0.0.1:5002", id: 5002, lastSeenAt: 1_700_000_000_123 },
+			{ address: "127.0.0.1:5003", id: 5003, isLost: true, lastSeenAt: 1_600_000_000_000 },
 			{ address: "127.0.0.1:5004", id: 5004, contact: "none" as const },
 			{ address: `dht:${"A".repeat(43)}`, id: 7, dht: { join: "club", udpAddress: "10.0.0.2:49741" } },
 		];

@@ -1,12 +1,13 @@
 // All members of a club get the same invitation. If it names peers, each member still needs an
 // address and an id of its own, which these functions choose in place of --host, --advertise and --id.
 import { createHash } from "node:crypto";
-import { lookup } from "node:dns/promises";
 import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
-import { formatAddress, isLoopback, isName, parseAddress } from "../../common/address.ts";
+import { isLoopback, isName, parseAddress } from "../../common/address.ts";
 import type { NodeConfig } from "../../daemon/config/options.ts";
+import { withLanAddress } from "../../daemon/lan.ts";
+import { resolveName } from "../../platform/dns.ts";
 import { ownAddresses } from "../../platform/own-addresses.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
 import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";
@@ -27,14 +28,7 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 
 	const isOwn = await Promise.all(config.peers.map((peer) => leadsHere(peer, port)));
 	const peers = config.peers.filter((_, index) => !isOwn[index]);
-	if (isLocal) return { ...config, peers };
-	const allInterfaces = usesIpv6 ? "::" : "0.0.0.0";
-	const host = given.has("host") ? config.host : allInterfaces;
-	const isWildcard = ["0.0.0.0", "::"].includes(host);
-	const ownHost = isWildcard ? ownAddresses()[0] : host;
-	const detected = ownHost === undefined ? null : formatAddress({ host: ownHost, port });
-	const followsOwnAddress = isWildcard && config.advertise === null;
-	return { ...config, peers, host, advertise: config.advertise ?? detected, followsOwnAddress };
+	return { ...(isLocal ? config : withLanAddress(config)), peers };
 }
 
 /**
@@ -44,10 +38,11 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 	const { host, port } = parseAddress(peer)!;
 	if (port !== ownPort) return false;
-	const found = (await lookup(host, { all: true }).catch(() => [])).map(({ address }) => address);
 	const ownNames = ["localhost", hostname().toLowerCase().split(".")[0]];
 	const isSharedName = isName(host) && !ownNames.includes(host.split(".")[0]);
-	return !isSharedName && found.some((address) => isLoopback(address) || ownAddresses().includes(address));
+	if (isSharedName) return false;
+	const found = await resolveName(host).catch(() => []);
+	return found.some(({ address }) => isLoopback(address) || ownAddresses().includes(address));
 }
 
 /**

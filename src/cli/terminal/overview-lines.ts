@@ -50,7 +50,7 @@ export function briefOverviewLines(state: ShownState): string[] {
 const asWarning = (text: string): string => sanitize(`Warning: ${text}`);
 const indented = (text: string): string => sanitize(`  ${text}`);
 
-function tableLines({ title, columns, rows, notes }: OverviewTable): string[] {
+export function tableLines({ title, columns, rows, notes }: OverviewTable): string[] {
 	return ["", title, ...aligned([columns, ...rows.map(({ cells }) => cells)]), ...notes.map(indented)];
 }
 

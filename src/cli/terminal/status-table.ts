@@ -2,6 +2,7 @@
 // it is an older release or another program, are shown as "?".
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
+import { addressTable, describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
 import { formatCount, formatTime } from "../../daemon/state/describe/overview-parts.ts";
 import { isClubMember } from "../../daemon/state/describe/overview.ts";
 import { describeActivity, describeLargest, describePeers, finderLabel } from "../../daemon/state/describe/summary.ts";
@@ -15,7 +16,7 @@ import {
 	type ShownState,
 } from "../../daemon/state/reading.ts";
 import { duration, plural } from "./format.ts";
-import { briefOverviewLines, clubLines, overviewLines, primeLines } from "./overview-lines.ts";
+import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";
 
 const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "Activity"];
@@ -29,11 +30,10 @@ const TITLE_WIDTH = 15;
 const UNKNOWN = "?";
 
 /** `reports` are the answers of the nodes, not yet validated. */
-export function statusTable(reports: readonly unknown[], maxWidth: number): string {
+export function statusTable(reports: readonly unknown[], maxWidth: number, listsAddresses = false): string {
 	const states = reports.map((state) => readState(state));
-	return statusLines(states, maxWidth)
-		.map((line) => `${line.trimEnd()}\n`)
-		.join("");
+	const addresses = listsAddresses ? states.flatMap((state) => tableLines(addressTable(state))) : [];
+	return [...statusLines(states, maxWidth), ...addresses].map((line) => `${line.trimEnd()}\n`).join("");
 }
 
 function statusLines(states: readonly ShownState[], maxWidth: number): string[] {
@@ -49,13 +49,21 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 			...opening,
 			...titled("This node", [`${leader.label} ${activity}`]),
 			...titled("Peers", [describePeers(leader)]),
+			...titled("Not connected", describeMissingPeers(leader)),
 		];
 		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
 		return [...summary, ...workLines(leader), ...briefOverviewLines(leader), ...asParagraph(search)];
 	}
 	// Several nodes of a club that share a data folder.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
-	return [...opening, "", ...nodeLines(states, maxWidth), ...asParagraph(rest)];
+	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
+	return [
+		...opening,
+		"",
+		...nodeLines(states, maxWidth),
+		...asParagraph(titled("Not connected", missing)),
+		...asParagraph(rest),
+	];
 }
 
 function asParagraph(lines: readonly string[]): string[] {

@@ -38,7 +38,7 @@ export const MAX_CLUSTER_NODES = 64;
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */
 const COMMON_OPTIONS =
-	"nodes base-port port peers host advertise join name cores workers from to exit-when-done http data-dir log-level config";
+	"nodes base-port port peers lan host advertise join name cores workers from to exit-when-done http data-dir log-level config";
 
 const logFormat = {
 	help: "json, pretty, or pino: JSON with the numeric levels that pino's tools need; default: pretty on a terminal, json elsewhere",
@@ -146,6 +146,7 @@ export const SHARED_OPTIONS = {
 		help: "key file from gimps-node key; only nodes with the same key can connect",
 		read: parse.networkKey,
 	},
+	"forget-peers": flagOption("start without the peers remembered from earlier runs; the key and the results are kept"),
 	"max-links": {
 		help: `maximum number of connections to peers; in a private network ${MAX_MEMBER_LINKS}, unless you give it`,
 		fallback: String(MAX_LINKS),
@@ -176,6 +177,9 @@ export const NODE_OPTIONS = withHelpGroups({
 		fallback: "",
 		read: parse.addresses,
 	},
+	lan: flagOption(
+		"work with other machines: listen on all interfaces, advertise this machine's address, and derive the id from the key",
+	),
 	host: {
 		help: "address to listen on; 0.0.0.0 for all network interfaces",
 		fallback: "127.0.0.1",
@@ -203,11 +207,11 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: linkCount,
 	},
 	name: {
-		help: "name that the other nodes show for this one; default: a name such as Euler, or with --join this computer's name",
+		help: "name that the other nodes show for this one; default: a name such as Euler, or with --join or --lan this computer's name",
 		read: parse.nodeName,
 	},
 	id: {
-		help: "without --join: number that identifies the node; default: its port",
+		help: "without --join: number that identifies the node; default: its port, or with --lan a number derived from its key",
 		read: parse.integer(0, Number.MAX_SAFE_INTEGER),
 	},
 	"on-prime": {
@@ -283,7 +287,7 @@ export type NodeConfig = Config<typeof NODE_OPTIONS> & {
 	/** Only the command join has these two options (cli/club/join.ts). */
 	readonly "stay-after-leave"?: boolean;
 	readonly job?: number | null;
-	/** Set by join if `advertise` is the address that this machine happens to have now. */
+	/** Set by lan.ts: whether `advertise` is the address that this machine happens to have now. */
 	readonly followsOwnAddress?: boolean;
 };
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;

@@ -27,6 +27,8 @@ interface DaemonEvents {
 	readonly listening: {
 		readonly host: string;
 		readonly port: number;
+		/** HOST:PORT, as --advertise or --lan has set it. */
+		readonly advertise?: string | undefined;
 		readonly name: string;
 		readonly key: string;
 		/** The folder with the node's key, results and tests. */
@@ -37,6 +39,8 @@ interface DaemonEvents {
 		readonly visitors?: string | undefined;
 		readonly join?: string | undefined;
 	};
+	/** The addresses from earlier runs that the node may dial, in addition to --peers. */
+	readonly "peers-remembered": Hint & { readonly peer_count: number; readonly addresses: readonly string[] };
 	readonly stopped: NoFields;
 	/** The node stops computing, on request or because of an option such as --hours. */
 	readonly paused: { readonly reason: string };

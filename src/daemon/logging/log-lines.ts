@@ -44,7 +44,7 @@ export const LOG_LINES = {
 				`received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
 		},
 		"message-sent": { sentence: "sent {msg_type}[ {about}][ {data}] to {peer}" },
-		"dial-failed": { sentence: "could not connect to {address}: {reason}" },
+		"dial-failed": { sentence: "could not connect to {address}: {reason}[ ({hint})]" },
 		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
 		kernels: { sentence: "uses the kernels {kernels}" },
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
@@ -64,7 +64,7 @@ export const LOG_LINES = {
 		listening: {
 			tone: "news",
 			sentence:
-				'listens on port {port}[, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
+				'listens on port {port}[ as {advertise}][, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
 		},
 		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
 		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
@@ -90,6 +90,7 @@ export const LOG_LINES = {
 				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
 		},
 		started: { text: "node started", sentence: "started[ with the peers {peers}]" },
+		"peers-remembered": { sentence: "remembers peers from an earlier run ({peer_count}): {addresses}; {hint}" },
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
 		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
 		resumed: { text: "node resumed", tone: "peer", sentence: "continues after its pause" },
@@ -119,7 +120,7 @@ export const LOG_LINES = {
 			tone: "gone",
 			sentence: (fact) => `evicted {peer}: silent for ${Math.round(Number(fact("silent_seconds")))} s`,
 		},
-		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}" },
+		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}[ ({hint})]" },
 		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
 		"prime-confirmed": {
 			counter: "primes_confirmed",
@@ -223,8 +224,9 @@ export const LOG_LINES = {
 		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
 		"own-id-met": {
 			isRateLimited: true,
-			sentence: "found its own id at {address}: itself, or a node that needs another --id",
+			sentence: "found its own id at {address}[: {hint}]",
 		},
+		"duplicate-id": { isRateLimited: true, sentence: "cannot stay connected to {address}: {hint}" },
 		"residue-contradicted": {
 			text: "residue others have is different",
 			sentence: "disagrees with others about 2^{exponent} - 1",

@@ -4,12 +4,9 @@ import type { WarningKind } from "../../engine/engine.ts";
 import type { EventBus, EventName, NodeEvents } from "./events.ts";
 
 const REMEMBERED = [
-	"dial-failed",
 	"engine",
 	"keeping-failed",
-	"link-closed",
 	"outsider-refused",
-	"peer-missed",
 	"proof-failed",
 	"range-apart",
 	"range-settled",

@@ -48,6 +48,21 @@ const STRIP_STATE = s.objectOrNull({
 const LABEL = { label: s.optional(s.text()) };
 const FINDER_LABEL = { finder_label: s.optional(s.textOrNull()) };
 
+const ADDRESS_STATE = s.object({
+	/** HOST:PORT, or dht:KEY. */
+	address: s.text(),
+	/** The id of the node there; null if it is unknown. */
+	peer: s.numberOrNull(),
+	/** configured: from --peers. remembered: from an earlier run. learned: from a peer or the DHT in this run. */
+	source: s.oneOf(["configured", "remembered", "learned"], "learned"),
+	/** connecting: the first attempt is under way. failed: it is being retried. idle: it is not in use. */
+	state: s.oneOf(["connected", "connecting", "failed", "idle"], "idle"),
+	last_seen: s.timeOrNull(),
+	/** Why the last attempt failed, as a code and in words (protocol/links/diagnosis.ts). */
+	cause: s.textOrNull(),
+	hint: s.textOrNull(),
+});
+
 /** A key that takes part in the shared search. */
 const MEMBER_STATE = s.object({
 	/** The first eight characters, as in `standing`, `leases` and `reservations`. */
@@ -348,6 +363,8 @@ export const NODE_FIELDS = {
 			name: s.text(),
 		}),
 	),
+	/** Every address that the node may dial, those of --peers first. Absent for older nodes. */
+	addresses: s.optional(s.list(ADDRESS_STATE)),
 	search: SEARCH_STATE,
 	/** Absent for older nodes and for other programs. */
 	hunt: s.optional(HUNT_STATE),
@@ -370,7 +387,7 @@ export const NODE_FIELDS = {
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: s.number(10),
 	/**
-	 * Up to 64 nodes with which this node has exchanged messages since it started. The one that has
+	 * Up to 1,024 nodes with which this node has exchanged messages since it started. The one that has
 	 * been silent the longest is forgotten first.
 	 */
 	acquaintances: s.list(ACQUAINTANCE),
@@ -385,6 +402,7 @@ export type MemberState = s.Written<typeof MEMBER_STATE>;
 export type HuntState = s.Written<typeof HUNT_STATE>;
 export type ClubState = NonNullable<s.Written<typeof CLUB_STATE>>;
 export type ClubMember = ClubState["members"][number];
+export type AddressState = s.Written<typeof ADDRESS_STATE>;
 export type LinkState = NodeState["links"][number];
 
 /** The state of a node that does not search, or whose search cannot be observed. */

@@ -16,9 +16,11 @@ import {
 	reachOf,
 } from "../../common/address.ts";
 import type { Prime } from "../base/messages.ts";
-import type { NodeOptions, StoredPeer } from "../events.ts";
+import type { NodeDependencies, NodeOptions, StoredPeer } from "../events.ts";
 import { DHT_LINKS, DIALLED_LINKS } from "../limits.ts";
+import type { AddressStatus } from "./address-history.ts";
 import { DhtAddresses } from "./dht-addresses.ts";
+import type { Diagnosis } from "./diagnosis.ts";
 import type { PeerLink } from "./peer-link.ts";
 import { byLastDial, MAX_LEARNED_ADDRESSES, TcpAddresses } from "./tcp-addresses.ts";
 
@@ -34,6 +36,8 @@ export const TRY_INTERVAL_MS = 10_000;
  * neighbours of a retired node would often form separate groups.
  */
 const MIN_LINKS_AFTER_LOSS = 2;
+/** The stored time of a connected peer advances in these steps, since each change costs a write. */
+const LAST_SEEN_STEP_MS = 60_000;
 
 export class AddressBook {
 	readonly tcp: TcpAddresses;
@@ -42,13 +46,15 @@ export class AddressBook {
 	readonly #join: string | null;
 	/** Stored peers that this run does not dial. A later run with other options may need them. */
 	readonly #unused: StoredPeer[] = [];
+	readonly #clockLagMs: () => number;
 	#tries = 0;
 	#lastTry: { readonly address: string; readonly at: number } | null = null;
 
 	constructor(
 		options: Pick<NodeOptions, "links" | "dhtLinks" | "join">,
-		{ random }: { readonly random: () => number },
+		{ random, clockLagMs = () => 0 }: Pick<NodeDependencies, "random" | "clockLagMs">,
 	) {
+		this.#clockLagMs = clockLagMs;
 		this.tcp = new TcpAddresses(random);
 		this.dht = new DhtAddresses(options.dhtLinks ?? DHT_LINKS, random);
 		this.#targetTcpLinks = options.links ?? DIALLED_LINKS;
@@ -81,7 +87,9 @@ export class AddressBook {
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastTry !== null && now < this.#lastTry.at + TRY_INTERVAL_MS) return [];
 		if (this.#targetTcpLinks === 0) return [];
-		const lost = [...this.tcp.lost(now), ...this.dht.lost(now)].sort(byLastDial);
+		// With all links configured, surplus() would drop the new link again.
+		const overTcp = this.tcp.hasConfiguredLinks(this.#targetTcpLinks) ? [] : this.tcp.lost(now);
+		const lost = [...overTcp, ...this.dht.lost(now)].sort(byLastDial);
 		const proven = this.#tries % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
 		for (const { address } of [...proven, ...lost]) {
 			const list = this.#listOf(address);
@@ -91,6 +99,11 @@ export class AddressBook {
 			return [address];
 		}
 		return [];
+	}
+
+	/** The addresses whose links must be closed, because the configured peers have returned. */
+	surplus(now: number): string[] {
+		return this.tcp.surplus(now, this.#targetTcpLinks);
 	}
 
 	#listOf(address: string): TcpAddresses | DhtAddresses {
@@ -108,8 +121,8 @@ export class AddressBook {
 	}
 
 	/** A lost peer has answered that no link is needed. Call this before onLost(). */
-	onRedundant(address: string, id: number): void {
-		this.#onReached(address);
+	onRedundant(now: number, address: string, id: number): void {
+		this.#onReached(now, address);
 		this.#listOf(address).onRedundant(address, id);
 	}
 
@@ -119,7 +132,10 @@ export class AddressBook {
 	}
 
 	/** Lost peers tend to return together, so an answered try is followed by the next without a pause. */
-	#onReached(address: string): void {
+	#onReached(now: number, address: string): void {
+		this.#listOf(address)
+			.entries.get(address)
+			?.history.onSeen(now + this.#clockLagMs());
 		if (address === this.#lastTry?.address) this.#lastTry = null;
 	}
 
@@ -128,7 +144,10 @@ export class AddressBook {
 	 * none.
 	 */
 	#wantedTcpLinks(isLinked: IsLinked): number {
-		if (this.#targetTcpLinks > 0) return Math.max(this.#targetTcpLinks, this.tcp.hasLostAny ? MIN_LINKS_AFTER_LOSS : 1);
+		if (this.#targetTcpLinks >= MIN_LINKS_AFTER_LOSS) return this.#targetTcpLinks;
+		if (this.#targetTcpLinks === 1) {
+			return this.tcp.hasLostAny && !this.tcp.hasConfiguredLinks(1) ? MIN_LINKS_AFTER_LOSS : 1;
+		}
 		const hasTcpPeer = [...this.tcp.entries.values()].some(({ id, address }) => isLinked(id, address));
 		return hasTcpPeer || [...this.dht.entries.keys()].some((address) => isLinked(null, address)) ? 0 : 1;
 	}
@@ -169,7 +188,7 @@ export class AddressBook {
 		const address = link.redialAddress;
 		if (address !== null) {
 			this.#addOtherHosts(now, link);
-			this.#onReached(address);
+			this.#onReached(now, address);
 			return link.path === "tcp"
 				? this.tcp.onAnswered(address, id)
 				: this.onDhtLinkOpened(now, address, link.udpAddress);
@@ -205,14 +224,50 @@ export class AddressBook {
 		}
 	}
 
-	/**
-	 * A dial has failed or a link has closed. Returns true if this is a configured peer's first
-	 * failure since it last answered.
-	 */
-	onLost(now: number, address: string, isFull = false): boolean {
-		if (keyOfAddress(address) === undefined) return this.tcp.onLost(now, address, isFull);
-		this.dht.onLost(now, address);
-		return false;
+	/** Records when the peer of a closing link was last seen. Earlier failures at its addresses are outdated. */
+	onSeen({ peer, lastMessageAt, openedAt, diagnosis }: PeerLink): void {
+		if (diagnosis !== null) return;
+		const unixMs = Math.max(lastMessageAt, openedAt) + this.#clockLagMs();
+		for (const { id, history } of this.#entries) if (id === peer) history.onSeen(unixMs);
+	}
+
+	/** A dial has failed or a link has closed. Returns true if a configured peer fails for a new cause. */
+	onLost(now: number, address: string, failure: Diagnosis | null = null): boolean {
+		const list = this.#listOf(address);
+		const history = list.entries.get(address)?.history;
+		if (history === undefined) return false;
+		history.failure = failure;
+		list.onLost(now, address);
+		if (this.tcp.entries.get(address)?.kind !== "configured") {
+			if (history.hasExpired(now + this.#clockLagMs())) list.entries.delete(address);
+			return false;
+		}
+		if (failure === null || history.loggedCauses.has(failure.cause)) return false;
+		history.loggedCauses.add(failure.cause);
+		return true;
+	}
+
+	get #entries() {
+		return [...this.tcp.entries.values(), ...this.dht.entries.values()];
+	}
+
+	/** Every known address, the configured ones first. */
+	status(now: number, isLinked: IsLinked): AddressStatus[] {
+		return this.#entries.map((entry) => {
+			const { address, id, history } = entry;
+			const isTcp = "kind" in entry;
+			const source =
+				isTcp && entry.kind === "configured" ? "configured" : history.isRemembered ? "remembered" : "learned";
+			// While a dial is retried, the id at a failed address may be that of its duplicate.
+			if (isLinked(id, address) && history.failure?.cause !== "duplicate-id") {
+				return { address, id, source, state: "connected", lastSeenAt: now + this.#clockLagMs(), failure: null };
+			}
+			const { failure } = history;
+			const isDialling = entry.state === "dialling" || entry.state === "redialling";
+			const state = failure !== null ? "failed" : isDialling ? "connecting" : "idle";
+			const wasSeen = (isTcp ? entry.contact : entry.lastLink) !== "none";
+			return { address, id, source, state, lastSeenAt: wasSeen ? history.lastSeenAt : null, failure };
+		});
 	}
 
 	addDhtNodes(now: number, addresses: readonly string[], wasOffline: boolean): void {
@@ -224,8 +279,15 @@ export class AddressBook {
 	}
 
 	/** The peers to remember across a restart. */
-	addressesToStore(): StoredPeer[] {
-		const peers = [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))];
+	addressesToStore(now: number): StoredPeer[] {
+		const time = Math.floor((now + this.#clockLagMs()) / LAST_SEEN_STEP_MS) * LAST_SEEN_STEP_MS;
+		const withTime = (peer: StoredPeer): StoredPeer => {
+			const { state, history } = this.#listOf(peer.address).entries.get(peer.address)!;
+			const isConnected = state === "linked" || state === "inbound" || state === "outbound";
+			history.lastSeenAt ??= time;
+			return { ...peer, lastSeenAt: Math.floor(isConnected ? Math.max(time, history.lastSeenAt) : history.lastSeenAt) };
+		};
+		const peers = [...this.tcp.toStore(), ...(this.#join === null ? [] : this.dht.toStore(this.#join))].map(withTime);
 		const addresses = new Set(peers.map(({ address }) => address));
 		const unused = this.#unused.filter(({ address }) => !addresses.has(address));
 		return [...peers, ...unused.slice(0, MAX_LEARNED_ADDRESSES)];
@@ -236,8 +298,18 @@ export class AddressBook {
 		for (const peer of peers) {
 			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);
 			if (peer.dht === undefined ? isWanted : peer.dht.join === this.#join) {
-				this.#listOf(peer.address).addRestored(now, peer);
+				this.#addRestored(now, peer);
 			} else this.#unused.push(peer);
 		}
+	}
+
+	#addRestored(now: number, peer: StoredPeer): void {
+		const unixMs = now + this.#clockLagMs();
+		// The system clock may have been set back since.
+		const lastSeenAt = Math.min(peer.lastSeenAt ?? unixMs, unixMs);
+		const list = this.#listOf(peer.address);
+		list.addRestored(now, peer, unixMs - lastSeenAt);
+		const history = list.entries.get(peer.address)?.history;
+		if (history !== undefined) Object.assign(history, { isRemembered: true, lastSeenAt });
 	}
 }

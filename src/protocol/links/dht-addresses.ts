@@ -9,6 +9,7 @@
 import { keyOfAddress, parseAddress, reachOf } from "../../common/address.ts";
 import type { NodeOptions, StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
+import { AddressHistory } from "./address-history.ts";
 import { idOfKey } from "./key-proof.ts";
 import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 
@@ -29,6 +30,8 @@ const REDIAL_CAP = { minMs: 5_000, maxMs: 600_000 };
 
 interface Entry {
 	readonly address: string;
+	readonly id: number;
+	readonly history: AddressHistory;
 	/**
 	 * The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the
 	 * reverse.
@@ -108,9 +111,9 @@ export class DhtAddresses {
 	toStore(join: string): StoredPeer[] {
 		return [...this.entries.values()]
 			.filter((entry) => entry.lastLink !== "none" && canBeDialled(entry))
-			.map(({ address, lastLink, udpAddress }) => ({
+			.map(({ address, id, lastLink, udpAddress }) => ({
 				address,
-				id: idOf(address),
+				id,
 				...(lastLink === "wanted" && { isLost: true }),
 				dht: { join, udpAddress },
 			}));
@@ -139,7 +142,7 @@ export class DhtAddresses {
 	}
 
 	hasPartedFrom(id: number): boolean {
-		return [...this.entries.values()].some(({ address, lastLink }) => lastLink === "dropped" && idOf(address) === id);
+		return [...this.entries.values()].some((entry) => entry.lastLink === "dropped" && entry.id === id);
 	}
 
 	onRedundant(address: string): void {
@@ -263,13 +266,11 @@ function isInLan({ udpAddress }: Entry): boolean {
 	return host !== undefined && reachOf(host) !== "public";
 }
 
-function idOf(address: string): number {
-	return idOfKey(keyOfAddress(address)!);
-}
-
 function newEntry(now: number, address: string): Entry {
 	return {
 		address,
+		id: idOfKey(keyOfAddress(address) ?? ""),
+		history: new AddressHistory(),
 		state: "idle",
 		lastLink: "none",
 		udpAddress: null,

@@ -11,6 +11,9 @@
 import { CONTENDER_TIMEOUT_MS } from "../limits.ts";
 import type { PeerLink } from "./peer-link.ts";
 
+/** The reason for closing a link whose peer id another link holds. */
+export const ID_IS_TAKEN = "its id is taken";
+
 export class DuplicateLinks {
 	readonly #ownId: number;
 	readonly #close: (now: number, link: PeerLink, reason: string) => void;
@@ -51,7 +54,7 @@ export class DuplicateLinks {
 	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
 		if (standby === null) return;
-		if (standby.isContender) this.#close(now, standby, "its id is taken");
+		if (standby.isContender) this.#close(now, standby, ID_IS_TAKEN);
 		else if (this.#ownId < link.peer!) this.#close(now, standby, "second link");
 	}
 
@@ -93,7 +96,7 @@ export class DuplicateLinks {
 			const { isContender } = standby;
 			standby.isContender = false;
 			if (standby.provedKey !== active.provedKey) {
-				this.#close(now, active.provedKey === null ? active : standby, "its id is taken");
+				this.#close(now, active.provedKey === null ? active : standby, ID_IS_TAKEN);
 			} else if (isContender) this.#close(now, active, "gave way");
 		}
 	}

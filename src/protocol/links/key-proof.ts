@@ -103,7 +103,7 @@ function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: s
 }
 
 /** Ids derived from keys begin here. Smaller ones are chosen by users or are ports. */
-const MIN_KEY_DERIVED_ID = 2 ** 52;
+export const MIN_KEY_DERIVED_ID = 2 ** 52;
 const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /**

@@ -11,7 +11,7 @@
 // 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts),
 //    or is a second link to the same node (duplicate-links.ts).
 import { formatAddress, isLoopback, keyOfAddress, parseAddress } from "../../common/address.ts";
-import { PEER_IS_FULL, SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
+import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
 import {
@@ -32,12 +32,15 @@ import {
 	type MessageType,
 } from "../messages/kinds.ts";
 import { AddressBook } from "./address-book.ts";
-import { DuplicateLinks } from "./duplicate-links.ts";
+import type { AddressStatus } from "./address-history.ts";
+import { diagnose, type Diagnosis, NOT_A_NODE } from "./diagnosis.ts";
+import { DuplicateLinks, ID_IS_TAKEN } from "./duplicate-links.ts";
+import { IdConflicts } from "./id-conflicts.ts";
 import type { Prover } from "./key-proof.ts";
 import { PeerLink } from "./peer-link.ts";
 import { type Fault, PenaltyScores } from "./penalty-scores.ts";
 
-interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge" | "sign" | "respond"> {
+interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge" | "sign" | "respond" | "clockLagMs"> {
 	/** The base protocol (PING, PONG and PRIME), which has the list of peers. */
 	readonly base: BaseNode;
 	readonly keys: Keys;
@@ -46,8 +49,14 @@ interface LinksDependencies extends Pick<NodeDependencies, "random" | "challenge
 	readonly emit: (output: NodeOutput) => void;
 }
 
-/** Reasons for closing a link that do not mean that the other end is unreachable. */
-const LOCAL_CLOSE_REASONS: ReadonlySet<string> = new Set(["slept", "reset", "own id"]);
+/** Reasons for closing a link that are not a failure of the other end. */
+const HARMLESS_REASONS: ReadonlySet<string> = new Set([
+	"slept",
+	"reset",
+	"same network",
+	"moved on",
+	"exchanged for another",
+]);
 
 export class Links extends Map<number, PeerLink> {
 	readonly addressBook: AddressBook;
@@ -60,6 +69,7 @@ export class Links extends Map<number, PeerLink> {
 	readonly #toBase: LinksDependencies["toBase"];
 	readonly #emit: LinksDependencies["emit"];
 	readonly #duplicates: DuplicateLinks;
+	readonly #conflicts: IdConflicts;
 	/** See UserRespond. */
 	readonly #isRespondInCharge: boolean;
 	readonly #penalties = new PenaltyScores();
@@ -81,6 +91,7 @@ export class Links extends Map<number, PeerLink> {
 		this.#emit = emit;
 		this.#isRespondInCharge = dependencies.respond?.isInCharge === true;
 		this.addressBook = new AddressBook(options, dependencies);
+		this.#conflicts = new IdConflicts(id, emit);
 		this.#duplicates = new DuplicateLinks(id, (now, link, reason) => this.close(now, link, reason));
 	}
 
@@ -91,6 +102,10 @@ export class Links extends Map<number, PeerLink> {
 
 	allTo(id: number): PeerLink[] {
 		return this.linkTo(id) === undefined ? [] : [...this.values()].filter(({ peer }) => peer === id);
+	}
+
+	addresses(now: number): AddressStatus[] {
+		return this.addressBook.status(now, (id, address) => this.#isLinked(id, address));
 	}
 
 	start(now: number, restoredPeers: RestoredNode["peers"]): void {
@@ -114,6 +129,9 @@ export class Links extends Map<number, PeerLink> {
 	// 1. Opening
 
 	dialDue(now: number): void {
+		for (const address of this.addressBook.surplus(now)) {
+			for (const link of this.#linksAt(address)) this.#drop(now, link, "moved on");
+		}
 		const isUnwanted = (id: number | null, address: string): boolean =>
 			this.#isLinked(id, address) ||
 			(this.#isRespondInCharge && !this.#base.peers.has(id ?? parseAddress(address)?.port ?? 0));
@@ -135,7 +153,9 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	onDialFailed(now: number, address: string, reason: string): void {
-		this.#emit(event(this.#reportLost(now, address) ? "peer-missed" : "dial-failed", { address, reason }));
+		const failure = diagnose(address, reason);
+		const name = this.#reportLost(now, address, failure) ? "peer-missed" : "dial-failed";
+		this.#emit(event(name, { address, reason, hint: failure.hint }));
 	}
 
 	onOpened(now: number, opened: LinkOpened): void {
@@ -143,6 +163,7 @@ export class Links extends Map<number, PeerLink> {
 		this.set(opened.link, link);
 		// A node that its user has put to sleep sends nothing.
 		if (opened.direction === "accepted" || !this.#base.awake) return;
+		link.firstPingId = this.#base.messageId;
 		link.isOptional = this.addressBook.isExtraDial(link.redialAddress!);
 		if (!link.isOptional) return this.#ping(now, link);
 		link.pingedAt = now;
@@ -162,6 +183,10 @@ export class Links extends Map<number, PeerLink> {
 		if (sender !== link.peer) return false;
 		link.markSeen(now);
 		link.lastMessageAt = now;
+		// If this node has two links to the peer, the other node with its id is this one.
+		if (message?.msg_type === "PONG" && message.msg_id_taken === true && this.allTo(sender).length === 1) {
+			this.#conflicts.onRejected(link);
+		}
 		this.#duplicates.onMessage(now, link);
 		// Only nodes that take part in the shared search send HAVE. They all have keys, so this is the
 		// moment to ask for a proof.
@@ -210,18 +235,21 @@ export class Links extends Map<number, PeerLink> {
 			// This node has dialled itself, or another node has the same id. The accepting end sends a
 			// PONG, so that the dialling end notices too.
 			if (direction === "accepted") this.#send(link, this.#base.createMessage("PONG", null));
-			this.#emit(event("own-id-met", { address, direction }));
+			const isEcho = ({ peer, firstPingId }: PeerLink): boolean =>
+				peer === null && direction === "accepted" && firstPingId === message?.msg_id;
+			this.#conflicts.onOwnId(link, [...this.values()].find(isEcho));
 			this.close(now, link, "own id");
 			if (direction === "dialled") this.addressBook.tcp.onOwnIdMet(now, address);
 		} else if (message?.msg_type === "PING" && this.#isRedundant(id, message.msg_peers)) {
 			this.#send(link, { ...this.#base.createMessage("PONG", null), msg_redundant: true });
 			this.close(now, link, "same network");
 		} else if (message?.msg_type === "PONG" && message.msg_redundant === true && link.isOptional) {
-			this.addressBook.onRedundant(link.redialAddress!, id);
+			this.addressBook.onRedundant(now, link.redialAddress!, id);
 			this.close(now, link, "same network");
 		} else if (this.#duplicates.isIdTaken(id, link)) {
 			// Another link has proved a key for this id. Until this link proves the same key, it stays
 			// unbound and only its KEY and PROOF are handled.
+			link.claimedId = id;
 			this.#sendIdentity(link, link.keyProof.request());
 			// This link may time out without a proof. Note who is at the address, so that it is not
 			// redialled while the other link is open.
@@ -315,7 +343,7 @@ export class Links extends Map<number, PeerLink> {
 		if (link.peer !== null) {
 			this.#duplicates.onKeyProved(link);
 			if (!isIdTaken) this.#keys.peerKeys.set(link.peer, key);
-		} else if (isIdTaken) this.close(now, link, "its id is taken");
+		} else if (isIdTaken) this.close(now, link, ID_IS_TAKEN);
 		else this.#bind(now, link, id);
 	}
 
@@ -332,7 +360,7 @@ export class Links extends Map<number, PeerLink> {
 		// This node dialled something that is not a node, such as a web server. The host is not
 		// penalised for that.
 		if (link.peer === null && direction === "dialled" && link.path === "tcp") {
-			return this.close(now, link, fault.hint === undefined ? "no node there" : `no node there: ${fault.hint}`);
+			return this.close(now, link, fault.hint === undefined ? NOT_A_NODE : `${NOT_A_NODE}: ${fault.hint}`);
 		}
 		if (link.faults++ === 0) this.#emit(event("first-fault", { peer: link.peer, address, ...fault }));
 		const offender = this.#offenderFor(link);
@@ -381,8 +409,16 @@ export class Links extends Map<number, PeerLink> {
 	/** Closes a link. Messages that still arrive on it are not read. */
 	close(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link?.isOpen !== true) return;
+		// A peer without a key cannot prove that the id is its own, so its link times out.
+		if (reason === ID_IS_TAKEN || (reason === "silent" && link.claimedId !== null)) this.#reportIdTaken(link);
 		this.#emit({ type: "close-link", link: link.opened.link, reason });
 		this.onClosed(now, link, reason);
+	}
+
+	#reportIdTaken(link: PeerLink): void {
+		const holder = this.allTo(link.peer ?? link.claimedId!).find((other) => other !== link);
+		if (holder === undefined || !this.#conflicts.onTaken(link, holder)) return;
+		this.#send(link, { ...this.#base.createMessage("PONG", null), msg_id_taken: true });
 	}
 
 	onClosed(now: number, link: PeerLink | undefined, reason: string): void {
@@ -390,14 +426,15 @@ export class Links extends Map<number, PeerLink> {
 		const { link: linkNumber, address } = link.opened;
 		this.delete(linkNumber);
 		link.isOpen = false;
-		const isFirstFailure =
-			link.redialAddress !== null && this.#reportLost(now, link.redialAddress, reason === PEER_IS_FULL);
+		if (link.peer !== null) this.addressBook.onSeen(link);
+		const failure = link.diagnosis ?? (HARMLESS_REASONS.has(reason) ? null : diagnose(address, reason));
+		const isNewCause = link.redialAddress !== null && this.#reportLost(now, link.redialAddress, failure);
 		if (link.peer === null) {
 			// A configured peer that accepts the connection but sends no valid message is reported like
 			// one that cannot be reached, unless it has another link.
 			const isLinked = this.#isLinked(this.addressBook.tcp.entries.get(address)?.id ?? null, address);
-			if (isFirstFailure && !isLinked && !LOCAL_CLOSE_REASONS.has(reason)) {
-				this.#emit(event("peer-missed", { address, reason }));
+			if (isNewCause && !isLinked && link.diagnosis === null) {
+				this.#emit(event("peer-missed", { address, reason, hint: failure!.hint }));
 			}
 			return;
 		}
@@ -417,11 +454,11 @@ export class Links extends Map<number, PeerLink> {
 
 	/**
 	 * Tells the address book that a dial or link has ended, unless a second DHT link to the node is
-	 * open. True for a configured peer's first failure.
+	 * open. True if a configured peer fails for a new cause.
 	 */
-	#reportLost(now: number, address: string, isFull = false): boolean {
+	#reportLost(now: number, address: string, failure: Diagnosis | null): boolean {
 		const isStillLinked = keyOfAddress(address) !== undefined && this.#linksAt(address).length > 0;
-		return !isStillLinked && this.addressBook.onLost(now, address, isFull);
+		return !isStillLinked && this.addressBook.onLost(now, address, failure);
 	}
 
 	#linksAt(address: string): PeerLink[] {

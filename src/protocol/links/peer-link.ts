@@ -8,6 +8,7 @@ import { Liveness } from "../base/peers.ts";
 import type { LinkOpened, Recipient, LinkPath } from "../events.ts";
 import { FIRST_MESSAGE_TIMEOUT_MS } from "../limits.ts";
 import type { AnyMessage, MessageType } from "../messages/kinds.ts";
+import type { Diagnosis } from "./diagnosis.ts";
 import { KeyProof, type Prover } from "./key-proof.ts";
 
 export class PeerLink extends Liveness {
@@ -19,6 +20,14 @@ export class PeerLink extends Liveness {
 	 * valid message.
 	 */
 	peer: number | null = null;
+	/** The id that the other end has sent, if another link already held it. */
+	claimedId: number | null = null;
+	/** How many other links were closed because they claimed this link's peer id. */
+	conflicts = 0;
+	/** The msg_id of the PING with which this node opened the link. */
+	firstPingId: number | null = null;
+	/** Why the link fails, where the reason for closing it does not tell. */
+	diagnosis: Diagnosis | null = null;
 	isOpen = true;
 	/** Whether this node has enough links, and so has let the peer decide whether this one is needed. */
 	isOptional = false;

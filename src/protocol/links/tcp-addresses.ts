@@ -1,16 +1,20 @@
 // The TCP addresses of other nodes, the state of each, and which to dial. address-book.ts adds
 // addresses and reports how each dial and link (connection) went. This is the whole schedule:
 // - A configured address (--peers) is dialled whenever it has no link.
-// - While links are missing, spare addresses are dialled, and so are peers that were lost recently.
-// - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s.
-// - Nothing is given up: address-book.ts slowly tries all lost addresses, also with enough links.
+// - While links are missing, the node dials spare addresses, recently lost peers, and each remembered
+//   peer once.
+// - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s. It grows
+//   faster after a duplicate id, or an answer from something other than a node.
+// - address-book.ts slowly probes all lost addresses until they expire, even with enough links.
 // - A node that is full is left alone for 10 to 20 minutes, unless this node has too few peers.
 // - A new node dials a few spare addresses too many, because the first nodes that it learns of are
 //   its neighbours' neighbours, among which messages do not spread far. This is called "rotation".
 // - When a new link is one too many, the oldest is dropped.
+// - While all configured peers are connected, learned links beyond the target are dropped.
 import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
 import type { StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
+import { AddressHistory } from "./address-history.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
 /**
@@ -32,6 +36,12 @@ export const STABLE_LINK_MS = 15_000;
 export const RECENT_MS = 600_000;
 /** A node with enough peers asks a full one again after one to two times this long. */
 export const FULL_PAUSE_MS = 600_000;
+/** A learned address at which another program has answered is left alone for this long. */
+export const NOT_A_NODE_PAUSE_MS = 600_000;
+/** The first pause after a failure that only a person can fix. It then doubles. */
+const MISCONFIGURED_PAUSE_MS = 2_500;
+/** A configured link replaces a learned one only after this time, because the peer may still reject it. */
+const PROBATION_MS = 3_000;
 /** The pause before each rotation. There are only five, so that the links of a network come to rest. */
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** A rotation that has found no address to dial within this time after the first one is omitted. */
@@ -90,6 +100,7 @@ class Entry {
 	dueAt: number;
 	absentSince: number;
 	dialledAt = -Infinity;
+	readonly history = new AddressHistory();
 
 	constructor(now: number, address: string, kind: Entry["kind"]) {
 		this.address = address;
@@ -131,12 +142,14 @@ export class TcpAddresses {
 	}
 
 	/** A host name may point elsewhere since it was stored, so it must not resolve to this machine. */
-	addRestored(now: number, { address, id, isLost, contact }: StoredPeer): void {
+	addRestored(now: number, { address, id, isLost, contact }: StoredPeer, absentMs = 0): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
 		this.addLearned(now, address, { id, wasLinked: false, learnedFrom: "private" });
 		const entry = this.entries.get(address)!;
 		entry.contact = contact ?? "outdated";
-		if (isLost === true && entry.kind === "learned") entry.state = "lost";
+		if (entry.kind === "configured") return;
+		entry.absentSince = now - absentMs;
+		if (isLost === true) entry.state = "lost";
 	}
 
 	/** Adds an address that a peer supplied or that was guessed. */
@@ -150,7 +163,8 @@ export class TcpAddresses {
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
 		// A configured address is not dialled while its node is linked. So what peers say about that
 		// node counts only if its id is the port, as usual.
-		const isCredible = entry.kind === "learned" || address.endsWith(`:${id}`);
+		const isCredible =
+			entry.kind === "learned" || (address.endsWith(`:${id}`) && entry.history.failure?.cause !== "duplicate-id");
 		if (isCredible && entry.contact !== "answered") entry.id = id;
 		if (entry.isInUse || entry.kind === "configured") return;
 		if (wasLinked) entry.state = "inbound";
@@ -243,11 +257,14 @@ export class TcpAddresses {
 			if (isIdDoubtful && now - entry.dialledAt >= RECENT_MS) entry.id = null;
 			if (isLinked(entry.id, entry.address)) {
 				entry.absentSince = now;
-				if (entry.state === "lost") entry.state = "inbound";
+				if (entry.state === "lost" || entry.kind === "configured") entry.state = "inbound";
 				continue;
 			}
 			if (entry.state === "inbound") entry.state = "lost";
-			if (entry.kind === "configured" || entry.state !== "lost" || isRecentPeer(now, entry)) candidates.push(entry);
+			const isUntried = entry.history.isRemembered && entry.contact !== "none" && entry.dialledAt === -Infinity;
+			if (entry.kind === "configured" || entry.state !== "lost" || isUntried || isRecentPeer(now, entry)) {
+				candidates.push(entry);
+			}
 		}
 		const addresses = this.#choose(now, candidates);
 		this.nextDueAt = Infinity;
@@ -321,6 +338,33 @@ export class TcpAddresses {
 	/** The lost learned addresses whose pause is over. Call this after takeDue(). */
 	lost(now: number): Entry[] {
 		return this.#where(({ kind, state, dueAt }) => kind === "learned" && state === "lost" && dueAt <= now);
+	}
+
+	/** The configured addresses, without this node's own. */
+	get #configured(): Entry[] {
+		return this.#where(({ kind, history }) => kind === "configured" && history.failure?.cause !== "self");
+	}
+
+	/** Whether the configured peers alone provide this many links, and none of them has failed. */
+	hasConfiguredLinks(count: number): boolean {
+		const configured = this.#configured;
+		return (
+			configured.length >= count && configured.every(({ state }) => !["lost", "redialling", "full"].includes(state))
+		);
+	}
+
+	/**
+	 * The oldest learned links beyond the target. While a configured peer is missing there are none,
+	 * because any of them may be what holds the network together.
+	 */
+	surplus(now: number, target: number): string[] {
+		const count = this.#where(({ state }) => state === "linked").length - target;
+		if (count <= 0) return [];
+		const configured = this.#configured;
+		const isConnected = ({ state, dialledAt }: Entry): boolean =>
+			(state === "linked" || state === "inbound") && now - dialledAt >= PROBATION_MS;
+		if (configured.length === 0 || !configured.every(isConnected)) return [];
+		return this.#learnedLinks.slice(0, count).map(({ address }) => address);
 	}
 
 	get hasLostAny(): boolean {
@@ -408,36 +452,46 @@ export class TcpAddresses {
 		for (const each of [entry, ...others]) each.state = state;
 	}
 
-	/**
-	 * A dial has failed or a link has closed: schedules the redial. isFull: the node has said that it
-	 * has no room. Returns true if this is a configured peer's first failure since it last answered.
-	 */
-	onLost(now: number, address: string, isFull = false): boolean {
+	/** A dial has failed or a link has closed: schedules the redial, according to the failure in its history. */
+	onLost(now: number, address: string): void {
 		const entry = this.entries.get(address);
-		if (entry === undefined) return false;
-		const { state, kind, dialledAt } = entry;
-		if (!isFull && now - dialledAt >= STABLE_LINK_MS) entry.absentSince = now;
+		if (entry === undefined) return;
+		const cause = entry.history.failure?.cause;
+		const isFull = cause === "full";
+		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
+		if (!isFull && wasStable) entry.absentSince = now;
+		// A link to the other node with that id must not count as one to this address.
+		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
 		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
 		this.#wakeAt(isFull ? now : entry.dueAt);
-		return kind === "configured" && (state === "dialling" || state === "linked");
 	}
 
-	/** See REDIAL_CAP. An address that only the slow tries will dial gets the longest pause. */
+	/** See REDIAL_CAP. A peer that is no longer recent also has to wait for its turn among the slow probes. */
 	#redialDelayMs(now: number, entry: Entry): number {
 		const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
-		if (entry.kind === "learned" && !isRecentPeer(now, entry)) return maxMs;
+		const cause = entry.history.failure?.cause;
+		if (entry.kind === "learned" && cause === "not-a-node") return NOT_A_NODE_PAUSE_MS;
+		if (entry.kind === "learned" && !isRecentPeer(now, entry)) {
+			// A stopped node dials its peers when it starts, but nothing announces the end of a partition.
+			const mayBePartitioned = entry.contact !== "none" && (cause === "timeout" || cause === "unreachable");
+			return mayBePartitioned ? minMs : maxMs;
+		}
+		if (cause === "not-a-node" || cause === "duplicate-id") {
+			return Math.min(Math.max(now - entry.absentSince, MISCONFIGURED_PAUSE_MS), maxMs);
+		}
 		return this.#random() * Math.min(Math.max((now - entry.absentSince) * fractionOfAbsence, minMs), maxMs);
 	}
 
 	/**
-	 * The address leads to this node's own id. A configured one is tried again much later, and a
-	 * learned one is removed. A name may lead elsewhere next time, as that of a load balancer does, so
-	 * its pause starts short and doubles.
+	 * The address leads to this node's own id. A learned one is removed. A configured one that is this
+	 * node itself is retried much later. A name may resolve differently next time, as a load balancer's
+	 * does, so its pause starts short and doubles.
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry?.kind !== "configured") return void this.entries.delete(address);
+		if (entry.history.failure?.cause === "duplicate-id") return;
 		const { host } = parseAddress(address)!;
 		const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), RECENT_MS);
 		entry.state = "spare";

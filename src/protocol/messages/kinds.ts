@@ -36,16 +36,18 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
-// The first PING and PONG on a link by which a node tries a lost peer, although it has enough links.
+// Optional fields of PING and PONG, with which two nodes decide whether to keep a new link.
 
 export interface PingMessage extends Enveloped<"PING", null> {
-	/** The ids of the sender's peers. */
+	/** The ids of the sender's peers, if it has enough links and is only probing a lost peer. */
 	readonly msg_peers?: readonly number[];
 }
 
 export interface PongMessage extends Enveloped<"PONG", null> {
 	/** The two nodes are in the same network already, and the sender closes the link. */
 	readonly msg_redundant?: true;
+	/** The sender is connected to another node with the recipient's id, and closes the link. */
+	readonly msg_id_taken?: true;
 }
 
 // Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never

@@ -56,7 +56,9 @@ function readPing(wire: Wire): PingMessage | BadField {
 
 function readPong(wire: Wire): PongMessage | BadField {
 	const message = readPlainPong(wire);
-	return typeof message !== "string" && wire["msg_redundant"] === true ? { ...message, msg_redundant: true } : message;
+	if (typeof message === "string") return message;
+	if (wire["msg_id_taken"] === true) return { ...message, msg_id_taken: true };
+	return wire["msg_redundant"] === true ? { ...message, msg_redundant: true } : message;
 }
 
 function readPrimeMessage(wire: Wire): PrimeMessage | BadField {

@@ -5,6 +5,7 @@
 import { type Candidate, compareCandidates } from "../../protocol/credit.ts";
 import type { NodeInput } from "../../protocol/events.ts";
 import { idOfKey } from "../../protocol/links/key-proof.ts";
+import type { AddressStatus } from "../../protocol/links/address-history.ts";
 import type { Node } from "../../protocol/node.ts";
 import type { ProtocolStatus } from "../../protocol/status.ts";
 import type { SoloInput, SoloOutput, SoloSearch } from "../alone.ts";
@@ -143,8 +144,12 @@ export class Core {
 	}
 
 	/** The addresses that help to find peers after a restart. */
-	addressesToStore(): RestoredCore["node"]["peers"] {
-		return this.#node.links.addressBook.addressesToStore();
+	addressesToStore(now: number): RestoredCore["node"]["peers"] {
+		return this.#node.links.addressBook.addressesToStore(now);
+	}
+
+	addresses(now: number): AddressStatus[] {
+		return this.#node.links.addresses(now);
 	}
 
 	/**

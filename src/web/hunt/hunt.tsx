@@ -47,6 +47,7 @@ export function Hunt({ state, isCurrent }: { readonly state: ShownState; readonl
 					{warning}
 				</p>
 			))}
+			<Notes notes={overview.missingPeers} />
 			<Table {...overview.members} />
 			{overview.reserved.rows.length > 0 && <Table {...overview.reserved} />}
 			<h2 class="hunt-node">

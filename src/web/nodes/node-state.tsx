@@ -1,5 +1,6 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
 // at the top, and further fields at the bottom.
+import { describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
 import { describeActivity } from "../../daemon/state/describe/summary.ts";
 import type { Standing } from "../../daemon/state/node-state.ts";
 import { describeStage, formatShare, longTests, type ShownState } from "../../daemon/state/reading.ts";
@@ -52,7 +53,14 @@ export function StateSummary({ node, state }: { readonly node: NodeRecord; reado
 			</dd>
 			{state.search.proof_checks.length > 0 && [<dt>Proofs</dt>, <dd>{proofChecks(state)}</dd>]}
 			<dt>Peers</dt>
-			<dd>{peerList(node, state)}</dd>
+			<dd>
+				{peerList(node, state)}
+				{describeMissingPeers(state).map((line) => (
+					<p key={line} class="small soft missing-peer">
+						Not connected to {line}
+					</p>
+				))}
+			</dd>
 			{claims.length > 0 && [<dt>Claims</dt>, <dd>not verified here: {claims.join(", ")}</dd>]}
 		</dl>
 	);

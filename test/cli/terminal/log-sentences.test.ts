@@ -37,7 +37,7 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 		{ peer: 7, reason: "second link", still_linked: true },
 		"closed one of two connections to 7: second link",
 	],
-	["own id met", { address: "lab1:5001" }, "found its own id at lab1:5001: itself, or a node that needs another --id"],
+	["own id met", { address: "lab1:5001", hint: "pass --id" }, "found its own id at lab1:5001: pass --id"],
 	["listening", { host: "127.0.0.1", port: 5001, http: null }, "listens on port 5001"],
 	[
 		"search failed",

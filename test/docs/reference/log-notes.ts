@@ -21,7 +21,10 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
 	banned: "a host violated the protocol too often and is refused for an hour",
 	"claim-refuted": "a peer announced a number that is not prime",
-	"own-id-met": "the node connected to itself, or another node has the same id",
+	"own-id-met": "the node connected to itself, or to another node with the same id; `hint` says which",
+	"duplicate-id": "two nodes with the id `peer` connect to the same third node, which accepts only the first",
+	"peers-remembered":
+		"the [addresses from earlier runs](../running/networks.md#remembered-peers) that the node may dial",
 	"outsider-refused": "a connection was refused because the two ends do not have the same network key",
 	"visitor-refused": "a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) it met",
 	"open-to-all": "anyone who can reach the node can join; to prevent that, use `--network-key`",
@@ -89,7 +92,8 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"test-progress":
 		"progress of the search, once a minute, with `stage`, `percent` of that stage and `seconds_to_go` of one test; the other long tests get a line every ten minutes. `seconds_idle` means that the node has computed nothing for that long",
 	"proof-planned": "the `power` of a test's proof and its `disk_mb`. It is below `wanted` if disk space is short",
-	"peer-missed": "a configured peer cannot be reached, and `reason` says why; logged once until it is reached again",
+	"peer-missed":
+		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
 	"prime-found": "this node found a prime that no peer had announced",
 	"prime-confirmed":
 		"this node tested another node's prime, and agrees; `finder` is null if it does not know who found it",

@@ -24,7 +24,7 @@ it("the reference has every log line, with its fields", async () => {
 	const entryOf = ([event, { text, sentence }]: (typeof LINES)[number]): string[] => {
 		const pattern = new RegExp(`^events\\.${event}(?:<\\w+>)?\\.(\\w+)$`);
 		const fields = new Set(paths.flatMap((path) => pattern.exec(path)?.[1] ?? []));
-		const template = typeof sentence === "string" ? sentence : sentence((field) => `{${field}}`);
+		const template = typeof sentence === "string" ? sentence : sentence((field) => `{${field}}`).replace("NaN", "…");
 		const meaning = [`*${template.replaceAll(/[[\]]/g, "")}*`, LOG_NOTES[event]].filter(Boolean).join("<br>");
 		return [code(text), code(event), [...fields].map(code).join(", "), meaning];
 	};
@@ -37,4 +37,18 @@ it("the reference has every log line, with its fields", async () => {
 			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),
 		]),
 	]);
+});
+
+it("no log field except `peers` has two types", () => {
+	const typesByField = new Map<string, Set<string>>();
+	for (const [path, declaration] of Object.entries(declarations())) {
+		const field = /^events\.[\w-]+(?:<[\w-]+>)?\.(.+)$/.exec(path)?.[1];
+		if (field === undefined) continue;
+		const types = declaration
+			.replace("gives ", "")
+			.split(" | ")
+			.filter((type) => type !== "null" && type !== "undefined");
+		typesByField.set(field, new Set([...(typesByField.get(field) ?? []), ...types]));
+	}
+	expect([...typesByField].filter(([, types]) => types.size > 1).map(([field]) => field)).toEqual(["peers"]);
 });

@@ -42,7 +42,7 @@ describe("the address book", () => {
 		const book = createBook();
 		book.restore(0, [{ address: "a:1", id: 7 }]);
 		failUntil(book, "a:1", 0, 60 * MINUTE_MS);
-		expect(book.addressesToStore()).toEqual([{ address: "a:1", id: 7, isLost: true }]);
+		expect(book.addressesToStore(0)).toEqual([{ address: "a:1", id: 7, isLost: true, lastSeenAt: 0 }]);
 	});
 
 	it("dials a configured address forever, at least every 30 s", () => {
@@ -300,7 +300,7 @@ describe("the address book", () => {
 					const address = `a:${port}`;
 					if (kind === "learn") {
 						book.tcp.addLearned(now, address, { id: port, wasLinked: false, learnedFrom: "public" });
-					} else if (kind === "full") book.onLost(now, address, true);
+					} else if (kind === "full") book.onLost(now, address, { cause: "full", hint: "" });
 					else if (kind === "answered") book.tcp.onAnswered(address, port);
 					else if (kind === "lost") book.onLost(now, elapsedMs % 2 === 0 ? address : dhtAddress(port));
 					else if (kind === "found") book.addDhtNodes(now, [dhtAddress(port)], elapsedMs % 2 === 0);
@@ -439,7 +439,7 @@ describe("the address book of a node on the DHT", () => {
 		const joining = (join: string | null) => new AddressBook({ join }, { random: () => 0.5 });
 		const book = joining("club");
 		book.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
-		const stored = book.addressesToStore();
+		const stored = book.addressesToStore(0);
 		expect(stored).toMatchObject([{ address: dhtAddress(1), dht: { udpAddress: "10.0.0.2:49741" } }]);
 		const dialled = ["club", "other", null].map((join) => {
 			const restarted = joining(join);
@@ -452,11 +452,11 @@ describe("the address book of a node on the DHT", () => {
 	it("keeps the stored peers that it does not dial, with --links 0 or outside their network", () => {
 		const earlier = new AddressBook({ join: "club" }, { random: () => 0.5 });
 		earlier.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
-		const stored = [{ address: "10.0.0.3:5001", id: 7 }, ...earlier.addressesToStore()];
+		const stored = [{ address: "10.0.0.3:5001", id: 7 }, ...earlier.addressesToStore(0)];
 		const book = new AddressBook({ links: 0 }, { random: () => 0.5 });
 		book.restore(0, stored);
 		expect(book.takeDueAddresses(MINUTE_MS, noneLinked)).toEqual([]);
-		expect(book.addressesToStore()).toEqual(stored);
+		expect(book.addressesToStore(0)).toEqual(stored);
 	});
 
 	it.for([

@@ -79,8 +79,8 @@ describe("a node stores the addresses that it knows", () => {
 		for (const [index, address] of addresses.entries()) tell(peer, 7000 + index, address);
 		dials(node);
 		for (const [index, address] of addresses.slice(0, 3).entries()) answer(node, address, 7000 + index);
-		const peers = node.core.addressesToStore();
-		expect(peers).toEqual([
+		const peers = node.core.addressesToStore(node.now);
+		expect(peers.map(({ lastSeenAt: _time, ...rest }) => rest)).toEqual([
 			{ address: addresses[0], id: 7000, isLost: true },
 			{ address: addresses[1], id: 7001, isLost: true },
 			{ address: addresses[3], id: 7003, contact: "none" },
@@ -89,7 +89,7 @@ describe("a node stores the addresses that it knows", () => {
 		const next = plain({ restoredPeers: peers });
 		expect(next.of("dial")).toEqual(peers.map(({ address }) => ({ type: "dial", address, learnedFrom: "private" })));
 		answer(next, addresses[1]!, 7001);
-		expect(next.core.addressesToStore()).toEqual([peers[1], peers[0], peers[2]]);
+		expect(next.core.addressesToStore(next.now)).toEqual([peers[1], peers[0], peers[2]]);
 	});
 
 	it("also if one node has answered at several", () => {
@@ -98,14 +98,16 @@ describe("a node stores the addresses that it knows", () => {
 			restoredPeers: [{ address: "198.51.100.1:1", id: 7000 }],
 		});
 		answer(node, "198.51.100.1:1", 7000).close();
-		for (const address of ["a.example:1", "b.example:1"]) answer(node, address, 7000);
-		expect(node.core.addressesToStore()).toHaveLength(3);
+		for (const address of ["a.example:1", "b.example:1"]) {
+			node.open({ direction: "dialled", address, id: 7000, host: "198.51.100.1" });
+		}
+		expect(node.core.addressesToStore(node.now)).toHaveLength(3);
 	});
 
 	it("but never one without an id", () => {
 		const address = "a.example:1";
 		const node = plain({ peers: [address], restoredPeers: [{ address, id: 7000 }] });
-		expect(node.core.addressesToStore()).not.toContainEqual({ address, id: null });
+		expect(node.core.addressesToStore(node.now)).not.toContainEqual({ address, id: null });
 	});
 });
 
@@ -480,10 +482,11 @@ describe("a node with enough links", () => {
 	const LOST = "198.51.100.1:1";
 	const FRIEND = 70_001;
 
-	/** Its two configured peers are linked, and it has just dialled a third that it had lost. */
+	/** Its two peers are linked, and it has just dialled a third that it had lost. */
 	function tryingNode(): { node: ScriptedNode; lost: Peer } {
 		const peers = ["a.example:1", "b.example:1"];
-		const node = plain({ links: 2, peers, restoredPeers: [{ address: LOST, id: 7_000, isLost: true }] });
+		const friends = peers.map((address, index) => ({ address, id: FRIEND + index }));
+		const node = plain({ links: 2, restoredPeers: [...friends, { address: LOST, id: 7_000, isLost: true }] });
 		expect(dials(node)).toEqual([...peers, LOST]);
 		for (const [index, address] of peers.entries()) node.connect({ direction: "dialled", address, id: FRIEND + index });
 		node.clear();
@@ -502,7 +505,8 @@ describe("a node with enough links", () => {
 		lost.send("PONG", null, { msg_redundant: true });
 		node.pass(5 * MINUTE);
 		expect(node.of("close-link")).toEqual([{ type: "close-link", link: lost.link, reason: "same network" }]);
-		expect([...node.events("link-opened"), ...node.events("link-closed"), ...node.of("dial")]).toEqual([]);
+		expect([...node.events("link-opened"), ...node.events("link-closed")]).toEqual([]);
+		expect(node.core.addressesToStore(node.now).find(({ address }) => address === LOST)).not.toHaveProperty("isLost");
 	});
 
 	it.for([

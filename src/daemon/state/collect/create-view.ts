@@ -1,9 +1,10 @@
 // Reads a daemon's state and counters from its parts. ../node-state.ts defines the fields.
 import type { NodeConfig } from "../../config/options.ts";
 import type { TestingState } from "../../logging/observations.ts";
-import type { LinkState, NodeState } from "../node-state.ts";
+import type { AddressState, LinkState, NodeState } from "../node-state.ts";
 import type { NodeView } from "../node-view.ts";
 import type { CoreStatus } from "../../../search/core/core.ts";
+import type { AddressStatus } from "../../../protocol/links/address-history.ts";
 import type { LinkStatus } from "../../../protocol/status.ts";
 import type { Sources } from "./sources.ts";
 import { unixSeconds } from "../../../peer/system-clock.ts";
@@ -45,6 +46,7 @@ export function createView(
 		started: unixSeconds(startedAt),
 		reset: messageLog.resetAt, // The time of the last POST /reset.
 		links: status.links.map(linkState),
+		addresses: core.addresses(clock.now()).map(addressState),
 		search: {
 			...readSearch(),
 			workers,
@@ -98,6 +100,11 @@ export function createView(
 		},
 		onEntry: (listener) => messageLog.onEntry(listener),
 	};
+}
+
+function addressState({ address, id, source, state, lastSeenAt, failure }: AddressStatus): AddressState {
+	const { cause = null, hint = null } = failure ?? {};
+	return { address, peer: id, source, state, last_seen: lastSeenAt && Math.floor(lastSeenAt / 1_000), cause, hint };
 }
 
 function linkState(link: LinkStatus): LinkState {

@@ -51,6 +51,7 @@ export function huntState(
 			now: performance.now(),
 			recent,
 			isIsolated: expectsPeers && state.awake && state.links.length === 0,
+			addresses: state.addresses ?? [],
 			join,
 			dhtBootstrap: config["dht-bootstrap"],
 			isStorageFailing: driver.isStorageFailing,

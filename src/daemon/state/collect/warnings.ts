@@ -2,7 +2,7 @@
 // warning follows from that state and disappears with it, and events only supply the cause. Other
 // failures are shown for an hour.
 import type { TestingState } from "../../logging/observations.ts";
-import type { HuntState } from "../node-state.ts";
+import type { AddressState, HuntState } from "../node-state.ts";
 import { EXPORT_HINT } from "../../compute/proofs/prune-proofs.ts";
 import type { RecentEvents } from "../../logging/recent-events.ts";
 
@@ -10,13 +10,6 @@ import type { RecentEvents } from "../../logging/recent-events.ts";
 const FAILURE_SHOWN_MS = 3_600_000;
 /** Some steps of a long test report nothing for minutes. */
 const STALLED_AFTER_SECONDS = 1_800;
-const DIAL_ERRORS: ReadonlyMap<string, string> = new Map([
-	["ECONNREFUSED", "the connection was refused; is a node running there?"],
-	["EHOSTUNREACH", "that machine is unreachable"],
-	["ENETUNREACH", "this machine has no route to its network"],
-	["ENOTFOUND", "there is no machine of that name"],
-	["EAI_AGAIN", "its name could not be looked up"],
-]);
 
 export interface Observations {
 	/** A time of performance.now(). */
@@ -24,6 +17,7 @@ export interface Observations {
 	readonly recent: RecentEvents;
 	/** Whether the node should have peers, and has none. */
 	readonly isIsolated: boolean;
+	readonly addresses: readonly AddressState[];
 	readonly join: string | null;
 	/** The addresses in --dht-bootstrap; null for the public DHT. */
 	readonly dhtBootstrap: readonly string[] | null;
@@ -46,7 +40,7 @@ export function warningsOf(observed: Observations): string[] {
 	const { recent, distantWork } = observed;
 	const warnings: string[] = [];
 	if (observed.isIsolated) {
-		warnings.push(`No peer is connected: ${whyIsolated(observed)}. New results stay on this machine meanwhile.`);
+		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine meanwhile.`);
 	}
 	if (observed.isStorageFailing) {
 		warnings.push(`Results cannot be stored: ${recent.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
@@ -72,18 +66,23 @@ export function warningsOf(observed: Observations): string[] {
 	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
 }
 
-function whyIsolated({ join, dhtBootstrap, recent }: Observations): string {
+/** Summarizes the diagnoses of the addresses. Those that the user has asked for come first. */
+function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observations): string {
 	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
 		if (dhtBootstrap === null) return "the DHT does not answer; check the internet connection";
 		return `the DHT does not answer; check that gimps-node dht runs at ${dhtBootstrap.join(" or ")}`;
 	}
-	// A failure from before the last connection is not the cause.
-	const event = recent.latest("peer-missed", "dial-failed", "outsider-refused", "link-closed");
-	if (event === undefined) return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
-	const { reason } = event.fields;
-	if (event.name === "link-closed") return `the last connection ended (${reason})`;
-	if (event.name === "outsider-refused") return `refused ${event.fields.host} (${reason})`;
-	return `could not reach ${event.fields.address} (${DIAL_ERRORS.get(reason) ?? reason})`;
+	const others = addresses.filter(({ cause }) => cause !== "self");
+	const configured = others.filter(({ source }) => source === "configured");
+	const [first, ...more] = configured.length > 0 ? configured : others.filter(({ state }) => state === "failed");
+	if (first !== undefined) {
+		const peer = first.source === "configured" ? first.address : `the ${first.source} peer ${first.address}`;
+		const rest = more.length === 0 ? "" : `, and ${more.length} more (see gimps-node status --addresses)`;
+		return `could not reach ${peer} (${first.hint?.split(";")[0] ?? "no answer yet"})${rest}`;
+	}
+	const refusal = recent.latest("outsider-refused")?.fields;
+	if (refusal !== undefined) return `refused ${refusal.host} (${refusal.reason})`;
+	return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
 }
 
 function isStalled({ now, paused, recent, testing }: Observations): boolean {

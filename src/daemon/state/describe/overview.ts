@@ -1,5 +1,6 @@
 // The statements of a club's overview: first the club (club-overview.ts), then this node.
 // `gimps-node status` and the page only lay them out, so they cannot disagree.
+import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
@@ -27,6 +28,7 @@ export function overviewOf(state: ShownState, now: number | null) {
 		primes: primeBanners(state),
 		club: clubSummary(state, now),
 		warnings: hunt?.warnings ?? [],
+		missingPeers: describeMissingPeers(state).map((line) => `Not connected to ${line}.`),
 		members: memberTable(state, now),
 		reserved: reservationTable(state),
 		headline: `${state.label} ${now === null ? "does not answer; this is its last report" : describeActivity(state, now).sentence}`,

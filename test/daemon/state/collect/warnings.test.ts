@@ -11,6 +11,7 @@ function observe(usual: Partial<Observations> = {}) {
 	const healthy = {
 		recent: new RecentEvents(events),
 		isIsolated: false,
+		addresses: [],
 		join: null,
 		dhtBootstrap: null,
 		isStorageFailing: false,
@@ -44,16 +45,23 @@ it.each([
 	expect(warnings()).toBe("");
 });
 
-it("gives the latest cause for having no peer", () => {
+it("explains isolation by a configured peer first", () => {
 	const { write, warnings } = observe({ isIsolated: true });
 	expect(warnings()).toContain("waiting for one");
 	write("table-missed", { join: "club" });
 	write("table-reached", { join: "club" });
 	expect(warnings({ join: "club" })).toContain('looking for others in the network "club"');
-	write("dial-failed", { address: "lab1:5001", reason: "ECONNREFUSED" });
-	expect(warnings()).toContain("could not reach lab1:5001 (the connection was refused");
-	write("link-closed", { peer: 1, reason: "silent" } as never);
-	expect(warnings()).toContain("the last connection ended (silent)");
+	const failed = {
+		peer: null,
+		state: "failed",
+		last_seen: null,
+		cause: "timeout",
+		hint: "timed out; check it",
+	} as const;
+	const remembered = { ...failed, address: "old:1", source: "remembered" } as const;
+	const configured = { ...failed, address: "lab1:5001", source: "configured" } as const;
+	expect(warnings({ addresses: [remembered] })).toContain("could not reach the remembered peer old:1 (timed out).");
+	expect(warnings({ addresses: [remembered, configured] })).toContain("could not reach lab1:5001 (timed out).");
 	write("outsider-refused", { host: "lab2", reason: "another network key" });
 	expect(warnings()).toContain("refused lab2 (another network key)");
 });

@@ -1,0 +1,32 @@
+// Puts a node's addresses into words, for `gimps-node status` and the dashboard.
+import type { ShownState } from "../reading.ts";
+import { formatTime, type OverviewTable } from "./overview-parts.ts";
+
+/** One line for each entry of --peers that is not connected, with its diagnosis. */
+export function describeMissingPeers({ addresses = [], awake }: ShownState): string[] {
+	return addresses
+		.filter(({ source, state }) => source === "configured" && state !== "connected")
+		.map(
+			({ address, hint }) =>
+				`${address}: ${awake ? (hint ?? "still connecting, so the cause is not known yet") : "this node is asleep"}`,
+		);
+}
+
+export function addressTable({ addresses, label }: ShownState): OverviewTable {
+	const rows = (addresses ?? []).map(({ address, source, state, last_seen: lastSeen, hint }) => ({
+		cells: [
+			address,
+			source,
+			state,
+			state === "connected" ? "now" : lastSeen === null ? "never" : formatTime(lastSeen),
+			hint ?? "",
+		],
+	}));
+	const whyEmpty = addresses === undefined ? "This node does not report its addresses." : "None are known.";
+	return {
+		title: `Addresses of ${label}`,
+		columns: ["Address", "Source", "State", "Last seen", "Last failure"],
+		rows,
+		notes: rows.length === 0 ? [whyEmpty] : [],
+	};
+}

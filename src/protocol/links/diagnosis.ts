@@ -1,0 +1,106 @@
+// Explains why an address is not connected. Each address keeps the diagnosis of its last attempt,
+// and `status`, GET /state, the dashboard and the log all show that one record. A diagnosis states
+// only what this node observed; anything else is phrased as something to check.
+import { isLoopback, parseAddress } from "../../common/address.ts";
+import {
+	NAME_OF_THIS_NODE,
+	ONLY_PEER_HAS_KEY,
+	OTHER_KEY,
+	PEER_HAS_NO_KEY,
+	PEER_IS_FULL,
+} from "../../common/connection.ts";
+import { MIN_KEY_DERIVED_ID } from "./key-proof.ts";
+
+export type Cause =
+	| "unresolved"
+	| "refused"
+	| "unreachable"
+	| "timeout"
+	| "silent"
+	| "not-a-node"
+	| "wrong-key"
+	| "full"
+	| "link-limit"
+	| "self"
+	| "duplicate-id"
+	| "unknown";
+
+export interface Diagnosis {
+	readonly cause: Cause;
+	/** What happened and, after a semicolon, what the user can do about it. */
+	readonly hint: string;
+}
+
+/** The start of the reason for closing a dialled link whose first line is invalid. */
+export const NOT_A_NODE = "no node there";
+
+export const SELF: Diagnosis = {
+	cause: "self",
+	hint: "this is the node's own address; that is expected if every machine runs the same command",
+};
+export const OFFLINE: Diagnosis = {
+	cause: "unreachable",
+	hint: "this machine has no route to that network; check the address and the network connection",
+};
+
+const SAME_KEY = "pass the same --network-key file to both nodes";
+const BY_REASON: ReadonlyMap<string, Diagnosis> = new Map(
+	Object.entries<Diagnosis>({
+		ENOTFOUND: { cause: "unresolved", hint: "the name does not resolve; check its spelling, or use an IP address" },
+		EAI_AGAIN: {
+			cause: "unresolved",
+			hint: "the name does not resolve, because the DNS lookup failed; check its spelling and your DNS server, or use an IP address",
+		},
+		ECONNREFUSED: {
+			cause: "refused",
+			hint: "the connection was refused; check that a node is running on that port with --lan or --host 0.0.0.0",
+		},
+		ENETUNREACH: OFFLINE,
+		EHOSTUNREACH: {
+			cause: "unreachable",
+			hint: "that machine is unreachable; check the address, that the machine is on, and its firewall",
+		},
+		timeout: {
+			cause: "timeout",
+			hint: "the connection timed out; check the address, that the machine is on, and its firewall",
+		},
+		silent: {
+			cause: "silent",
+			hint: "the connection was accepted, but nothing answered; check for a suspended node or another program on that port",
+		},
+		stale: { cause: "silent", hint: "the node stopped answering; check that it is running and reachable" },
+		[OTHER_KEY]: { cause: "wrong-key", hint: `that node has a different network key; ${SAME_KEY}` },
+		[ONLY_PEER_HAS_KEY]: { cause: "wrong-key", hint: `that node requires a network key; ${SAME_KEY}` },
+		[PEER_HAS_NO_KEY]: {
+			cause: "wrong-key",
+			hint: `the other end has no network key, or is not a node; check the port, and ${SAME_KEY}`,
+		},
+		[PEER_IS_FULL]: { cause: "full", hint: "that node is full; raise its --max-links, or use another peer" },
+		"too many links": { cause: "link-limit", hint: "this node has reached its connection limit; raise --max-links" },
+		[NAME_OF_THIS_NODE]: SELF,
+	}),
+);
+
+/** `reason` is why the dial failed or the link closed, as in the log. */
+export function diagnose(address: string, reason: string): Diagnosis {
+	if (reason === "ECONNREFUSED" && isLoopback(parseAddress(address)?.host ?? "")) {
+		return { cause: "refused", hint: "the connection was refused; check that a node is running on that port" };
+	}
+	if (reason.startsWith(NOT_A_NODE)) {
+		const hint = reason.includes("HTTP")
+			? "a web server answered, not a node; use the node's --port, not its --http port"
+			: "something other than a node answered; check the port";
+		return { cause: "not-a-node", hint };
+	}
+	const hint = `the connection failed (${reason}), and this node cannot tell why; check the other node's log`;
+	return BY_REASON.get(reason) ?? { cause: "unknown", hint };
+}
+
+/** `observation` says which nodes use the id. */
+export function duplicateId(id: number, observation: string): Diagnosis {
+	const remedy =
+		id >= MIN_KEY_DERIVED_ID
+			? "--lan derives the id from the key, so if a data folder was copied, start the copy with an empty --data-dir or another --id"
+			: "start the nodes with --lan, or each with its own --id";
+	return { cause: "duplicate-id", hint: `duplicate id ${id}: ${observation}; ${remedy}` };
+}

@@ -1,0 +1,77 @@
+// Recognizes two nodes that use the same id, which happens by default when two machines use the same
+// port. It sets the diagnosis of the affected link, and warns once per conflict. links.ts closes the link.
+import { parseAddress } from "../../common/address.ts";
+import { dropOldest } from "../../common/drop-oldest.ts";
+import { event, type NodeOutput } from "../events.ts";
+import { duplicateId, SELF } from "./diagnosis.ts";
+import type { PeerLink } from "./peer-link.ts";
+
+const MAX_REMEMBERED_WARNINGS = 256;
+
+export class IdConflicts {
+	readonly #ownId: number;
+	readonly #emit: (output: NodeOutput) => void;
+	readonly #warned = new Set<string>();
+
+	constructor(ownId: number, emit: (output: NodeOutput) => void) {
+		this.#ownId = ownId;
+		this.#emit = emit;
+	}
+
+	/**
+	 * The first message on a link carries this node's id. `sentOn` is the link on which this node sent
+	 * that very message, if it did: then the node has dialled itself.
+	 */
+	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
+		// That link is reported when the reply arrives, with the address that was dialled.
+		if (sentOn !== undefined) return void (sentOn.diagnosis = SELF);
+		link.diagnosis ??= duplicateId(this.#ownId, "that node has the same id as this one");
+		const { address, direction } = link.opened;
+		const { hint } = link.diagnosis;
+		if (this.#isNew(link, hint)) this.#emit(event("own-id-met", { address, direction, hint }));
+	}
+
+	/** The peer reports that it is connected to another node with this node's id. */
+	onRejected(link: PeerLink): void {
+		link.diagnosis = duplicateId(this.#ownId, "that node already has a peer with this node's id");
+		this.#warn(link, this.#ownId);
+	}
+
+	/**
+	 * This node closes `link` because `holder` has the same peer id. Returns false if the two may well
+	 * lead to the same node.
+	 */
+	onTaken(link: PeerLink, holder: PeerLink): boolean {
+		const id = holder.peer!;
+		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
+		// A node that is reached at two addresses causes one conflict, whereas a second node keeps retrying.
+		const isConfirmed = hasOtherKey || ++holder.conflicts > 1;
+		if (!hasOtherKey && link.opened.direction === "dialled" && isSameEndpoint(link, holder)) return false;
+		link.diagnosis = duplicateId(id, `the peer at ${endpointOf(holder)} already uses it`);
+		if (isConfirmed) this.#warn(link, id);
+		return isConfirmed;
+	}
+
+	#warn(link: PeerLink, id: number): void {
+		const { hint } = link.diagnosis!;
+		if (this.#isNew(link, hint)) this.#emit(event("duplicate-id", { peer: id, address: link.opened.address, hint }));
+	}
+
+	#isNew({ opened }: PeerLink, hint: string): boolean {
+		const warning = `${opened.host} ${hint}`;
+		if (this.#warned.has(warning)) return false;
+		dropOldest(this.#warned.add(warning), MAX_REMEMBERED_WARNINGS);
+		return true;
+	}
+}
+
+/** The source port of an accepted connection says nothing about its node. */
+function endpointOf({ opened: { direction, address, host } }: PeerLink): string {
+	return direction === "dialled" ? address : host;
+}
+
+function isSameEndpoint({ opened: dialled }: PeerLink, { opened: other }: PeerLink): boolean {
+	const isSameHost = dialled.host === other.host || (dialled.loopback && other.loopback);
+	const isSamePort = parseAddress(dialled.address)?.port === parseAddress(other.address)?.port;
+	return isSameHost && (other.direction === "accepted" || isSamePort);
+}

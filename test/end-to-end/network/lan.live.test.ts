@@ -1,0 +1,101 @@
+// Hosts in network namespaces that all run the same --lan command, and name servers that fail.
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { afterEach, beforeEach, expect, test } from "vitest";
+import type { NodeState } from "../../../src/daemon/state/node-state.ts";
+import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
+import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
+
+const HOSTS = ["lab1", "lab2", "lab3", "lab4", "lab5"];
+const COMMAND = "--lan --peers lab1:5001";
+/** Answers for slow.test after 6 s, which is longer than a connection may take, and never for other names. */
+const NAME_SERVER = `const server = require("node:dgram").createSocket("udp4").on("message", (query, { port, address }) => {
+	const question = query.subarray(12, query.indexOf(0, 12) + 5);
+	const record = Buffer.from(question.at(-3) === 1 ? "c00c000100010000000000040a4d0001" : "", "hex");
+	const header = Buffer.from([query[0], query[1], 0x81, 0x80, 0, 1, 0, Math.sign(record.length), 0, 0, 0, 0]);
+	if (question.includes("slow")) setTimeout(() => server.send([header, question, record], port, address), 6000);
+}).bind(53, "127.0.0.1", () => console.error("ready"))`;
+
+const bed = new TestBed();
+let lab: NetworkLab | undefined;
+let folder: string;
+beforeEach(async ({ skip }) => {
+	const reason = labSkipReason();
+	skip(reason !== undefined, reason);
+	folder = bed.folder();
+	lab = await NetworkLab.open(HOSTS, join(folder, "hosts"));
+	// An unanswered lookup takes 150 s, so a test that waits for one fails.
+	writeFileSync(join(folder, "resolv.conf"), "nameserver 127.0.0.1\noptions timeout:30 attempts:5\n");
+});
+afterEach(async () => {
+	await bed.close();
+	await lab?.close();
+});
+
+function start(host: string, line: string): Promise<DaemonProcess> {
+	const mounts = ["hosts", "resolv.conf"].map((file) => `mount --bind ${join(folder, file)} /etc/${file}`).join(" && ");
+	const env = { GIMPS_NODE_DATA_DIR: join(folder, host), GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" };
+	const shell = ["unshare", "--mount", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
+	return bed
+		.run(line.split(" "), { env, program: [...lab!.onNetworkOf(host), ...shell, process.execPath, CLI] })
+		.listening();
+}
+
+function stateReader(host: string): () => Promise<NodeState> {
+	const client = new HttpClient(lab!.on(host));
+	return () => client.json("http://127.0.0.1:8080/state");
+}
+
+test("five hosts share a search, and stay connected without the first", async () => {
+	const line = `${COMMAND} --workers 1 --from 9000 --to 10000 --generate-every 0`;
+	const nodes = await Promise.all(HOSTS.map((host) => start(host, line)));
+	const states = HOSTS.map(stateReader);
+	for (const node of nodes) await node.logged("range settled");
+	for (const state of states) await expect.poll(state).toMatchObject({ biggest_prime: 9_941, links: { length: 4 } });
+	await expect.poll(async () => (await states[0]!()).search.journals).toBeGreaterThan(1);
+	lab!.cut("lab1");
+	for (const state of states.slice(1)) await expect.poll(state).toMatchObject({ links: { length: 3 } });
+});
+
+test("suggests --lan, and keeps the folder and the key when it is added", async () => {
+	const [before, node] = await Promise.all([start("lab1", "--port 5001"), start("lab2", COMMAND)]);
+	expect((await node.logged("dial failed"))["hint"]).toContain("--lan");
+	await before.end("SIGTERM");
+	const after = await (await start("lab1", COMMAND)).logged("listening");
+	expect(await before.logged("listening")).toMatchObject({ key: after["key"], folder: after["folder"] });
+	await node.logged("link opened", { peer: after.node });
+});
+
+test("explicit options take precedence over --lan", async () => {
+	const node = await start("lab1", "--lan --id 7 --host 10.77.0.1 --advertise lab1:6001");
+	expect(await node.logged("listening")).toMatchObject({ node: 7, host: "10.77.0.1", advertise: "lab1:6001" });
+});
+
+test("advertises the address that reaches its peers, and follows a new one", async () => {
+	lab!.run(`ip -n lab2 link add eth1 type veth peer name uplink
+		ip -n lab2 address add 10.78.0.2/24 dev eth1
+		ip -n lab2 link set uplink up && ip -n lab2 link set eth1 up
+		ip -n lab2 route add default dev eth1`);
+	await start("lab1", COMMAND);
+	const node = await start("lab2", COMMAND);
+	expect(await node.logged("listening")).toMatchObject({ advertise: "10.78.0.2:5001" });
+	const state = stateReader("lab1");
+	const learned = async () => (await state()).addresses!.slice(1).map(({ address }) => address);
+	await expect.poll(learned).toEqual(["10.77.0.2:5001"]);
+	lab!.run("ip -n lab2 address flush dev eth0 && ip -n lab2 address add 10.77.0.22/24 dev eth0");
+	await expect.poll(learned).toContain("10.77.0.22:5001");
+});
+
+test("dead names delay neither a slow name nor the shutdown", async () => {
+	await bed.run(["-e", NAME_SERVER], { tied: false, program: [...lab!.on("lab2"), process.execPath] }).printed("ready");
+	await start("lab1", "--lan --id 1 --http-host 0.0.0.0 --http-allow slow.test");
+	const dead = Array.from({ length: 40 }, (_, index) => `dead${index}.test:5001`).join();
+	const node = await start("lab2", `--lan --peers ${dead},slow.test:5001 --http-peers dead.test:8080,slow.test:8080`);
+	await node.logged("link opened", { peer: 1, address: "slow.test:5001" });
+	const client = new HttpClient(lab!.on("lab2"));
+	await expect.poll(() => client.json("http://127.0.0.1:8080/1/state")).toMatchObject({ id: 1 });
+	node.child.kill("SIGTERM");
+	await expect.poll(() => node.child.exitCode).toBe(0);
+	await lab!.close();
+});

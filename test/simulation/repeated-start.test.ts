@@ -1,0 +1,42 @@
+// A cluster that is started again with its stored peers gets the same links as the first time.
+import { expect, it } from "vitest";
+import { initialPeers } from "../../src/cluster/topology.ts";
+import type { StoredPeer } from "../../src/protocol/events.ts";
+import { Clock } from "../../src/simulation/clock.ts";
+import { Connections } from "../../src/simulation/connections.ts";
+import { SimulatedNode } from "../../src/simulation/network.ts";
+import { SeededRandom } from "../../src/simulation/random.ts";
+import { SEED } from "../helpers/seed.ts";
+
+function expectSameLinks(size: number, links: number): void {
+	const [clock, random] = [new Clock(), new SeededRandom(SEED)];
+	const connections = new Connections(clock, random, /* loopback */ true);
+	const topology = Array.from({ length: size }, (_, index) => initialPeers(index, size, links));
+	const expected = topology.flatMap((peers, index) => peers.map((peer) => `${5_001 + peer}-${5_001 + index}`));
+	const stored = new Map<number, StoredPeer[]>();
+	for (let run = 1; run <= 3; run++) {
+		const order = [...topology.keys()].map((index) => ({ index, turn: random.next() }));
+		const nodes = order
+			.toSorted((a, b) => a.turn - b.turn)
+			.map(({ index }) => {
+				const peers = topology[index]!.map((peer) => `127.0.0.1:${5_001 + peer}`);
+				const options = { id: 5_001 + index, peers, links: peers.length, primeTtl: 2, firstMessageId: run * 1e6 };
+				const node = new SimulatedNode(options, { clock, random, connections, onMessage: () => {} });
+				node.start(stored.get(node.port));
+				clock.runUntil(clock.now + random.between(0, 10_000 / size));
+				return node;
+			});
+		clock.runUntil(clock.now + 25_000);
+		const actual = nodes.flatMap((node) =>
+			node.links.filter(({ peer }) => node.port < peer!).map(({ peer }) => `${node.port}-${peer}`),
+		);
+		expect(actual.toSorted(), `run ${run}`).toEqual(expected.toSorted());
+		for (const node of nodes) stored.set(node.port, node.peersToStore);
+		for (const node of nodes) node.stop();
+		clock.runUntil(clock.now + 1_000);
+	}
+}
+
+it("a ring keeps its links", () => expectSameLinks(6, 2));
+it("the cluster of npm start keeps its links", () => expectSameLinks(12, 3));
+it("120 nodes keep their links", { tags: "long" }, () => expectSameLinks(120, 3));
