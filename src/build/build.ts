@@ -17,6 +17,8 @@ import { type Step, STEPS } from "./steps.ts";
 const { values: options } = parseArgs({
 	options: { "cluster-first": { type: "boolean", default: false }, only: { type: "string" } },
 });
+// Vite and the bundler read this variable, which vitest and some shells set.
+const BUILD_ENVIRONMENT = { ...process.env, NODE_ENV: "production" };
 const children = new Set<ChildProcess>();
 process.on("exit", () => children.forEach((child) => child.kill()));
 for (const event of ["SIGINT", "SIGTERM", "SIGHUP", "disconnect"]) process.on(event, () => process.exit(1));
@@ -97,13 +99,13 @@ async function runSteps(steps: readonly Step[], onStart?: (step: Step) => void):
 async function runStep(step: Step): Promise<void> {
 	const hash = hashInputs(step.inputs);
 	rmSync(stampOf(step.id), { force: true });
-	await runScript(step.command, `building ${step.title}`);
+	await runScript(step.command, `building ${step.title}`, BUILD_ENVIRONMENT);
 	writeFileSync(stampOf(step.id), hash);
 }
 
 /** Its output goes to stderr, since stdout is for the program. A failure ends the build. */
-async function runScript(command: readonly string[], activity: string): Promise<void> {
-	const child = spawn(process.execPath, command, { stdio: ["ignore", 2, 2] });
+async function runScript(command: readonly string[], activity: string, env = process.env): Promise<void> {
+	const child = spawn(process.execPath, command, { env, stdio: ["ignore", 2, 2] });
 	children.add(child);
 	const [code, signal] = await once(child, "exit");
 	children.delete(child);

@@ -52,7 +52,7 @@ export const STEPS: readonly Step[] = [
 		inputs: SOURCES,
 		outputs: ["dist/cli/main.js"],
 	},
-	{ id: "page", title: "the live page", command: VITE, inputs: SOURCES, outputs: ["dist/page"] },
+	{ id: "page", title: "the dashboard", command: VITE, inputs: SOURCES, outputs: ["dist/page"] },
 	{
 		id: "standalone",
 		title: "gossip.html",
