@@ -1,7 +1,8 @@
 // Groups the test files by what they touch, and orders them so that the processors stay busy.
 // `npm test` runs the projects "unit" and "smoke". No test is retried.
+import { hash } from "node:crypto";
 import { globSync, readFileSync, statSync } from "node:fs";
-import { join } from "node:path";
+import { join, relative } from "node:path";
 import { defineConfig, type TestProjectInlineConfiguration } from "vitest/config";
 import { BaseSequencer, disableDefaultColors, type TestSpecification } from "vitest/node";
 
@@ -16,7 +17,11 @@ if (!process.stdout.isTTY) {
 /** These files use processes, sockets, browsers or real time (test/setup/kinds.test.ts). */
 const LIVE = ["test/**/*.live.test.ts"];
 /** The live tests of `npm test`. They need no root, browser or system package. */
-const SMOKE = ["test/end-to-end/*/{readme,proofs,kills}.live.test.ts", "test/net/{lines,transport}.live.test.ts"];
+const SMOKE = [
+	"test/end-to-end/*/{readme,proofs,kills}.live.test.ts",
+	"test/net/{lines,transport}.live.test.ts",
+	"test/setup/built-files.live.test.ts",
+];
 /** The judge checks deadlines in these files, so they do not run beside tests that compute. */
 const JUDGED = ["test/teaching/judge/{own-daemon,endings,foreign-nodes,network,smallest-node}.live.test.ts"];
 /** These files start Chromium, Firefox and WebKit, each of which keeps a processor busy. */
@@ -64,7 +69,13 @@ class WaitingFirst extends BaseSequencer {
 		const rank = ({ project: { name, config } }: TestSpecification): number =>
 			10 * config.sequence.groupOrder + ["smoke", "long", "unit"].indexOf(name);
 		const bytes = ({ moduleId }: TestSpecification): number => statSync(moduleId).size;
-		return Promise.resolve(files.toSorted((a, b) => rank(a) - rank(b) || bytes(b) - bytes(a)));
+		// With --sequence.shuffle, the order within a project follows from vitest's seed instead.
+		const { shuffle, seed } = this.ctx.config.sequence;
+		const weight = shuffle
+			? ({ moduleId }: TestSpecification): number =>
+					hash("sha1", `${seed} ${relative(root, moduleId)}`, "buffer").readUInt32BE()
+			: bytes;
+		return Promise.resolve(files.toSorted((a, b) => rank(a) - rank(b) || weight(b) - weight(a)));
 	}
 }
 

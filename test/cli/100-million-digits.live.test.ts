@@ -11,7 +11,6 @@ import { until } from "../helpers/until.ts";
 
 const EXPONENT = 332_192_897;
 const skipReason = diskSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: a disk too small for the saves, because ${skipReason}\n`);
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -35,7 +34,8 @@ test.for([`test ${EXPONENT}`, "work"])("%s warns of too little memory at its sta
 	expect(run.stderr).toMatch(/needs up to \d+ MiB of memory, and there is only 512 MiB.* about \d+ days/);
 });
 
-test.skipIf(skipReason !== undefined)("a disk that is too small for the saves is named", async () => {
+test("a disk that is too small for the saves is named", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const disk = await SmallDisk.open(bed.folder(), 4_096);
 	onTestFinished(() => disk.close());
 	expect(await describeShortage(EXPONENT, { dataDir: disk.folderFromOutside, workers: 1 })).toContain(

@@ -12,11 +12,11 @@ import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
 import { ENVIRONMENT, type Outcome, runGimpsNode } from "./gimps-node.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const F14 = fileURLToPath(new URL("../engine/vectors/F14.proof", import.meta.url));
 let dataDir = "";
 const obstacle = diskSkipReason();
-if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a small disk, because ${obstacle}\n`);
 
 function gimpsNode(...args: readonly string[]): Promise<Outcome> {
 	return runGimpsNode(args, { dataDir });
@@ -76,8 +76,9 @@ describe("proofs on the command line", () => {
 		},
 	);
 
-	it.skipIf(obstacle !== undefined)(
+	it(
 		"the power depends on the disk of the data folder, also if the folder does not exist yet",
+		skipIf(obstacle !== undefined, obstacle),
 		async () => {
 			const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
 			try {

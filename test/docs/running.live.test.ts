@@ -9,6 +9,7 @@ import { labSkipReason, NetworkLab } from "../helpers/network-lab.ts";
 import { SystemdMachine, systemdSkipReason } from "../helpers/systemd-machine.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -25,14 +26,13 @@ const NOT_FOLLOWED = {
 
 const missingTool = ["jq", "logrotate"].find((tool) => spawnSync(tool, ["--version"]).error !== undefined);
 const skipReason = labSkipReason() ?? (missingTool && `there is no ${missingTool} here`);
-if (skipReason !== undefined) process.stderr.write(`skipped: the commands of docs/running, because ${skipReason}\n`);
 
 test("every guide is followed here, or has a reason why not", () => {
 	const known = [...FOLLOWED, ...Object.keys(NOT_FOLLOWED)].map((name) => `${name}.md`);
 	expect(readdirSync(`${ROOT}docs/running`).toSorted()).toEqual(known.toSorted());
 });
 
-describe.skipIf(skipReason !== undefined)("the commands of", () => {
+describe("the commands of", skipIf(skipReason !== undefined, skipReason), () => {
 	test("cluster.md start four nodes, and a fifth that status shows too", async () => {
 		const { find, start, run } = await openGuide("cluster");
 		await start(find("gimps-node cluster")).prints("localhost:8080");

@@ -3,11 +3,11 @@
 import { describe, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const skipReason = eventsSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: ordinary events, because ${skipReason}\n`);
 
-describe.skipIf(skipReason !== undefined).concurrent("real daemons live through ordinary events", () => {
+describe.concurrent("real daemons live through ordinary events", skipIf(skipReason !== undefined, skipReason), () => {
 	test.for([
 		[
 			1,

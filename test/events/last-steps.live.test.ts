@@ -3,23 +3,27 @@
 import { expect, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const skipReason = lastStepsSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: faults at the end of a test, because ${skipReason}\n`);
 
-test.skipIf(skipReason !== undefined).for([
+test.for([
 	["kill", "work", /^unlink .*residue$|^(write|fsync) .*results\.json\.txt$|^rename .*worktodo/],
 	["kill", "run", /^(rename|link) .*proof$|^open .*runs\.jsonl$/],
 	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$|worktodo\.txt\.lck$/],
-] as const)("the fault %s at the end of a test costs %s only time", async ([fault, command, only]) => {
-	const { hits, faults } = await hitLastSteps({
-		command,
-		exponent: EXPONENTS.composite,
-		fault,
-		only,
-		clone: ROOT,
-		atOnce: 1,
-	});
-	expect(faults).toEqual([]);
-	expect(hits).toBeGreaterThanOrEqual(3);
-});
+] as const)(
+	"the fault %s at the end of a test costs %s only time",
+	skipIf(skipReason !== undefined, skipReason),
+	async ([fault, command, only]) => {
+		const { hits, faults } = await hitLastSteps({
+			command,
+			exponent: EXPONENTS.composite,
+			fault,
+			only,
+			clone: ROOT,
+			atOnce: 1,
+		});
+		expect(faults).toEqual([]);
+		expect(hits).toBeGreaterThanOrEqual(3);
+	},
+);

@@ -13,14 +13,14 @@ import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
 import { openTerminal } from "./outputs.ts";
 import { eventsSkipReason } from "./run-seed.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const skipReason = eventsSkipReason() ?? sharedDiskSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: rare events, because ${skipReason}\n`);
 
 const bed = new TestBed();
 afterAll(() => bed.close());
 
-describe.skipIf(skipReason !== undefined).concurrent("rare events", () => {
+describe.concurrent("rare events", skipIf(skipReason !== undefined, skipReason), () => {
 	test("a node whose folder is deleted says how long it waits, and then ends with 1", async ({ expect }) => {
 		const dataDir = bed.folder();
 		const node = await bed.node(["--data-dir", dataDir]);

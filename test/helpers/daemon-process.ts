@@ -68,7 +68,7 @@ export class DaemonProcess {
 
 	constructor(
 		args: readonly string[],
-		{ env = {}, cwd, tied = true, hasStdin = false, program = [process.execPath, CLI] }: ProcessOptions = {},
+		{ env = {}, cwd, tied = true, hasStdin = false, program = seededProgram() }: ProcessOptions = {},
 	) {
 		const [file, ...first] = program;
 		this.child = spawn(file, [...first, ...args], {
@@ -162,6 +162,12 @@ export class DaemonProcess {
 		else this.child.kill(signal);
 		return this.ended;
 	}
+}
+
+/** gimps-node, with random choices that follow from the test's seed. */
+export function seededProgram(): [string, ...string[]] {
+	const preload = new URL(`seed-random.js?${Math.floor(Math.random() * 2 ** 31)}`, import.meta.url);
+	return [process.execPath, `--import=${preload.href}`, CLI];
 }
 
 /**

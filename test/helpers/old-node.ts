@@ -9,4 +9,3 @@ const [version = "", path = ""] = (shell.stdout ?? "").trim().split(",");
 
 export const OLD_NODE = path;
 export const HAS_OLD_NODE = Number.parseInt(version, 10) < 24;
-if (!HAS_OLD_NODE) process.stderr.write("skipped: the tests on an old Node, because a login shell finds none here\n");

@@ -5,9 +5,10 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
-const LOWEST = 7_200;
+/** Above the default ports of nodes (5001 and up) and of a class (7200). */
+const LOWEST = 7_220;
 const RANGES = 8;
-const PORTS_PER_RANGE = 349;
+const PORTS_PER_RANGE = 346;
 /** A cluster's dashboard and a class's page open ports in this range unless a test gives them others. */
 const DEFAULT_PORTS = { lowest: 8_080, highest: 8_099 };
 

@@ -5,7 +5,6 @@ import { attempt } from "../../src/common/attempt.ts";
 import { until } from "./until.ts";
 
 export const HAS_PROC = existsSync("/proc/self/stat");
-if (!HAS_PROC) process.stderr.write("skipped: checks that read /proc, because this system has none\n");
 
 /** Returns the ids of all direct and indirect child processes. */
 export function descendants(pid: number): number[] {

@@ -1,8 +1,8 @@
 // How a transport withstands peers that flood it, send garbage or do not read, and too many
 // connections. Uses real sockets on loopback.
-import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { seededBytes } from "../helpers/seed.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { ended, PlainPeer, plainSocket, Endpoints } from "./endpoint.ts";
 
@@ -69,7 +69,7 @@ describe("a hostile peer", () => {
 
 	it("that sends random bytes causes protocol violations, but no exception", async () => {
 		const endpoint = await endpoints.listening();
-		const noise = randomBytes(256 * 1024);
+		const noise = seededBytes(256 * 1024);
 		// The random bytes must not start like the handshake of a private network.
 		noise[0] = 0;
 		await flood(await plainSocket(endpoint.port), noise, 4);

@@ -9,6 +9,7 @@ import { loadDht } from "../../src/net/swarm/dht.ts";
 import { Relay, RELAY_TOPIC } from "../../src/net/swarm/relay.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 declare module "hyperdht" {
 	interface RawStream {
@@ -82,8 +83,9 @@ async function pair(node: HyperDHT, clients: readonly [SecretStream, SecretStrea
 	return Promise.all(ends) as Promise<[RawStream, RawStream]>;
 }
 
-test.skipIf(Dht === null)(
+test(
 	"if pairs send too much, the busiest one is disconnected and new ones are refused, while others stay",
+	skipIf(Dht === null, "hyperdht is not installed"),
 	async () => {
 		const { relay, node, key } = await openRelay();
 		const clients = [
@@ -113,8 +115,9 @@ test.skipIf(Dht === null)(
 	},
 );
 
-test.skipIf(Dht === null)(
+test(
 	"the clients from one address are limited, and a client that sends more than a pairing request is disconnected",
+	skipIf(Dht === null, "hyperdht is not installed"),
 	async () => {
 		const { node, key } = await openRelay();
 		const crowd = await Promise.all(

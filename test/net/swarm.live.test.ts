@@ -18,45 +18,45 @@ import { until } from "../helpers/until.ts";
 const Dht = await loadDht().catch(() => null);
 const noop = (): undefined => undefined;
 
-test.skipIf(Dht === null)(
-	"a peer that connects while the last links are closing is disconnected at once, before it proves a key",
-	async () => {
-		const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
-		const bootstrap = [{ host, port }];
-		const closeDht = await openDht({ package: Dht!, host, port });
-		const callbacks = {
-			onRelaying: null,
-			links: { min: 8, max: 16 },
-			onFound: noop,
-			onDhtReachable: noop,
-			onNobodyFound: noop,
-		};
-		const events = { connected: noop, refused: noop, dialFailed: noop };
-		const swarm = new Swarm(
-			{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
-			{ ...events, limits: DEFAULT_LIMITS, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
-		);
-		swarm.join();
-		const caller = new Dht!({ host, bootstrap });
-		const key = await until("the swarm is announced in the DHT", async () => {
-			for await (const { peers } of caller.lookup(topicOf("test", networkKey))) {
-				for (const { publicKey } of peers) return publicKey;
-			}
-			return undefined;
+test("a peer that connects while the last links are closing is disconnected at once, before it proves a key", async ({
+	skip,
+}) => {
+	skip(Dht === null, "hyperdht is not installed");
+	const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
+	const bootstrap = [{ host, port }];
+	const closeDht = await openDht({ package: Dht!, host, port });
+	const callbacks = {
+		onRelaying: null,
+		links: { min: 8, max: 16 },
+		onFound: noop,
+		onDhtReachable: noop,
+		onNobodyFound: noop,
+	};
+	const events = { connected: noop, refused: noop, dialFailed: noop };
+	const swarm = new Swarm(
+		{ package: Dht!, name: "test", seed: randomBytes(32), bootstrap, isQuiet: false, ...callbacks },
+		{ ...events, limits: DEFAULT_LIMITS, gate: new ConnectionGate(DEFAULT_LIMITS), networkKey },
+	);
+	swarm.join();
+	const caller = new Dht!({ host, bootstrap });
+	const key = await until("the swarm is announced in the DHT", async () => {
+		for await (const { peers } of caller.lookup(topicOf("test", networkKey))) {
+			for (const { publicKey } of peers) return publicKey;
+		}
+		return undefined;
+	});
+	const call = (): Promise<string> =>
+		new Promise((resolve) => {
+			const stream = caller.connect(key).on("error", noop);
+			stream.on("data", () => resolve("greeted")).on("close", () => resolve("disconnected"));
 		});
-		const call = (): Promise<string> =>
-			new Promise((resolve) => {
-				const stream = caller.connect(key).on("error", noop);
-				stream.on("data", () => resolve("greeted")).on("close", () => resolve("disconnected"));
-			});
-		expect(await call()).toBe("greeted");
-		swarm.stop();
-		expect(await call()).toBe("disconnected");
-		await swarm.close();
-		await caller.destroy({ force: true });
-		await closeDht();
-	},
-);
+	expect(await call()).toBe("greeted");
+	swarm.stop();
+	expect(await call()).toBe("disconnected");
+	await swarm.close();
+	await caller.destroy({ force: true });
+	await closeDht();
+});
 
 test("a node that only a relay can reach is dialled through one again after its link has ended, but not after the relay has failed", async () => {
 	const key = randomBytes(32);

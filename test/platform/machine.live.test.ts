@@ -10,59 +10,54 @@ afterEach(() => bed.close());
 
 const proc = (pid: number | string, file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8").trim();
 const hasAutogroups = needsOwnSession(1);
-if (!hasAutogroups) process.stderr.write("skipped: the priority of sessions, as this system has no autogroups\n");
 
-it.skipIf(!hasAutogroups)(
-	"a compute process lowers the priority of its own session only, and obeys Ctrl-Z",
-	async () => {
-		const before = proc("self", "autogroup");
-		const { pid, child } = bed.run(["test", "3021377", "--nice", "1", "--data-dir", bed.folder()]);
-		const compute = await until("it computes", () => proc(pid, `task/${pid}/children`) || undefined);
-		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
-		expect(proc(pid, "autogroup")).toBe(before);
+it("a compute process lowers the priority of its own session only, and obeys Ctrl-Z", async ({ skip }) => {
+	skip(!hasAutogroups, "this system has no autogroups");
+	const before = proc("self", "autogroup");
+	const { pid, child } = bed.run(["test", "3021377", "--nice", "1", "--data-dir", bed.folder()]);
+	const compute = await until("it computes", () => proc(pid, `task/${pid}/children`) || undefined);
+	await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
+	expect(proc(pid, "autogroup")).toBe(before);
 
-		const states: string[] = [];
-		const recentStates = (): string => {
-			states.push(/^State:\s(.)/m.exec(proc(compute, "status"))![1]!);
-			return states.slice(-3).join("");
-		};
-		await expect.poll(recentStates).toBe("RRR");
-		child.kill("SIGSTOP");
-		await expect.poll(recentStates).toBe("SSS");
-		child.kill("SIGCONT");
-		await expect.poll(recentStates).toBe("RRR");
-	},
-);
+	const states: string[] = [];
+	const recentStates = (): string => {
+		states.push(/^State:\s(.)/m.exec(proc(compute, "status"))![1]!);
+		return states.slice(-3).join("");
+	};
+	await expect.poll(recentStates).toBe("RRR");
+	child.kill("SIGSTOP");
+	await expect.poll(recentStates).toBe("SSS");
+	child.kill("SIGCONT");
+	await expect.poll(recentStates).toBe("RRR");
+});
 
-it.skipIf(!hasAutogroups)(
-	"a compute process that gets no time to read a request to stop has normal priority until it has",
-	async () => {
-		const dataDir = bed.folder();
-		const node = await bed.node([
-			"--from=3021377",
-			"--to=3021377",
-			"--workers",
-			"1",
-			"--nice",
-			"1",
-			"--data-dir",
-			dataDir,
-		]);
-		await until("it tests", async () =>
-			/M3021377 +(TF|P-1|PRP)/.test((await runGimpsNode(["status"], { dataDir })).out),
-		);
-		const compute = Number.parseInt(proc(node.pid, `task/${node.pid}/children`));
-		process.kill(compute, "SIGSTOP");
-		const pausing = runGimpsNode(["pause"], { dataDir });
-		try {
-			await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 0$/);
-		} finally {
-			process.kill(compute, "SIGCONT");
-		}
-		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
-		await pausing;
-	},
-);
+it("a compute process that gets no time to read a request to stop has normal priority until it has", async ({
+	skip,
+}) => {
+	skip(!hasAutogroups, "this system has no autogroups");
+	const dataDir = bed.folder();
+	const node = await bed.node([
+		"--from=3021377",
+		"--to=3021377",
+		"--workers",
+		"1",
+		"--nice",
+		"1",
+		"--data-dir",
+		dataDir,
+	]);
+	await until("it tests", async () => /M3021377 +(TF|P-1|PRP)/.test((await runGimpsNode(["status"], { dataDir })).out));
+	const compute = Number.parseInt(proc(node.pid, `task/${node.pid}/children`));
+	process.kill(compute, "SIGSTOP");
+	const pausing = runGimpsNode(["pause"], { dataDir });
+	try {
+		await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 0$/);
+	} finally {
+		process.kill(compute, "SIGCONT");
+	}
+	await expect.poll(() => proc(compute, "autogroup")).toMatch(/nice 1$/);
+	await pausing;
+});
 
 it("free disk space is counted in fragments, not in the preferred size of a write", async () => {
 	// A shared folder of Docker Desktop, with 40 KiB free.

@@ -1,6 +1,9 @@
-// Prints the tests that fail and a summary, and on a terminal the progress meanwhile.
-// `npm test -- --reporter=verbose` lists every test.
+// Prints the tests that fail and a summary, with the seed after a failure and the reasons for any
+// skipped tests. `npm test -- --reporter=verbose` lists every test.
+//
+// If EXPECTED_SKIPS is set, as in .ci/run, any skip whose reason does not match that pattern fails the run.
 import { DefaultReporter, type TestCase, type TestModule, type TestModuleState } from "vitest/node";
+import { SEED } from "../helpers/seed.ts";
 
 export default class Reporter extends DefaultReporter {
 	protected override printTestModule(module: TestModule): void {
@@ -10,4 +13,33 @@ export default class Reporter extends DefaultReporter {
 	protected override printTestCase(moduleState: TestModuleState, test: TestCase): void {
 		if (test.result().state === "failed") super.printTestCase(moduleState, test);
 	}
+
+	override onTestRunEnd(...[modules, errors, outcome]: Parameters<DefaultReporter["onTestRunEnd"]>): void {
+		super.onTestRunEnd(modules, errors, outcome);
+		if (outcome === "interrupted") return;
+		this.#printSkips(modules.flatMap((module) => [...module.children.allTests("skipped")]));
+		const { GIMPS_SEED } = process.env;
+		if (outcome === "failed") {
+			this.log(`Seed: ${GIMPS_SEED === undefined ? `${SEED}, the default` : `GIMPS_SEED=${SEED}`}`);
+		}
+	}
+
+	#printSkips(tests: readonly TestCase[]): void {
+		const expected = new RegExp(process.env["EXPECTED_SKIPS"] ?? "");
+		const pattern = this.ctx.config.testNamePattern;
+		for (const [reason, { length }] of Map.groupBy(tests, (test) => reasonOf(test, pattern))) {
+			const isExpected = expected.test(reason);
+			this.log(
+				`${isExpected ? "Skipped" : "UNEXPECTEDLY skipped"} ${length} ${length === 1 ? "test" : "tests"}: ${reason}`,
+			);
+			if (!isExpected) process.exitCode = 1;
+		}
+	}
+}
+
+function reasonOf(test: TestCase, namePattern: RegExp | undefined): string {
+	const result = test.result();
+	const reason = (result.state === "skipped" && result.note) || test.meta().skipReason;
+	if (reason) return reason;
+	return namePattern === undefined ? `no reason is given in ${test.module.relativeModuleId}` : "not selected by -t";
 }

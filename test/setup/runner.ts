@@ -1,8 +1,10 @@
-// Adapts vitest's runner in three ways. Properties get a fixed seed. Live tests get the tag `long`,
-// except the smoke tests. Tests that --tags-filter leaves out are not reported, so that "skipped"
+// Adapts vitest's runner in three ways. Properties and Math.random() get a fixed seed. Live tests get
+// the tag `long`, except the smoke tests. Tests that --tags-filter leaves out are not reported, so that "skipped"
 // always means that this machine cannot run a test.
+import { crc32 } from "node:zlib";
 import { configureGlobal } from "fast-check";
-import { type RunnerTask, type RunnerTestFile, TestRunner, type VitestTestRunner } from "vitest";
+import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from "vitest";
+import { SeededRandom } from "../../src/simulation/random.ts";
 import { SEED } from "../helpers/seed.ts";
 
 configureGlobal({ seed: SEED });
@@ -10,7 +12,18 @@ configureGlobal({ seed: SEED });
 export default class Runner extends TestRunner {
 	override onCollectStart(file: RunnerTestFile): void {
 		if (file.name.endsWith(".live.test.ts") && file.projectName !== "smoke") file.tags = [...(file.tags ?? []), "long"];
+		seedFor(file);
 		super.onCollectStart(file);
+	}
+
+	override onBeforeRunSuite(suite: RunnerTestSuite): Promise<void> {
+		seedFor(suite);
+		return super.onBeforeRunSuite(suite);
+	}
+
+	override onBeforeRunTask(test: RunnerTask): Promise<void> {
+		seedFor(test);
+		return super.onBeforeRunTask(test);
 	}
 
 	/** Vitest reports the tests before it calls a subclass's onCollected(), so this wraps its own. */
@@ -23,6 +36,11 @@ export default class Runner extends TestRunner {
 			return report(files);
 		};
 	}
+}
+
+/** A test gets the same numbers whether it runs alone or after others. */
+function seedFor({ fullName }: RunnerTask): void {
+	Math.random = new SeededRandom(crc32(`${SEED} ${fullName}`)).next;
 }
 
 function selected(tasks: readonly RunnerTask[]): RunnerTask[] {

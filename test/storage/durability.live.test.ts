@@ -13,6 +13,7 @@ import { isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
 import { SEED } from "../helpers/seed.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const KILLS = isLong ? 20 : 2;
 const MAX_KILL_DELAY_MS = 300;
@@ -90,8 +91,9 @@ describe("a database under failures", () => {
 	});
 
 	const canLimit = process.platform === "linux" && spawnSync("prlimit", ["--version"]).status === 0;
-	it.skipIf(!canLimit)(
+	it(
 		"refuses data if the disk is full, stores no partial change, and continues when there is space again",
+		skipIf(!canLimit, "needs a shell that can limit file sizes"),
 		async () => {
 			child = new Child("full-disk-writer.ts", [folder], ["prlimit", "--fsize=3000000:unlimited"]);
 			expect(await child.line("refused")).toMatch(/^refused unusable cannot use .*ledger\.sqlite/);

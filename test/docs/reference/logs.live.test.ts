@@ -47,7 +47,8 @@ it("no log field except `peers` has two types", () => {
 		const types = declaration
 			.replace("gives ", "")
 			.split(" | ")
-			.filter((type) => type !== "null" && type !== "undefined");
+			.filter((type) => type !== "null" && type !== "undefined")
+			.map((type) => type.replace(/^".*"$/, "string").replace(/^(true|false)$/, "boolean"));
 		typesByField.set(field, new Set([...(typesByField.get(field) ?? []), ...types]));
 	}
 	expect([...typesByField].filter(([, types]) => types.size > 1).map(([field]) => field)).toEqual(["peers"]);

@@ -6,11 +6,9 @@ import { formatMeasurement, EXPENSIVE_EXPONENTS, measureUnderFlood } from "../..
 import { TestBed } from "../../helpers/test-bed.ts";
 import { labSkipReason } from "../../helpers/network-lab.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
-if (skipReason !== undefined) {
-	process.stderr.write(`skipped: attacks on a network of their own, because ${skipReason}\n`);
-}
 
 const bed = new TestBed();
 let lab: AttackLab | undefined;
@@ -102,7 +100,7 @@ const ANSWERED_WITHIN_MS = 1_000;
 /** The goal is 200 MB. */
 const MAX_MEMORY_BYTES = 230e6;
 
-describe.skipIf(skipReason !== undefined)("an attack", () => {
+describe("an attack", skipIf(skipReason !== undefined, skipReason), () => {
 	test("by one network that takes all links does not keep others out", async () => {
 		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
 		const node = await lab.node("node");

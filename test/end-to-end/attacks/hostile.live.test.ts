@@ -1,9 +1,9 @@
 // Attacks by single peers. The node survives, answers honest peers, needs little memory, and
 // accepts nothing false.
 import { once } from "node:events";
-import { randomBytes } from "node:crypto";
 import { connect } from "node:net";
 import { afterAll, beforeAll, expect, test } from "vitest";
+import { seededBytes } from "../../helpers/seed.ts";
 import { isLong } from "../../helpers/long.ts";
 import { TestBed, type RunningNode } from "../../helpers/test-bed.ts";
 import { PlainPeer } from "../../helpers/plain-peer.ts";
@@ -87,7 +87,7 @@ async function acceptedAttacker(): Promise<PlainPeer> {
 const attacks: Readonly<Record<string, () => Promise<readonly Pick<PlainPeer, "socket">[]>>> = {
 	"random bytes": async () => {
 		const peers = await Promise.all(Array.from({ length: 20 }, attacker));
-		await Promise.all(peers.map((peer) => flood(peer, 16, () => randomBytes(16_384))));
+		await Promise.all(peers.map((peer) => flood(peer, 16, () => seededBytes(16_384))));
 		return peers;
 	},
 	"a flood of PINGs": async () => {

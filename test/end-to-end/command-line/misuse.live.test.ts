@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 const WRONG_USAGE = 2;
@@ -156,14 +157,18 @@ describe.concurrent("a command that the system refuses", () => {
 		);
 	});
 
-	test.skipIf(process.platform !== "linux")("a thread, because the address space is limited", async () => {
-		const program = ["bash", "-c", 'ulimit -v 1800000; exec "$0" "$@"', process.execPath, CLI] as const;
-		const node = bed.run(["--port", String(await freePorts()), "--data-dir", bed.folder()], { program });
-		expect((await node.ended).code).toBe(FAILED);
-		expect(node.stderr).toMatch(/^gimps-node: a node needs 3 GiB of address space[^\n]*ulimit -v\n$/);
-	});
+	test(
+		"a thread, because the address space is limited",
+		skipIf(process.platform !== "linux", "needs Linux"),
+		async () => {
+			const program = ["bash", "-c", 'ulimit -v 1800000; exec "$0" "$@"', process.execPath, CLI] as const;
+			const node = bed.run(["--port", String(await freePorts()), "--data-dir", bed.folder()], { program });
+			expect((await node.ended).code).toBe(FAILED);
+			expect(node.stderr).toMatch(/^gimps-node: a node needs 3 GiB of address space[^\n]*ulimit -v\n$/);
+		},
+	);
 
-	test.skipIf(process.platform !== "linux")("a key file, without leaving an empty one", async () => {
+	test("a key file, without leaving an empty one", skipIf(process.platform !== "linux", "needs Linux"), async () => {
 		const program = ["bash", "-c", 'ulimit -f 0; exec "$0" "$@"', process.execPath, CLI] as const;
 		const file = join(folder, "no-room.key");
 		const command = bed.run(["key", file], { program });

@@ -12,6 +12,7 @@ import { machineProbes } from "../../../src/platform/machine-probes.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -129,26 +130,27 @@ test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz"
 });
 
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
-if (!hasCompiler) {
-	process.stderr.write("skipped: folders on a network share, because simulating one needs Linux and cc\n");
-}
 
-test.skipIf(!hasCompiler).each([
+test.each([
 	["NO_LOCKS", "has no locks"],
 	["NO_MAPS", "cannot map files"],
-])("on a file system with %s the message names it, every time", async (fault, pattern) => {
-	const library = join(bed.folder(), "share.so");
-	spawnSync("cc", [
-		"-shared",
-		"-fPIC",
-		`-D${fault}`,
-		"-o",
-		library,
-		join(import.meta.dirname, "../../helpers/network-share.c"),
-		"-ldl",
-	]);
-	const args = ["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder()];
-	for (const _ of [1, 2]) {
-		expect(await run(args, { LD_PRELOAD: library })).toEqual({ code: 1, stderr: oneLine(`${pattern}.*local disk`) });
-	}
-});
+])(
+	"on a file system with %s the message names it, every time",
+	skipIf(!hasCompiler, "needs Linux and cc"),
+	async (fault, pattern) => {
+		const library = join(bed.folder(), "share.so");
+		spawnSync("cc", [
+			"-shared",
+			"-fPIC",
+			`-D${fault}`,
+			"-o",
+			library,
+			join(import.meta.dirname, "../../helpers/network-share.c"),
+			"-ldl",
+		]);
+		const args = ["--port", String(await freePorts()), "--workers", "0", "--data-dir", bed.folder()];
+		for (const _ of [1, 2]) {
+			expect(await run(args, { LD_PRELOAD: library })).toEqual({ code: 1, stderr: oneLine(`${pattern}.*local disk`) });
+		}
+	},
+);

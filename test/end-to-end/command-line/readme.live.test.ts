@@ -12,7 +12,6 @@ const bed = new TestBed();
 afterAll(() => bed.close());
 
 const canRun = process.platform !== "win32";
-if (!canRun) process.stderr.write("skipped: the commands of the README, because they need a Unix shell\n");
 
 /** Does what `nc -w SECONDS HOST PORT` does, on machines that have no nc. */
 const NETCAT = `#!/usr/bin/env node
@@ -34,7 +33,8 @@ function openingOf(output: string): string[] {
 	return messages.map((line) => [line["msg_type"], line["ttl"], line["data"] === 2, ...Object.keys(line)].join());
 }
 
-test.skipIf(!canRun)("the commands of the README print what it shows", async () => {
+test("the commands of the README print what it shows", async ({ skip }) => {
+	skip(!canRun, "needs Unix");
 	const first = await freePorts(3);
 	const readme = readFileSync(`${ROOT}README.md`, "utf8").replaceAll(/\b500([123])\b/g, (_, n) =>
 		String(first + Number(n) - 1),

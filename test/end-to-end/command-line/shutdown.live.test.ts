@@ -6,6 +6,7 @@ import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -55,21 +56,26 @@ describe("a node", () => {
 		await allGone(started);
 	});
 
-	test.skipIf(!HAS_PROC).for([
+	test.for([
 		["nohup", 'nohup "$0" "$@"'],
 		["a script that ignores SIGHUP", `trap "" HUP; "$0" "$@" & echo $! >&2; wait`],
-	])("keeps running when its terminal is closed if it was started by %s", async ([, script]) => {
-		const node = await bed.node([], { tied: false, program: ["bash", "-c", script!, process.execPath, CLI] });
-		const pid = Number(node.stderr || node.pid);
-		await bed.peer(node, 44_003);
-		process.kill(pid, "SIGHUP");
-		const { msg_id: before } = await node.state();
-		await until("it has sent more PINGs", async () => (await node.state()).msg_id > before + 5);
-		process.kill(pid, "SIGTERM");
-		await node.logged("node stopped");
-	});
+	])(
+		"keeps running when its terminal is closed if it was started by %s",
+		skipIf(!HAS_PROC, "needs /proc"),
+		async ([, script]) => {
+			const node = await bed.node([], { tied: false, program: ["bash", "-c", script!, process.execPath, CLI] });
+			const pid = Number(node.stderr || node.pid);
+			await bed.peer(node, 44_003);
+			process.kill(pid, "SIGHUP");
+			const { msg_id: before } = await node.state();
+			await until("it has sent more PINGs", async () => (await node.state()).msg_id > before + 5);
+			process.kill(pid, "SIGTERM");
+			await node.logged("node stopped");
+		},
+	);
 
-	test.skipIf(process.platform === "win32")("does not open a debugger on SIGUSR1, and does not end", async () => {
+	test("does not open a debugger on SIGUSR1, and does not end", async ({ skip }) => {
+		skip(process.platform === "win32", "needs Unix");
 		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
 		for (const pid of [node.pid, ...children(node)]) process.kill(pid, "SIGUSR1");
@@ -122,7 +128,8 @@ describe("a node", () => {
 		expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 	});
 
-	test.skipIf(!HAS_PROC)("leaves no compute process behind if it is killed", async () => {
+	test("leaves no compute process behind if it is killed", async ({ skip }) => {
+		skip(!HAS_PROC, "needs /proc");
 		const node = await bed.node(ONE_WORKER, { tied: false });
 		await node.logged("prime found");
 		const started = children(node);
@@ -162,7 +169,8 @@ describe("a cluster", () => {
 		await allGone(nodes);
 	});
 
-	test.skipIf(!HAS_PROC)("leaves no process behind if it is killed", async () => {
+	test("leaves no process behind if it is killed", async ({ skip }) => {
+		skip(!HAS_PROC, "needs /proc");
 		const started = await cluster({ tied: false });
 		const nodes = children(started);
 		await started.end("SIGKILL");

@@ -12,14 +12,12 @@ import { QUICK, type DaemonProcess, CLI, idleClusterArgs } from "../../helpers/d
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
 
 const hasScript = /util-linux/.test(spawnSync("script", ["--version"], { encoding: "utf8" }).stdout ?? "");
-if (!hasScript) {
-	process.stderr.write("skipped: output on a terminal, because there is no `script` of util-linux here\n");
-}
 
 const ENTER_ALTERNATE_SCREEN = "\u001B[?1049h";
 const LEAVE_ALTERNATE_SCREEN = "\u001B[?1049l";
@@ -56,7 +54,8 @@ const untilShown = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 		throw new Error(`not in ${JSON.stringify(started.stdout)}`);
 	});
 
-test.skipIf(!hasScript)("a cluster shows the live view, and restores the terminal", async () => {
+test("a cluster shows the live view, and restores the terminal", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const { started, port, folder } = await cluster();
 	await untilShown(started, /\w+ and \w+\S* \S*connected/);
 	await untilShown(started, /2 nodes, all healthy/);
@@ -75,7 +74,8 @@ test.skipIf(!hasScript)("a cluster shows the live view, and restores the termina
 	expect(lines.map((line): { msg: string } => JSON.parse(line)).at(-1)?.msg).toBe("node stopped");
 });
 
-test.skipIf(!hasScript)("the live view counts down to the eviction of a silent node", async () => {
+test("the live view counts down to the eviction of a silent node", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const { started } = await cluster();
 	await untilShown(started, /\w+ and \w+\S* \S*connected/);
 	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
@@ -91,7 +91,8 @@ test.skipIf(!hasScript)("the live view counts down to the eviction of a silent n
 	await started.ended;
 });
 
-test.skipIf(!hasScript)("a cluster writes plain lines on a dumb terminal", async () => {
+test("a cluster writes plain lines on a dumb terminal", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const { started } = await cluster({ TERM: "dumb" });
 	await untilShown(started, new RegExp(`\\d\\d:\\d\\d:\\d\\d \\d+ \\w+ met \\d+( \\w+)?\r\n`));
 	started.child.stdin!.write(CTRL_C);
@@ -100,7 +101,8 @@ test.skipIf(!hasScript)("a cluster writes plain lines on a dumb terminal", async
 	expect(started.stdout).toContain("ended with 0");
 });
 
-test.skipIf(!hasScript)("a cluster that cannot start prints the reason below the earlier output", async () => {
+test("a cluster that cannot start prints the reason below the earlier output", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const busy = createServer().listen(0, "127.0.0.1");
 	await once(busy, "listening");
 	const port = String((busy.address() as AddressInfo).port);
@@ -122,7 +124,8 @@ test.skipIf(!hasScript)("a cluster that cannot start prints the reason below the
 	);
 });
 
-test.skipIf(!hasScript)("a node writes coloured lines, or JSON with --log-format json", async () => {
+test("a node writes coloured lines, or JSON with --log-format json", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const args = ["--workers", "0", "--data-dir", bed.folder(), "--port"];
 	const pretty = onTerminal([...args, String(await freePorts())]);
 	const json = onTerminal([...args, String(await freePorts()), "--log-format", "json"]);
@@ -136,7 +139,8 @@ test.skipIf(!hasScript)("a node writes coloured lines, or JSON with --log-format
 	}
 });
 
-test.skipIf(!hasScript)("status --watch runs until Ctrl-C, also if no node answers yet", async () => {
+test("status --watch runs until Ctrl-C, also if no node answers yet", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const watched = onTerminal(["status", "--watch", "--http", String(await freePorts())]);
 	await untilShown(watched, /nothing answers/);
 	watched.child.stdin!.write(CTRL_C);
@@ -159,7 +163,8 @@ test("--log-format pretty writes sentences to a pipe", async () => {
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
-test.skipIf(!hasScript)("the stack trace of an error is printed after the terminal was restored", async () => {
+test("the stack trace of an error is printed after the terminal was restored", async ({ skip }) => {
+	skip(!hasScript, "needs `script` from util-linux");
 	const file = join(bed.folder(), "bug.ts");
 	const screen = new URL("../../../src/cli/terminal/screen.ts", import.meta.url).href;
 	writeFileSync(
@@ -181,22 +186,26 @@ throw new Error("a bug");\n`,
 	expect(after).toMatch(/Error: a bug[^]*isig icanon .* echo /);
 });
 
-test.skipIf(!hasScript).for([
+test.for([
 	["foreground", "", "true"],
 	["background", "& wait", "false"],
-] as const)("without /proc, a job knows that it is in the %s", async ([, ending, expected]) => {
-	const style = new URL("../../../src/cli/terminal/style.ts", import.meta.url);
-	const program = join(bed.folder(), "job.cjs");
-	writeFileSync(
-		program,
-		`const fs = require("node:fs"), read = fs.readFileSync;
+] as const)(
+	"without /proc, a job knows that it is in the %s",
+	skipIf(!hasScript, "needs `script` from util-linux"),
+	async ([, ending, expected]) => {
+		const style = new URL("../../../src/cli/terminal/style.ts", import.meta.url);
+		const program = join(bed.folder(), "job.cjs");
+		writeFileSync(
+			program,
+			`const fs = require("node:fs"), read = fs.readFileSync;
 		fs.readFileSync = (path, ...rest) => read(String(path).startsWith("/proc/") ? "/absent" : path, ...rest);
 		require("node:module").syncBuiltinESMExports();
 		import("${style.href}").then((style) => console.log("full screen: " + style.canUseFullScreen()));`,
-	);
-	const line = `set -m; '${process.execPath}' '${program}' ${ending}`;
-	const env = { TERM: "xterm", SHELL: "/bin/sh" };
-	const shell = bed.run(["-qefc", line, "/dev/null"], { program: ["script"], tied: false, hasStdin: true, env });
-	await shell.ended;
-	expect(shell.stdout).toContain(`full screen: ${expected}`);
-});
+		);
+		const line = `set -m; '${process.execPath}' '${program}' ${ending}`;
+		const env = { TERM: "xterm", SHELL: "/bin/sh" };
+		const shell = bed.run(["-qefc", line, "/dev/null"], { program: ["script"], tied: false, hasStdin: true, env });
+		await shell.ended;
+		expect(shell.stdout).toContain(`full screen: ${expected}`);
+	},
+);

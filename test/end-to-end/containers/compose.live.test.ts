@@ -11,6 +11,7 @@ import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const { services, volumes } = readComposeFile();
 const image = readImage();
@@ -82,11 +83,8 @@ describe("the image", () => {
 
 const skipReason =
 	labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
-if (skipReason !== undefined) {
-	process.stderr.write(`skipped: the composed nodes on a network of their own, because ${skipReason}\n`);
-}
 
-describe.skipIf(skipReason !== undefined)("the composed nodes on a network of their own", () => {
+describe("the composed nodes on a network of their own", skipIf(skipReason !== undefined, skipReason), () => {
 	const bed = new TestBed();
 	let lab: NetworkLab | undefined;
 	afterAll(async () => {

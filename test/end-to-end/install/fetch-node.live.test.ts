@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
 import { type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -55,7 +56,7 @@ function copyProgram(): {
 	return { root, start: (extraEnv) => bed.run([], { program, tied: false, env: { ...env, ...extraEnv } }) };
 }
 
-describe.skipIf(process.platform === "win32")("on an old Node", () => {
+describe("on an old Node", skipIf(process.platform === "win32", "needs Unix"), () => {
 	test("processes that start at the same time do not replace the fetched Node while others use it", async () => {
 		const { root, start } = copyProgram();
 		// Left over from a start that was killed. No process has such a high id.

@@ -8,12 +8,12 @@ import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
 
 const skipReason = !(HAS_OLD_NODE && fetchedNode()) && "set-up has fetched no Node here";
-if (skipReason !== false) process.stderr.write(`skipped: the launcher on an old Node, because ${skipReason}\n`);
 
 const program = [OLD_NODE, `${ROOT}bin/gimps-node.js`] as const;
 
@@ -26,22 +26,23 @@ async function launch(): Promise<{ launcher: DaemonProcess; pids: number[] }> {
 	return { launcher, pids: HAS_PROC ? descendants(launcher.pid) : [] };
 }
 
-test.skipIf(skipReason !== false)(
-	"an old Node runs the program with the fetched one, and passes on arguments, output and exit code",
-	async () => {
-		const [help, misuse] = [
-			bed.run(["--help"], { program, tied: false }),
-			bed.run(["--prot", "1"], { program, tied: false }),
-		];
-		expect((await help.ended).code).toBe(0);
-		expect(help.stdout).toContain("gimps-node --port 5001");
-		expect((await misuse.ended).code).toBe(2);
-		expect(misuse.stderr).toMatch(/^gimps-node: .*prot.*\n$/);
-	},
-);
+test("an old Node runs the program with the fetched one, and passes on arguments, output and exit code", async ({
+	skip,
+}) => {
+	skip(skipReason !== false, String(skipReason));
+	const [help, misuse] = [
+		bed.run(["--help"], { program, tied: false }),
+		bed.run(["--prot", "1"], { program, tied: false }),
+	];
+	expect((await help.ended).code).toBe(0);
+	expect(help.stdout).toContain("gimps-node --port 5001");
+	expect((await misuse.ended).code).toBe(2);
+	expect(misuse.stderr).toMatch(/^gimps-node: .*prot.*\n$/);
+});
 
-test.skipIf(skipReason !== false).for(["SIGTERM", "SIGINT"] as const)(
+test.for(["SIGTERM", "SIGINT"] as const)(
 	"%s passes through to the node, which shuts down cleanly",
+	skipIf(skipReason !== false, String(skipReason)),
 	async (signal) => {
 		const { launcher, pids } = await launch();
 		expect(await launcher.end(signal)).toEqual({ code: 0, signal: null });
@@ -50,28 +51,25 @@ test.skipIf(skipReason !== false).for(["SIGTERM", "SIGINT"] as const)(
 	},
 );
 
-test.skipIf(skipReason !== false || !HAS_PROC)("a node ends if its launcher is killed", async () => {
+test("a node ends if its launcher is killed", async ({ skip }) => {
+	skip(skipReason !== false || !HAS_PROC, skipReason || "needs /proc");
 	const { launcher, pids } = await launch();
 	expect(pids.length).toBeGreaterThanOrEqual(2);
 	await launcher.end("SIGKILL");
 	await until("no process is left", () => !pids.some(isAlive));
 });
 
-test.skipIf(skipReason !== false)(
-	"the launcher ends with its child, also if a supervisor's code runs in it",
-	async () => {
-		const agent = 'data:text/javascript,process.on("message", () => {})';
-		const launcher = bed.run(["--prot", "1"], { program: [OLD_NODE, "--import", agent, program[1]] });
-		expect((await launcher.ended).code).toBe(2);
-	},
-);
+test("the launcher ends with its child, also if a supervisor's code runs in it", async ({ skip }) => {
+	skip(skipReason !== false, String(skipReason));
+	const agent = 'data:text/javascript,process.on("message", () => {})';
+	const launcher = bed.run(["--prot", "1"], { program: [OLD_NODE, "--import", agent, program[1]] });
+	expect((await launcher.ended).code).toBe(2);
+});
 
-test.skipIf(skipReason !== false)(
-	"a node stops cleanly when its supervisor closes the launcher's channel",
-	async () => {
-		const launcher = await bed.node([], { program });
-		launcher.child.disconnect();
-		expect(await launcher.ended).toEqual({ code: 0, signal: null });
-		expect(launcher.log.at(-1)?.msg).toBe("node stopped");
-	},
-);
+test("a node stops cleanly when its supervisor closes the launcher's channel", async ({ skip }) => {
+	skip(skipReason !== false, String(skipReason));
+	const launcher = await bed.node([], { program });
+	launcher.child.disconnect();
+	expect(await launcher.ended).toEqual({ code: 0, signal: null });
+	expect(launcher.log.at(-1)?.msg).toBe("node stopped");
+});

@@ -9,6 +9,7 @@ import { ROOT } from "../../helpers/daemon-process.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -21,12 +22,12 @@ interface Lock {
 
 const app = bed.folder();
 const skipReason = existsSync(`${ROOT}dist/cli/main.js`) ? (pack() ?? install()) : "the command line is not built";
-if (skipReason !== undefined) process.stderr.write(`skipped: the package installed elsewhere, because ${skipReason}\n`);
 
 const installedAt = join(app, "node_modules", "gimps-node");
 const program = [process.execPath, join(installedAt, "bin", "gimps-node.js")] as const;
 
-test.skipIf(skipReason !== undefined)("runs a cluster with its page", async () => {
+test("runs a cluster with its page", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const args = [
 		"cluster",
 		"--nodes",
@@ -47,20 +48,23 @@ test.skipIf(skipReason !== undefined)("runs a cluster with its page", async () =
 	expect(await cluster.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 
-test.skipIf(skipReason !== undefined)("tests an exponent with its kernels", async () => {
+test("tests an exponent with its kernels", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const command = bed.run(["test", "9689", "--json", "--data-dir", bed.folder()], { program, tied: false });
 	expect(await command.ended).toEqual({ code: 0, signal: null });
 	expect(JSON.parse(command.stdout)).toMatchObject({ status: "P", exponent: 9_689 });
 });
 
-test.skipIf(skipReason !== undefined)("contains the types for a --respond function", () => {
+test("contains the types for a --respond function", ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const { exports } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8")) as {
 		exports: { "./respond": { types: string } };
 	};
 	expect(readFileSync(join(installedAt, exports["./respond"].types), "utf8")).toContain("export type Respond");
 });
 
-test.skipIf(skipReason !== undefined)("prints its own version in every folder", async () => {
+test("prints its own version in every folder", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const { version } = JSON.parse(readFileSync(`${ROOT}package.json`, "utf8")) as { version: string };
 	const called = spawnSync(program[0], [program[1], "--version"], { cwd: app, encoding: "utf8" });
 	expect(called.status).toBe(0);
@@ -80,8 +84,9 @@ const samplesOf = (page: string): string[] =>
 	[...readFileSync(`${ROOT}${page}`, "utf8").matchAll(/```ts\n([^]*?)```/g)].map(([, code]) => code!);
 const examples = [...new Set(pages.flatMap(samplesOf))];
 
-test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index, code.split("\n")[0]]))(
+test.each(examples.map((code, index) => [index, code.split("\n")[0]]))(
 	"runs example %i: %s",
+	skipIf(skipReason !== undefined, skipReason),
 	async (index) => {
 		const first = await freePorts(2);
 		const code = examples[index]!.replaceAll(/\b500([12])\b/g, (_, n) => String(first + Number(n) - 1));
@@ -94,7 +99,8 @@ test.skipIf(skipReason !== undefined).each(examples.map((code, index) => [index,
 	},
 );
 
-test.skipIf(skipReason !== undefined)("has declarations with which the examples pass the type checker", () => {
+test("has declarations with which the examples pass the type checker", ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const files = examples.map(
 		(code, index) => (writeFileSync(join(app, `check-${index}.mts`), code), `check-${index}.mts`),
 	);
@@ -123,44 +129,49 @@ test("asks npm for no package that would warn on Node 20", () => {
 	).toEqual([]);
 });
 
-test.skipIf(skipReason !== undefined)("has no build tools and no install script", () => {
+test("has no build tools and no install script", ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	expect(readdirSync(join(installedAt, "bin")).filter((name) => /setup|bundle|check|archives/.test(name))).toEqual([]);
 	const { scripts } = JSON.parse(readFileSync(join(installedAt, "package.json"), "utf8"));
 	expect(Object.keys(scripts).filter((name) => name.endsWith("install"))).toEqual([]);
 });
 
-test.skipIf(skipReason !== undefined || !HAS_OLD_NODE)(
-	"on an old Node fetches a newer one, and explains what to do if npm cannot",
-	async () => {
-		const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
-		const command = bed.run([], { program: [OLD_NODE, program[1]], tied: false, env });
-		expect(await command.ended).toEqual({ code: 1, signal: null });
-		expect(command.stderr).toMatch(
-			/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
-		);
-		expect(command.stderr).toMatch(
-			/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/,
-		);
-	},
-);
+test("on an old Node fetches a newer one, and explains what to do if npm cannot", async ({ skip }) => {
+	skip(skipReason !== undefined || !HAS_OLD_NODE, skipReason ?? "needs a Node below 24 in the login shell");
+	const env = { npm_config_offline: "true", npm_config_cache: bed.folder() };
+	const command = bed.run([], { program: [OLD_NODE, program[1]], tied: false, env });
+	expect(await command.ended).toEqual({ code: 1, signal: null });
+	expect(command.stderr).toMatch(
+		/^gimps-node: Node [\d.]+ is too old for this program \(it needs 24\): fetching [\d.]+ from npm \(about 150 MB\)\n/,
+	);
+	expect(command.stderr).toMatch(/\ngimps-node: failed: npm [^\n]*: install Node 24 or newer yourself, from [^\n]+\n$/);
+});
 
-test.skipIf(skipReason !== undefined || !HAS_OLD_NODE).for([
+test.for([
 	["gimps-node", /^Error: gimps-node needs Node 24/m],
 	["gimps-node/engine", /^Error: gimps-node needs Node 24/m],
 	["gimps-node/protocol", /^$/],
 	["gimps-node/simulation", /^$/],
-] as const)("on an old Node, %s loads or says which Node it needs", ([name, message]) => {
-	const args = ["--input-type=module", "--eval", `import "${name}"`];
-	expect(spawnSync(OLD_NODE, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
-});
+] as const)(
+	"on an old Node, %s loads or says which Node it needs",
+	skipIf(skipReason !== undefined || !HAS_OLD_NODE, skipReason ?? "needs a Node below 24 in the login shell"),
+	([name, message]) => {
+		const args = ["--input-type=module", "--eval", `import "${name}"`];
+		expect(spawnSync(OLD_NODE, args, { cwd: app, encoding: "utf8" }).stderr).toMatch(message);
+	},
+);
 
-test.skipIf(skipReason !== undefined || !HAS_OLD_NODE).for([
+test.for([
 	["the README", examples[0]!],
 	["the simulation", examples.find((code) => code.includes("createNetwork"))!],
-] as const)("on an old Node, the example of %s runs or says which Node it needs", ([, code]) => {
-	const { stderr } = spawnSync(OLD_NODE, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
-	expect(stderr).toMatch(/^$|\nError: gimps-node\S* needs Node 24/);
-});
+] as const)(
+	"on an old Node, the example of %s runs or says which Node it needs",
+	skipIf(skipReason !== undefined || !HAS_OLD_NODE, skipReason ?? "needs a Node below 24 in the login shell"),
+	([, code]) => {
+		const { stderr } = spawnSync(OLD_NODE, ["--input-type=module", "--eval", code], { cwd: app, encoding: "utf8" });
+		expect(stderr).toMatch(/^$|\nError: gimps-node\S* needs Node 24/);
+	},
+);
 
 /** Returns the error message if npm fails, like pack() and install(). */
 function npm(args: readonly string[], cwd: string): string | undefined {

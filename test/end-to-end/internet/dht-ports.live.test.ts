@@ -7,10 +7,10 @@ import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
-if (skipReason !== undefined) process.stderr.write(`skipped: the ports of a private DHT, because ${skipReason}\n`);
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;
@@ -28,15 +28,19 @@ function startDht(...args: readonly string[]): DaemonProcess {
 	return bed.run(["dht", ...args], { program: [...lab!.onNetworkOf("host"), process.execPath, CLI] });
 }
 
-test.skipIf(skipReason !== undefined)("gimps-node dht does not take its own ports for other sockets", async () => {
-	await openHost("49738 49745");
-	for (let start = 0; start < 6; start++) {
-		const dht = await startDht().printed("DHT bootstrap node on the UDP ports 49737 to 49740");
-		expect(await dht.end("SIGTERM")).toEqual({ code: 0, signal: null });
-	}
-});
+test(
+	"gimps-node dht does not take its own ports for other sockets",
+	skipIf(skipReason !== undefined, skipReason),
+	async () => {
+		await openHost("49738 49745");
+		for (let start = 0; start < 6; start++) {
+			const dht = await startDht().printed("DHT bootstrap node on the UDP ports 49737 to 49740");
+			expect(await dht.end("SIGTERM")).toEqual({ code: 0, signal: null });
+		}
+	},
+);
 
-test.skipIf(skipReason !== undefined)("gimps-node dht ends if only its last port is in use", async () => {
+test("gimps-node dht ends if only its last port is in use", skipIf(skipReason !== undefined, skipReason), async () => {
 	await openHost("50000 50099");
 	await startDht().printed("DHT bootstrap node on");
 	const second = startDht("--port", "49734");
@@ -44,16 +48,21 @@ test.skipIf(skipReason !== undefined)("gimps-node dht ends if only its last port
 	expect(second.stderr).toBe("gimps-node: one of the UDP ports 49734 to 49737 is in use: give others with --port\n");
 });
 
-test.skipIf(skipReason !== undefined)("gimps-node dht ends if the ports run out after its first nodes", async () => {
-	await openHost("50000 50001");
-	const dht = startDht();
-	await until("it has ended", () => dht.hasEnded);
-	expect(await dht.ended).toEqual({ code: 1, signal: null });
-	expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: end a program that holds many\n");
-});
+test(
+	"gimps-node dht ends if the ports run out after its first nodes",
+	skipIf(skipReason !== undefined, skipReason),
+	async () => {
+		await openHost("50000 50001");
+		const dht = startDht();
+		await until("it has ended", () => dht.hasEnded);
+		expect(await dht.ended).toEqual({ code: 1, signal: null });
+		expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: end a program that holds many\n");
+	},
+);
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"a node that gets no UDP port reports that it finds nobody, and stops as usual",
+	skipIf(skipReason !== undefined, skipReason),
 	async () => {
 		await openHost("50000 50003");
 		await startDht().printed("DHT bootstrap node on");

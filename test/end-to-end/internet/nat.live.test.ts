@@ -9,9 +9,9 @@ import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from 
 import { HttpClient, type NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = natSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: nodes behind routers, because ${skipReason}\n`);
 
 /**
  * A router that uses another port for each destination can delay a connection by half a minute, and
@@ -42,8 +42,9 @@ function hasLinked(node: DaemonProcess, address: string): boolean {
 	return node.log.some((line) => line.msg === "link opened" && String(line["address"]).startsWith(`udp:${address}`));
 }
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"nodes behind two routers find each other by name, stay linked without the DHT, and reconnect when one home gets another address",
+	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["cone", "random"]);
 		const dht = await openDht();
@@ -105,5 +106,4 @@ test.skipIf(skipReason !== undefined)(
 		);
 		expect(lines.filter(({ level }) => level === "error")).toEqual([]);
 	},
-	600_000,
 );

@@ -12,9 +12,9 @@ import { natSkipReason, PUBLIC_ADDRESS, openNatLab } from "../../helpers/nat-lab
 import type { NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = natSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: nodes that need a relay, because ${skipReason}\n`);
 
 const TIMEOUT_MS = 200_000;
 const QUICK = ["--ping-every", "1", "--stale-after", "4", "--log-format", "json", "--log-level", "debug"];
@@ -43,8 +43,9 @@ function links(node: DaemonProcess): string[] {
 	return node.log.filter(({ msg }) => msg === "link opened").map(({ way }) => String(way));
 }
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"a private network's own DHT bootstrap node relays their link; they exchange batches, and reconnect after it has restarted",
+	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["random", "random"]);
 		const dhtCommand = [CLI, "dht", "--host", PUBLIC_ADDRESS];
@@ -78,11 +79,11 @@ test.skipIf(skipReason !== undefined)(
 		);
 		expect(nodes.flatMap((node) => node.log.filter(({ level }) => level === "error"))).toEqual([]);
 	},
-	600_000,
 );
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"in a DHT without relays, like the public one, a node of the public network relays their link, and counts it",
+	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["random", "random"]);
 		await openDht(`${ROOT}test/helpers/plain-dht.ts`, PUBLIC_ADDRESS);
@@ -95,5 +96,4 @@ test.skipIf(skipReason !== undefined)(
 		const [file, ...rest] = [...lab.on("middle"), process.execPath, "-e", script] as const;
 		expect(spawnSync(file, rest, { encoding: "utf8" }).stdout).toMatch(/^gimps_node_relayed_pairs_total\{.*\} [1-9]/m);
 	},
-	600_000,
 );

@@ -13,15 +13,13 @@ import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { DhtAttacker } from "../../helpers/dht-attacker.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const TEST_TIMEOUT_MS = 400_000;
 const TIMEOUT_MS = 100_000;
 
 /** Null if the optional packages are not installed. */
-const dht = await loadDht().catch((error: Error) => {
-	process.stderr.write(`skipped: nodes over the swarm, because ${error.message}\n`);
-	return null;
-});
+const dht = await loadDht().catch(() => null);
 
 const port = await freePorts(4);
 const closeDht = dht === null ? undefined : await openDht({ package: dht, host: "127.0.0.1", port });
@@ -41,8 +39,9 @@ async function linksOf(node: DaemonProcess): Promise<string[]> {
 	return (await node.state()).links.map(({ way }) => way).sort();
 }
 
-test.skipIf(dht === null)(
+test(
 	"nodes that use TCP, the DHT or both search together, and a base-protocol peer is served as usual",
+	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
 	async () => {
 		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "25"];
 		const [folders, ports] = [
@@ -99,11 +98,11 @@ test.skipIf(dht === null)(
 		).toContainEqual(fields);
 		expect(base.isClosed).toBe(false);
 	},
-	TEST_TIMEOUT_MS,
 );
 
-test.skipIf(dht === null)(
+test(
 	"a private network's node sends no message to a peer without the network key, and no peer can use another's id",
+	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
 	async () => {
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
@@ -145,11 +144,11 @@ test.skipIf(dht === null)(
 		expect((await lonely.logged("nobody found"))["hint"]).toContain("the same network key");
 		expect([closed, friend].flatMap(({ log }) => log.filter(({ msg }) => msg === "nobody found"))).toEqual([]);
 	},
-	TEST_TIMEOUT_MS,
 );
 
-test.skipIf(dht === null)(
+test(
 	"a node logs once that the DHT is unreachable, and once that it has reached it",
+	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
 	async () => {
 		const later = await freePorts();
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
@@ -161,7 +160,6 @@ test.skipIf(dht === null)(
 		expect(node.log.filter(({ msg }) => msg.startsWith("table"))).toHaveLength(2);
 		await close();
 	},
-	TEST_TIMEOUT_MS,
 );
 
 /** Makes Node behave as if the package were not installed. */

@@ -11,13 +11,12 @@ import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab
 import { descendants } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
 const hasNginx = spawnSync("nginx", ["-v"]).error === undefined;
-if (skipReason !== undefined) process.stderr.write(`skipped: changing networks, because ${skipReason}\n`);
-else if (!hasNginx) process.stderr.write("skipped: the page behind a proxy, because nginx is not installed\n");
 
-describe.skipIf(skipReason !== undefined)("a teacher and a student", () => {
+describe("a teacher and a student", skipIf(skipReason !== undefined, skipReason), () => {
 	const bed = new TestBed();
 	let lab: NetworkLab;
 	let client: HttpClient;
@@ -76,8 +75,9 @@ describe.skipIf(skipReason !== undefined)("a teacher and a student", () => {
 		);
 	});
 
-	test.skipIf(!hasNginx)(
+	test(
 		"behind nginx, a visitor joins at the public URL and is known by its own address",
+		skipIf(!hasNginx, "nginx is not installed"),
 		async () => {
 			const folder = bed.folder();
 			chmodSync(folder, 0o755);

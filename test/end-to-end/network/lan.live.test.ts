@@ -3,7 +3,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
-import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
+import { type DaemonProcess, seededProgram } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 
@@ -38,7 +38,7 @@ function start(host: string, line: string): Promise<DaemonProcess> {
 	const env = { GIMPS_NODE_DATA_DIR: join(folder, host), GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" };
 	const shell = ["unshare", "--mount", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
 	return bed
-		.run(line.split(" "), { env, program: [...lab!.onNetworkOf(host), ...shell, process.execPath, CLI] })
+		.run(line.split(" "), { env, program: [...lab!.onNetworkOf(host), ...shell, ...seededProgram()] })
 		.listening();
 }
 

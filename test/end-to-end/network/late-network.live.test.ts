@@ -8,19 +8,12 @@ import { CLI, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { freePorts } from "../../helpers/ports.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
-if (skipReason !== undefined) {
-	process.stderr.write(`skipped: a DHT bootstrap node whose network starts late, because ${skipReason}\n`);
-}
 const withoutNetlink = ["python3", `${ROOT}test/helpers/without-netlink.py`, process.execPath, CLI] as const;
 const canHideNetworks = hasDht && spawnSync(withoutNetlink[0], [withoutNetlink[1], "true"]).status === 0;
-if (!canHideNetworks) {
-	process.stderr.write(
-		"skipped: networks that cannot be listed, because there is no hyperdht, python3 or seccomp here\n",
-	);
-}
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;
@@ -29,8 +22,9 @@ afterEach(async () => {
 	await bed.close();
 });
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"gimps-node dht uses an address that appears later, and the next one after a change",
+	skipIf(skipReason !== undefined, skipReason),
 	async () => {
 		lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 		lab.run("ip -n early address flush dev eth0");
@@ -43,13 +37,17 @@ test.skipIf(skipReason !== undefined)(
 	},
 );
 
-test.skipIf(!canHideNetworks)("a node that may not list the networks of its machine still finds others", async () => {
-	const port = await freePorts(4);
-	const dht = bed.run(["dht", "--port", String(port)], { program: withoutNetlink });
-	await dht.printed("DHT bootstrap node on");
-	const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
-	const [node, other] = await Promise.all([bed.node(joining, { program: withoutNetlink }), bed.node(joining)]);
-	await node.logged("link opened");
-	expect(node.stderr).toMatch(/^this system does not allow listing [^\n]*\n$/);
-	expect(other.stderr).toBe("");
-});
+test(
+	"a node that may not list the networks of its machine still finds others",
+	skipIf(!canHideNetworks, "needs hyperdht, python3 and seccomp"),
+	async () => {
+		const port = await freePorts(4);
+		const dht = bed.run(["dht", "--port", String(port)], { program: withoutNetlink });
+		await dht.printed("DHT bootstrap node on");
+		const joining = ["--join", "lab", "--dht-bootstrap", `127.0.0.1:${port}`];
+		const [node, other] = await Promise.all([bed.node(joining, { program: withoutNetlink }), bed.node(joining)]);
+		await node.logged("link opened");
+		expect(node.stderr).toMatch(/^this system does not allow listing [^\n]*\n$/);
+		expect(other.stderr).toBe("");
+	},
+);

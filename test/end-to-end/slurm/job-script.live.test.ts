@@ -10,6 +10,7 @@ import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const SCRIPT = `${ROOT}docs/clusters/hunt.sbatch`;
 /** The fields of `scontrol show job` that matter, as Slurm 22.05 prints them while a job stops. */
@@ -95,7 +96,7 @@ function untilTesting(node: DaemonProcess): Promise<number> {
 	});
 }
 
-describe.skipIf(process.platform !== "linux")("the job script", () => {
+describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), () => {
 	test("keeps the folder, key and name of an index, and requeues it before its time limit", async () => {
 		invite(SHORT);
 		const args = ["join", "club.txt", "--kind", "ll", "--http", "0", "--throttle", "20"];

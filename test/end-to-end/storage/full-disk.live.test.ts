@@ -12,14 +12,14 @@ import { freePorts } from "../../helpers/ports.ts";
 import { suspend } from "../../helpers/process-tree.ts";
 import { SmallDisk, diskSkipReason } from "../../helpers/small-disk.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: a node on a full disk, because ${skipReason}\n`);
 
 const TIMEOUT_MS = 100_000;
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-describe.skipIf(skipReason !== undefined)("a disk", () => {
+describe("a disk", skipIf(skipReason !== undefined, skipReason), () => {
 	const bed = new TestBed();
 	let disk: SmallDisk;
 	let port = 0;

@@ -7,6 +7,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 /** An unused user id, because root may read and write everything. */
 const USER = 61_234;
@@ -21,12 +22,11 @@ function findSkipReason(): string | undefined {
 }
 
 const skipReason = findSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: a node without permissions, because ${skipReason}\n`);
 
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-describe.skipIf(skipReason !== undefined)("a node", () => {
+describe("a node", skipIf(skipReason !== undefined, skipReason), () => {
 	test("obeys its owner and root, and no other user", async () => {
 		const folder = bed.folder();
 		chownSync(folder, USER, USER);
@@ -74,11 +74,12 @@ describe.skipIf(skipReason !== undefined)("a node", () => {
 	});
 });
 
-test.skipIf(skipReason !== undefined).each([
+test.each([
 	["results", "results.json.txt", /permission denied.*results\.json\.txt.*sudo chown/],
 	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*sudo chown -R \d+ /],
 ])(
 	"work reports before its first test that its %s belong to root, for example after a run with sudo",
+	skipIf(skipReason !== undefined, skipReason),
 	async (_, owned, message) => {
 		const folder = bed.folder();
 		writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");
@@ -96,7 +97,8 @@ test.skipIf(skipReason !== undefined).each([
 	},
 );
 
-test.skipIf(skipReason !== undefined)("results names the folder of a job that it may not read", async () => {
+test("results names the folder of a job that it may not read", async ({ skip }) => {
+	skip(skipReason !== undefined, skipReason);
 	const folder = bed.folder();
 	chownSync(folder, USER, USER);
 	const options = { cwd: folder, tied: false, program: [...AS_USER, process.execPath, CLI] } as const;

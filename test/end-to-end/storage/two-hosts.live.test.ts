@@ -8,9 +8,9 @@ import { suspend } from "../../helpers/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../../helpers/shared-disk.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const skipReason = sharedDiskSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: two hosts with one folder, because ${skipReason}\n`);
 
 vi.setConfig({ testTimeout: 240_000 });
 
@@ -61,7 +61,7 @@ function filesIn(folder: string): string[] {
 		.map(({ name, stats }) => `${name} ${stats.ino} ${stats.mtimeNs}`);
 }
 
-describe.skipIf(skipReason !== undefined).concurrent("a folder on a shared disk", () => {
+describe.concurrent("a folder on a shared disk", skipIf(skipReason !== undefined, skipReason), () => {
 	test("refuses other hosts by name, and is free at once after an orderly stop", async (context) => {
 		const { disk, node } = setUp(context);
 		const first = await node(await disk.host("n1")).listening();
