@@ -1,6 +1,5 @@
 // The steps of the build: what each reads, what it writes, and whether a cluster can start without
 // it. Paths are relative to the root of the clone.
-import { isBuiltin } from "node:module";
 import { FACTOR_VARIANTS, isNative, LANE_VARIANTS, VARIANTS } from "../engine/kernel/variants.ts";
 import { SOURCES } from "../platform/build-stamp.ts";
 
@@ -30,8 +29,7 @@ const KERNEL_SOURCES = [
 	"src/kernels/generator",
 ];
 
-const hasFfi = isBuiltin("node:ffi") || process.allowedNodeEnvironmentFlags.has("--experimental-ffi");
-const runsMachineCode = hasFfi && process.arch === "x64" && ["linux", "win32"].includes(process.platform);
+const runsMachineCode = process.arch === "x64" && ["linux", "win32"].includes(process.platform);
 
 const MACHINE_CODE = [kernels("avx512", "AVX-512", /^native-.*512$/), kernels("avx2", "AVX2", /^native-.*256$/)];
 const WEB_ASSEMBLY = [

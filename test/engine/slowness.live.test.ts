@@ -10,14 +10,13 @@ if (!hasMachineCode) {
 afterEach(() => void vi.unstubAllEnvs());
 
 /**
- * Runs a short test and the start of days of trial factoring in processes without node:ffi. Returns
+ * Runs a short test and the start of days of trial factoring in processes without an FFI. Returns
  * the log after each.
  */
 async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<string[][]> {
 	// A Node that does not know the flag has no node:ffi anyway.
-	if (process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi")) {
-		vi.stubEnv("NODE_OPTIONS", "--no-experimental-ffi");
-	}
+	const hasFlag = process.allowedNodeEnvironmentFlags.has("--no-experimental-ffi");
+	vi.stubEnv("NODE_OPTIONS", hasFlag ? "--no-addons --no-experimental-ffi" : "--no-addons");
 	const lines: string[] = [];
 	const engine = await createEngine({ workers: 1, threads: 1, nice: 0, onLog: (line) => lines.push(line), ...options });
 	try {
@@ -38,7 +37,7 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 it.runIf(hasMachineCode)("long work without machine code warns once, and short work does not", async () => {
 	expect(await logsWithoutFfi({})).toEqual([
 		[],
-		[expect.stringMatching(/longer than it could.*has no node:ffi: use Node 26/)],
+		[expect.stringMatching(/longer than it could.*has no node:ffi.*koffi.*: use Node 26/)],
 	]);
 });
 

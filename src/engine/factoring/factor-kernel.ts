@@ -87,7 +87,7 @@ export class FactorKernel {
 		const library = openNativeLibrary(this.name);
 		if ("reason" in library) throw new EngineError(`${this.name}: ${library.reason}`);
 		// The machine code works in the WebAssembly kernel's memory, but needs absolute addresses.
-		const base = library.addressOf(this.#wasm.memory.buffer);
+		const base = library.ffi.addressOf(this.#wasm.memory.buffer);
 		const entry = Reflect.get(library.entries, test);
 		return (parameters, list, count) => void entry(base, base + BigInt(parameters), base + BigInt(list), count);
 	}

@@ -1,5 +1,5 @@
 // Loads the kernels (SIMD code for squaring and factoring) that exist as x86-64 machine code.
-// compiler/ writes them as shared libraries, and node:ffi calls them. A library keeps no state: the
+// compiler/ writes them as shared libraries, and ffi.ts calls them. A library keeps no state: the
 // first argument of a kernel's functions is the address of an array with its global variables.
 //
 // openNativeLibrary() returns a library's functions, or the reason why this machine cannot run them.
@@ -8,6 +8,7 @@ import { fileURLToPath } from "node:url";
 import { waitForBuiltFileSync } from "../../platform/built-files.ts";
 import { FIELD_NAMES, isAddress, type Kernel } from "../kernel/kernel.ts";
 import { type FactorKernelName, KERNELS_FOLDER, type NativeName } from "../kernel/variants.ts";
+import { type Ffi, loadFfi, type NativeFunction, type Refusal } from "./ffi.ts";
 
 /**
  * What differs between the supported systems. Each function has an entry point for the calling
@@ -61,28 +62,18 @@ const LIBRARIES = {
 } as const satisfies Record<NativeName, unknown>;
 
 export type TransformName = Exclude<NativeName, FactorKernelName>;
-type Ffi = typeof import("node:ffi");
-type NativeEntry = (globals: bigint, ...args: readonly (number | bigint)[]) => bigint;
 
 interface NativeLibrary<Name extends NativeName> {
-	readonly entries: Readonly<Record<keyof (typeof LIBRARIES)[Name]["signatures"], NativeEntry>>;
-	/** Returns the address of a buffer. It must be one that V8 does not move. */
-	readonly addressOf: (buffer: ArrayBuffer | SharedArrayBuffer) => bigint;
+	readonly entries: Readonly<Record<keyof (typeof LIBRARIES)[Name]["signatures"], NativeFunction>>;
 	readonly ffi: Ffi;
 	readonly systemFunctions: readonly (readonly [globalIndex: number, address: bigint])[];
-}
-
-interface Refusal {
-	readonly reason: string;
-	/** What the user can do about it, if anything. */
-	readonly remedy?: string;
 }
 
 /** Libraries stay open, because looking up their functions takes a millisecond. */
 const opened = new Map<NativeName, NativeLibrary<NativeName> | Refusal>();
 
 /**
- * On an unsupported processor or system, with an older Node, or under Node's permission model, this
+ * On an unsupported processor or system, without an FFI, or under Node's permission model, this
  * returns the reason instead of a library.
  */
 export function openNativeLibrary<Name extends NativeName>(kernel: Name): NativeLibrary<Name> | Refusal {
@@ -94,32 +85,26 @@ export function openNativeLibrary<Name extends NativeName>(kernel: Name): Native
 function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 	const { platform, arch } = process;
 	if ((platform !== "linux" && platform !== "win32") || arch !== "x64") {
-		return { reason: `not for ${platform} on ${arch}` };
+		return { reason: `not available for ${platform} on ${arch}` };
 	}
 	const ffi = loadFfi();
-	if (ffi === undefined) {
-		return {
-			reason: `Node ${process.versions.node} has no node:ffi`,
-			remedy: "use Node 26 or newer, from https://nodejs.org",
-		};
-	}
+	if ("reason" in ffi) return ffi;
 	const { extension, entryPrefix, threadsLibrary } = SYSTEMS[platform];
 	const file = fileURLToPath(new URL(`${kernel}.${extension}`, KERNELS_FOLDER));
 	if (!waitForBuiltFileSync(file)) {
-		return { reason: `${file} is missing`, remedy: "run npm run build, or install the program again" };
+		return { reason: `${file} is missing`, remedy: "run npm run build, or reinstall gimps-node" };
 	}
 	try {
-		const library = new ffi.DynamicLibrary(file);
-		const check = library.getFunction(PROCESSOR_CHECK, { return: "i32", arguments: [] });
-		if (check() !== 1) return { reason: `the processor has no ${LIBRARIES[kernel].needs}` };
+		const library = ffi.open(file);
+		const check = library.getFunction(PROCESSOR_CHECK, []);
+		if (check() !== 1) return { reason: `this CPU does not support ${LIBRARIES[kernel].needs}` };
 		const entries = Object.entries(LIBRARIES[kernel].signatures).map(([name, types]) => {
-			const entry = library.getFunction(entryPrefix + name, { return: "u64", arguments: ["pointer", ...types] });
+			const entry = library.getFunction(entryPrefix + name, ["pointer", ...types]);
 			return [name, entry];
 		});
-		const system = threadsLibrary && new ffi.DynamicLibrary(threadsLibrary);
+		const system = threadsLibrary && ffi.open(threadsLibrary);
 		return {
 			entries: Object.fromEntries(entries),
-			addressOf: (buffer) => ffi.getRawPointer(new Uint8Array(buffer)),
 			ffi,
 			systemFunctions: Object.entries(SYSTEM_FUNCTIONS).map(([name, index]) => [index, system?.getSymbol(name) ?? 0n]),
 		};
@@ -127,8 +112,7 @@ function open(kernel: NativeName): NativeLibrary<NativeName> | Refusal {
 		const reason = error instanceof Error ? error.message : String(error);
 		return {
 			reason,
-			remedy:
-				"install the program where the system allows machine code, which a file system mounted with noexec does not",
+			remedy: "check that gimps-node may load native code and is not on a file system mounted with noexec",
 		};
 	}
 }
@@ -144,29 +128,10 @@ const MADV_HUGEPAGE = 14;
 function adviseHugePages(ffi: Ffi, buffer: SharedArrayBuffer): void {
 	if (process.platform !== "linux" || buffer.byteLength < MIN_HUGE_PAGES_BYTES) return;
 	try {
-		const advise = new ffi.DynamicLibrary("libc.so.6").getFunction("madvise", {
-			return: "i32",
-			arguments: ["pointer", "u64", "i32"],
-		});
-		advise(ffi.getRawPointer(new Uint8Array(buffer)), BigInt(buffer.byteLength), MADV_HUGEPAGE);
+		const advise = ffi.open("libc.so.6").getFunction("madvise", ["pointer", "u64", "i32"]);
+		advise(ffi.addressOf(buffer), BigInt(buffer.byteLength), MADV_HUGEPAGE);
 	} catch {
 		// Without glibc the memory keeps its small pages.
-	}
-}
-
-/**
- * Loads node:ffi without the warning that it is experimental, which means nothing to users of this
- * program.
- */
-function loadFfi(): Ffi | undefined {
-	const warn = Reflect.get(process, "emitWarning");
-	process.emitWarning = () => {};
-	try {
-		return process.getBuiltinModule("node:ffi");
-	} catch {
-		return undefined;
-	} finally {
-		process.emitWarning = warn;
 	}
 }
 
@@ -177,11 +142,11 @@ function loadFfi(): Ffi | undefined {
 export function nativeKernel(name: TransformName, memory: SharedArrayBuffer): Kernel {
 	const library = openNativeLibrary(name);
 	if ("reason" in library) throw new Error(`${name}: ${library.reason}`);
-	const { entries, addressOf, systemFunctions } = library;
-	adviseHugePages(library.ffi, memory);
+	const { entries, ffi, systemFunctions } = library;
+	adviseHugePages(ffi, memory);
 	const globals = new BigInt64Array(new SharedArrayBuffer(GLOBAL_COUNT * BigInt64Array.BYTES_PER_ELEMENT));
-	const globalsAddress = addressOf(globals.buffer);
-	const memoryAddress = addressOf(memory);
+	const globalsAddress = ffi.addressOf(globals.buffer);
+	const memoryAddress = ffi.addressOf(memory);
 	for (const [index, address] of systemFunctions) globals[index] = address;
 	return {
 		// One closure for each function: a generic one would take a third of the time of a short

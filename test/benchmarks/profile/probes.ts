@@ -16,6 +16,7 @@ import { simplify } from "../../../src/kernels/compiler/simplify.ts";
 import type { Body, Module, Statement } from "../../../src/kernels/compiler/syntax-tree.ts";
 import { analyzeFunction } from "../../../src/kernels/compiler/usage.ts";
 import { AVX2, AVX512 } from "../../../src/kernels/compiler/vector-sets.ts";
+import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { SYSTEMS } from "../../../src/engine/native/native-library.ts";
 import type { KernelInstance } from "../../../src/engine/transform/instance.ts";
 
@@ -42,7 +43,7 @@ export interface Probes {
 
 /** The probes work on the memory of `kernel`. */
 export function createProbes(variant: Variant, kernel: KernelInstance): Probes {
-	const ffi = process.getBuiltinModule("node:ffi");
+	const ffi = loadFfi() as Ffi;
 	const module = probeModule(variant);
 	const { bytes, functions } = compileModule(module, isWide(variant.lanes) ? AVX512 : AVX2);
 	const isWindows = process.platform === "win32";
@@ -50,16 +51,16 @@ export function createProbes(variant: Variant, kernel: KernelInstance): Probes {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-profile-"));
 	const file = join(folder, `probes.${extension}`);
 	writeFileSync(file, (isWindows ? dynamicLinkLibrary : sharedObject)(bytes, functions));
-	const library = new ffi.DynamicLibrary(file);
+	const library = ffi.open(file);
 
-	const addressOf = (buffer: ArrayBufferLike): bigint => ffi.getRawPointer(new Uint8Array(buffer));
+	const { addressOf } = ffi;
 	const globals = new BigInt64Array(new SharedArrayBuffer(module.globals.length * BigInt64Array.BYTES_PER_ELEMENT));
 	for (const [i, field] of (Object.keys(FIELDS) as Field[]).entries()) {
 		globals[i] = BigInt(kernel.fields[field]) + (isAddress(field) ? addressOf(kernel.memory.buffer) : 0n);
 	}
 	const globalsAddress = addressOf(globals.buffer);
 	const entry = (name: string): ((argument: number) => void) => {
-		const call = library.getFunction(entryPrefix + name, { return: "u64", arguments: ["pointer", "i32"] });
+		const call = library.getFunction(entryPrefix + name, ["pointer", "i32"]);
 		return (argument) => void call(globalsAddress, argument);
 	};
 	const runPass = entry("runPass");

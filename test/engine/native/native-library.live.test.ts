@@ -1,15 +1,19 @@
 // Libraries with machine code: they are opened or refused with a reason, print nothing, and are
 // never both writable and executable.
 import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { describe, expect, it } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { createEngine } from "../../../src/engine/create-engine.ts";
 import { EngineError } from "../../../src/engine/engine.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { chosenFirst } from "../../../src/engine/squaring/trusted-kernels.ts";
+import { hex64, lucasLehmerResidue } from "../reference.ts";
 
+/** Node 24 has neither node:ffi nor this flag. */
+const WITHOUT_BUILTIN_FFI = ["--no-experimental-ffi"].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
 const isLinux = process.platform === "linux" && process.arch === "x64";
 const KERNELS = [
 	// The instruction "and rbx, BITS" with which the library checks the answer of CPUID for AVX2, or
@@ -41,11 +45,29 @@ describe.skipIf(!isLinux)("the library", () => {
 	});
 
 	it("is refused by Node's permission model", () => {
-		expect(openWith(["--permission", "--allow-fs-read=*"]).out).toContain("--allow-ffi");
+		expect(openWith(["--permission", "--allow-fs-read=*"]).out).toMatch(/--allow-ffi|addons/);
 	});
 
-	it("is refused by a Node without node:ffi", () => {
-		expect(openWith(["--no-experimental-ffi"]).out).toContain("has no node:ffi");
+	it("opens quietly through Koffi without node:ffi", () => {
+		expect(openWith(WITHOUT_BUILTIN_FFI)).toEqual({ out: "reason" in library ? library.reason : "opened", err: "" });
+	});
+
+	it("names Koffi if that fails to load too", () => {
+		expect(openWith([...WITHOUT_BUILTIN_FFI, "--no-addons"]).out).toMatch(/has no node:ffi.*koffi.*failed to load/);
+	});
+
+	it("squares on two threads and finds factors through Koffi", async ({ skip }) => {
+		skip("reason" in library, "native kernels don't run here");
+		vi.stubEnv("NODE_OPTIONS", WITHOUT_BUILTIN_FFI.join(" "));
+		onTestFinished(() => void vi.unstubAllEnvs());
+		const lines: string[] = [];
+		const onLog = (line: string): void => void lines.push(line);
+		const engine = await createEngine({ workers: 1, threads: 2, nice: 0, kernel: "native", onLog });
+		onTestFinished(() => engine.close());
+		const result = await engine.test(2_976_221, { kind: "LL", iterations: 25 });
+		expect(result).toMatchObject({ res64: hex64(lucasLehmerResidue(2_976_221, 25)) });
+		expect(await engine.factor(67, { method: "TF", bits: 30 })).toMatchObject({ factor: "193707721" });
+		expect(lines).toEqual([]);
 	});
 
 	it.skipIf("reason" in library)("has no page that is both writable and executable", () => {
@@ -70,6 +92,7 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 			for (const folder of ["src", "dist/kernels"]) {
 				cpSync(join(repository, folder), join(root, folder), { recursive: true });
 			}
+			symlinkSync(join(repository, "node_modules"), join(root, "node_modules"), "junction");
 			writeFileSync(join(root, "package.json"), JSON.stringify({ type: "module" }));
 			for (const other of KERNELS) if (other.kernel !== kernel) rmSync(join(root, `dist/kernels/${other.kernel}.so`));
 			const file = join(root, `dist/kernels/${kernel}.so`);
@@ -101,7 +124,7 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 		]);
 		expect(found).toMatchObject({
 			kernels: ["wasm-fma-128", "wasm-128", "wasm-fma-256"],
-			refused: expect.arrayContaining([`${kernel}: the processor has no ${needs}`]),
+			refused: expect.arrayContaining([`${kernel}: this CPU does not support ${needs}`]),
 		});
 	});
 
@@ -135,7 +158,7 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 describe("a kernel that the user names", () => {
 	const available = {
 		kernels: ["wasm-fma-256", "wasm-128"],
-		refused: ["native-512: the processor has no AVX-512"],
+		refused: ["native-512: this CPU does not support AVX-512"],
 	} as const;
 
 	it("comes first, and the others remain for lengths that it does not support", () => {
@@ -145,7 +168,7 @@ describe("a kernel that the user names", () => {
 
 	it("is refused with the reason if it cannot be used", () => {
 		expect(() => chosenFirst("native", available)).toThrow(
-			new EngineError("--kernel native cannot be used here; native-512: the processor has no AVX-512"),
+			new EngineError("--kernel native cannot be used here; native-512: this CPU does not support AVX-512"),
 		);
 	});
 });

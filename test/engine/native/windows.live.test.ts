@@ -12,6 +12,7 @@ import { parse } from "../../../src/kernels/compiler/parser.ts";
 import { dynamicLinkLibrary } from "../../../src/kernels/compiler/pe-file.ts";
 import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
 import { compileModule } from "../../../src/kernels/compiler/module.ts";
+import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 
 const SETS = [
@@ -83,19 +84,17 @@ describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
 
 		const file = join(folder, "caller.so");
 		writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));
-		const ffi = process.getBuiltinModule("node:ffi");
-		using loaded = new ffi.DynamicLibrary(file);
-		const call = loaded.getFunction("caller", {
-			return: "i32",
-			arguments: ["pointer", "pointer"],
-		});
+		const ffi = loadFfi() as Ffi;
+		const loaded = ffi.open(file);
+		const call = loaded.getFunction("caller", ["pointer", "pointer"]);
 		const record = Float64Array.from({ length: 24 * 8 }, (_, i) => i + 1);
 		const place = Float64Array.from({ length: 8 * VECTORS.length }, (_, i) => i >> 3);
-		const globals = BigUint64Array.of(ffi.getRawPointer(place), ...Array.from({ length: 63 }, () => 0n));
-		expect(call(ffi.getRawPointer(globals), ffi.getRawPointer(record))).toBe(42);
+		const globals = BigUint64Array.of(ffi.addressOf(place.buffer), ...Array.from({ length: 63 }, () => 0n));
+		expect(call(ffi.addressOf(globals.buffer), ffi.addressOf(record.buffer))).toBe(42);
+		loaded.close();
 		// Raw pointers do not keep their arrays from being collected, but these uses do.
 		expect(place[0]).toEqual(VECTORS.length - 1);
-		expect(globals[0]).toEqual(ffi.getRawPointer(place));
+		expect(globals[0]).toEqual(ffi.addressOf(place.buffer));
 		for (let i = 0; i < 12; i++) {
 			// Windows preserves only the lowest 128 bits of a vector.
 			const preserved = i < 10 ? 2 : 1;

@@ -14,6 +14,7 @@ import type { Step } from "../../../src/kernels/compiler/block.ts";
 import { parse } from "../../../src/kernels/compiler/parser.ts";
 import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
 import { compileModule } from "../../../src/kernels/compiler/module.ts";
+import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { seeded } from "../../engine/reference.ts";
 import { MOVES, type RandomCode, randomCode } from "./random-code.ts";
@@ -53,7 +54,7 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 		() => {
 			const random = seeded(seed);
 			const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
-			const ffi = process.getBuiltinModule("node:ffi");
+			const ffi = loadFfi() as Ffi;
 			try {
 				for (let round = 0; round < 60; round++) {
 					const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
@@ -74,15 +75,15 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 					);
 					const file = join(folder, `${round}.so`);
 					writeFileSync(file, sharedObject(bytes, functions));
-					const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", { return: "u64", arguments: ["pointer"] });
+					const run = ffi.open(file).getFunction("kernel_run", ["pointer"]);
 					const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
 					const shared = arrays.map((array) => new Uint8Array(array.buffer));
 					run(
-						ffi.getRawPointer(
+						ffi.addressOf(
 							BigUint64Array.from([
-								...shared.map((each) => ffi.getRawPointer(each)),
+								...shared.map((each) => ffi.addressOf(each.buffer)),
 								...Array.from({ length: 12 }, () => 0n),
-							]),
+							]).buffer,
 						),
 					);
 					expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));

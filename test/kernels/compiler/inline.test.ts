@@ -9,6 +9,7 @@ import { AVX2 } from "../../../src/kernels/compiler/vector-sets.ts";
 import { parse } from "../../../src/kernels/compiler/parser.ts";
 import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
 import { compileModule } from "../../../src/kernels/compiler/module.ts";
+import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 
 const library = openNativeLibrary("native-256");
@@ -35,13 +36,10 @@ it.skipIf("reason" in library)("inlining preserves the results and the variables
 	try {
 		const file = join(folder, "code.so");
 		writeFileSync(file, sharedObject(bytes, functions));
-		const ffi = process.getBuiltinModule("node:ffi");
-		const run = new ffi.DynamicLibrary(file).getFunction("kernel_run", {
-			return: "i32",
-			arguments: ["pointer", "i32"],
-		});
+		const ffi = loadFfi() as Ffi;
+		const run = ffi.open(file).getFunction("kernel_run", ["pointer", "i32"]);
 		// 3 (9 + 7 + 5 + 3 + 1) + (1) + (2 + 1) + (9 + 4 + 2 + 1), and 1000 (81 + 4)
-		expect(run(ffi.getRawPointer(new BigUint64Array(8)), 9)).toBe(85_000 + 75 + 1 + 3 + 16);
+		expect(run(ffi.addressOf(new BigUint64Array(8).buffer), 9)).toBe(85_000 + 75 + 1 + 3 + 16);
 	} finally {
 		rmSync(folder, { recursive: true });
 	}

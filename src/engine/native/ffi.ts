@@ -1,0 +1,105 @@
+// The foreign function interface (FFI) that calls the native kernels. Node 26 has node:ffi built in.
+// Older versions use Koffi (https://koffi.dev), an optional dependency that is loaded only there.
+import { createRequire } from "node:module";
+
+export type NativeType = "i32" | "u64" | "pointer";
+/** Addresses and 64-bit integers are passed as BigInts. The result is a 32-bit integer. */
+export type NativeFunction = (...args: readonly (number | bigint)[]) => number;
+
+export interface Ffi {
+	/** Throws if the shared library cannot be loaded. */
+	readonly open: (file: string) => SharedLibrary;
+	/** The caller must keep the buffer alive for as long as the address is in use. */
+	readonly addressOf: (buffer: ArrayBufferLike) => bigint;
+}
+
+interface SharedLibrary {
+	readonly getFunction: (name: string, parameters: readonly NativeType[]) => NativeFunction;
+	readonly getSymbol: (name: string) => bigint;
+	readonly close: () => void;
+}
+
+/** Why native code cannot run here. */
+export interface Refusal {
+	readonly reason: string;
+	/** What the user can do about it, if anything. */
+	readonly remedy?: string;
+}
+
+/**
+ * Koffi's prebuilt addon. We bypass the `koffi` wrapper package, whose install script makes npm print a
+ * warning and may run a compiler. Koffi doesn't support using the addon directly, so its version is pinned.
+ */
+const KOFFI_PACKAGE = `@koromix/koffi-${process.platform}-${process.arch}`;
+const KOFFI_TYPES = { i32: "int32_t", u64: "uint64_t", pointer: "uintptr_t" } as const;
+
+interface Koffi {
+	load(file: string): {
+		func(name: string, result: string, parameters: readonly string[]): NativeFunction;
+		symbol(name: string): bigint;
+		unload(): void;
+	};
+	address(view: Uint8Array): bigint;
+}
+
+export function loadFfi(): Ffi | Refusal {
+	return loadBuiltin() ?? loadKoffi();
+}
+
+function loadBuiltin(): Ffi | undefined {
+	const ffi = importBuiltinQuietly();
+	if (ffi === undefined) return undefined;
+	return {
+		addressOf: (buffer) => ffi.getRawPointer(new Uint8Array(buffer)),
+		open: (file) => {
+			const library = new ffi.DynamicLibrary(file);
+			return {
+				getFunction: (name, parameters) =>
+					library.getFunction(name, { return: "i32", arguments: [...parameters] }) as NativeFunction,
+				getSymbol: (name) => library.getSymbol(name),
+				close: () => library.close(),
+			};
+		},
+	};
+}
+
+/** Suppresses the warning that node:ffi is experimental, since users cannot act on it. */
+function importBuiltinQuietly(): typeof import("node:ffi") | undefined {
+	const warn = Reflect.get(process, "emitWarning");
+	process.emitWarning = () => {};
+	try {
+		return process.getBuiltinModule("node:ffi");
+	} catch {
+		return undefined;
+	} finally {
+		process.emitWarning = warn;
+	}
+}
+
+function loadKoffi(): Ffi | Refusal {
+	let koffi: Koffi;
+	try {
+		koffi = createRequire(import.meta.url)(KOFFI_PACKAGE);
+	} catch (error) {
+		const { code, message } = error as NodeJS.ErrnoException;
+		const problem = code === "MODULE_NOT_FOUND" ? "is not installed" : `failed to load (${message.split("\n")[0]})`;
+		return {
+			reason: `Node ${process.versions.node} has no node:ffi, and the optional package ${KOFFI_PACKAGE} ${problem}`,
+			remedy: "use Node 26 or newer, or reinstall with npm's --include=optional",
+		};
+	}
+	return {
+		addressOf: (buffer) => koffi.address(new Uint8Array(buffer)),
+		open: (file) => {
+			const library = koffi.load(file);
+			return {
+				getFunction: (name, parameters) => {
+					const types = parameters.map((type) => KOFFI_TYPES[type]);
+					return library.func(name, KOFFI_TYPES.i32, types);
+				},
+				getSymbol: (name) => library.symbol(name),
+				close: () => library.unload(),
+			};
+		},
+	};
+}
