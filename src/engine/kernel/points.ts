@@ -43,6 +43,7 @@ export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
 	[63, [7, 9]],
 	[65, [5, 13]],
 	[75, [3, 25]],
+	[105, [7, 15]],
 ]);
 
 /** The largest F of the kernels that square several residues at once. */

@@ -64,7 +64,7 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
-	...[5, 7, 9, 15, 25, 33, 35, 45, 63, 65, 75].flatMap((oddRadix) =>
+	...[5, 7, 9, 15, 25, 33, 35, 45, 63, 65, 75, 105].flatMap((oddRadix) =>
 		[4, 8].map((points) => [points, oddRadix] as const),
 	),
 ];
@@ -148,6 +148,7 @@ const SHORTEST_OF_ODD_PARTS = [
 	63 * 2 ** 16,
 	65 * 2 ** 17,
 	75 * 2 ** 16,
+	105 * 2 ** 15,
 ];
 
 /**
