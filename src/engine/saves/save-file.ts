@@ -52,6 +52,8 @@ export interface SequenceState {
 	readonly maxSlots?: number | undefined;
 	/** Only for PRP: the residues that are stored for its proof after `current` are being checked. */
 	readonly audit?: AuditState | undefined;
+	/** Set after a failure at the transform's limit. A resumed PRP test then avoids the shortened transform. */
+	readonly needsMargin?: boolean | undefined;
 }
 
 /** How far proof/residue-audit.ts has got. */
@@ -181,8 +183,8 @@ export function decodeSave(file: Uint8Array): Save {
 	if (!agrees(verified) || (final !== undefined && (final.iteration !== iterations || !agrees(final)))) {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");
 	}
-	const { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit } = header;
-	const position = { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit };
+	const { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin } = header;
+	const position = { pairing, doneUpTo, coveredUpTo, sweep, maxSlots, audit, needsMargin };
 	return { iterations, state: { kind, exponent, current, verified, gerbicz, ...position }, history };
 }
 

@@ -20,7 +20,7 @@ import { assertIntact, DamagedStateError, isIntact, withChecksum } from "../chec
 import type { Pause } from "../host/thread-task.ts";
 import { isZero } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
-import type { Digits, Squarer } from "../squaring/squarer.ts";
+import { CHECKED_ROUND_OFF_LIMIT, type Digits, type Squarer } from "../squaring/squarer.ts";
 import { confirmOldFinal, isCheckDueInOldSave, recoverOldVerified } from "./gerbicz-old-saves.ts";
 import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { shiftAfter, type Unshifted, unshifted } from "./shifts.ts";
@@ -86,6 +86,10 @@ export abstract class GerbiczSequence extends Sequence {
 
 	override get finished(): boolean {
 		return this.#final !== undefined && this.verified.iteration >= this.iterations && !this.checkDue;
+	}
+
+	override get roundOffLimit(): number {
+		return CHECKED_ROUND_OFF_LIMIT;
 	}
 
 	get checkDue(): boolean {

@@ -16,7 +16,7 @@ import { yieldToEventLoop } from "../host/thread-task.ts";
 import { explainIfRefused } from "../../platform/file-error.ts";
 import { SaveTimer } from "../saves/save-timer.ts";
 import type { SaveStore } from "../saves/saves.ts";
-import { ROUND_OFF_LIMIT } from "../squaring/squarer.ts";
+import { isExpectedRoundOff } from "../squaring/lengths.ts";
 import type { RunError, SquarerSource } from "../squaring/squarer-source.ts";
 import type { Sequence } from "./sequence.ts";
 import type { Unshifted } from "./shifts.ts";
@@ -122,6 +122,7 @@ class SequenceRun {
 	/** These include the work of earlier processes. */
 	readonly #totals: { errors: number; failedChecks: number; roundOff: number };
 	#errorsInARow = 0;
+	#hasRolledBack = false;
 	#hasSaved = false;
 	#squaringsPerStep: number;
 	/** A moving average. It is unknown at the start and after an error. */
@@ -154,8 +155,8 @@ class SequenceRun {
 		}
 		const roundOff = this.#sequence.squarer.takeRoundOff();
 		// NaN fails this comparison too.
-		if (roundOff <= ROUND_OFF_LIMIT) this.#totals.roundOff = Math.max(this.#totals.roundOff, roundOff);
-		else this.#recover("round-off", `round-off ${roundOff.toFixed(3)}`);
+		if (roundOff <= this.#sequence.roundOffLimit) this.#totals.roundOff = Math.max(this.#totals.roundOff, roundOff);
+		else this.#recover("round-off", roundOff);
 	}
 
 	/** Runs the sequence's own error check. */
@@ -164,7 +165,8 @@ class SequenceRun {
 		// Discards the round-off error of the check's own multiplications.
 		this.#sequence.squarer.takeRoundOff();
 		if (passed) this.#errorsInARow = 0;
-		else this.#recover("check", "check failed");
+		// The round-off is only sampled, so it may have reached 0.5 unnoticed.
+		else this.#recover("check", 0.5);
 	}
 
 	/** Lets the event loop run once, and reports progress and saves when that is due. */
@@ -221,23 +223,36 @@ class SequenceRun {
 		});
 	}
 
-	/** Counts the error, and returns to the last verified state with a safer squarer. */
-	#recover(cause: RunError["cause"], description: string): void {
+	/**
+	 * Returns to the last verified state with a safer squarer. A first failure that the transform's length
+	 * can explain says nothing about the hardware, so it is not counted.
+	 */
+	#recover(cause: RunError["cause"], roundOff: number): void {
 		const { exponent, iteration: failedAt, squarer: failed } = this.#sequence;
+		const isExpected = !this.#hasRolledBack && isExpectedRoundOff(failed, roundOff);
+		this.#hasRolledBack = true;
+		if (isExpected) this.#sequence.needsMargin = true;
+		else this.#countError(cause);
+		const error: RunError = { cause: isExpected ? "round-off" : cause, errorsInARow: this.#errorsInARow };
+		const squarer = this.#context.squarers.safer(failed, error);
+		if (squarer !== failed) failed.close();
+		this.#sequence.rollBack(squarer);
+		squarer.takeRoundOff();
+		this.#msPerIteration = undefined;
+		const problem = cause === "check" ? "check failed" : `round-off ${roundOff.toFixed(3)}`;
+		const retry = `back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
+		const note = isExpected ? "; this can happen at a transform's size limit and is not counted as an error" : "";
+		this.#context.onWarning?.(`M${exponent}: ${problem} at iteration ${failedAt}, ${retry}${note}`);
+	}
+
+	#countError(cause: RunError["cause"]): void {
 		const totals = this.#totals;
 		totals.errors++;
 		if (cause === "check") totals.failedChecks++;
 		this.#errorsInARow++;
 		if (totals.errors > MAX_ERRORS) {
-			throw new EngineError(`M${exponent}: ${totals.errors} errors in one test: ${UNRELIABLE}`);
+			throw new EngineError(`M${this.#sequence.exponent}: ${totals.errors} errors in one test: ${UNRELIABLE}`);
 		}
-		const squarer = this.#context.squarers.safer(failed, { cause, errorsInARow: this.#errorsInARow });
-		if (squarer !== failed) failed.close();
-		this.#sequence.rollBack(squarer);
-		squarer.takeRoundOff();
-		this.#msPerIteration = undefined;
-		const retry = `back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
-		this.#context.onWarning?.(`M${exponent}: ${description} at iteration ${failedAt}, ${retry}`);
 	}
 }
 

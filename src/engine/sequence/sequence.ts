@@ -15,7 +15,7 @@ import type { RunKind } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
 import { smallResidue } from "../integers/residue-bytes.ts";
 import type { Point, SequenceState } from "../saves/save-file.ts";
-import type { Squarer } from "../squaring/squarer.ts";
+import { ROUND_OFF_LIMIT, type Squarer } from "../squaring/squarer.ts";
 import { randomShift, shifted, shiftsAgree, type Unshifted, unshifted } from "./shifts.ts";
 
 export interface SequenceOptions {
@@ -23,7 +23,7 @@ export interface SequenceOptions {
 	readonly iterations: number;
 	/** The shift of the start value. It is ignored when a sequence is resumed. Default: random. */
 	readonly shift?: number;
-	readonly resume?: Pick<SequenceState, "current" | "verified"> | undefined;
+	readonly resume?: Pick<SequenceState, "current" | "verified" | "needsMargin"> | undefined;
 }
 
 export abstract class Sequence {
@@ -32,6 +32,8 @@ export abstract class Sequence {
 	/** The squarings requested. A sequence may run past them in order to check the last ones. */
 	readonly iterations: number;
 	squarer: Squarer;
+	/** See SequenceState. */
+	needsMargin: boolean;
 	protected shift: number;
 	/** The last point that passed a check, or the start. */
 	protected verified: Point;
@@ -49,6 +51,7 @@ export abstract class Sequence {
 		this.iterations = iterations;
 		this.squarer = squarer;
 		this.verified = resume?.verified ?? current;
+		this.needsMargin = resume?.needsMargin === true;
 		this.shift = current.shift;
 		this.#iteration = current.iteration;
 		this.#remaining = iterations - current.iteration;
@@ -63,6 +66,11 @@ export abstract class Sequence {
 	/** Whether the last point has been reached, and no check is due. */
 	get finished(): boolean {
 		return this.iteration === this.iterations && !this.checkDue;
+	}
+
+	/** A larger round-off causes a rollback. */
+	get roundOffLimit(): number {
+		return ROUND_OFF_LIMIT;
 	}
 
 	/** Whether a check must be made before the next advance(). */
@@ -82,7 +90,8 @@ export abstract class Sequence {
 	state(): SequenceState {
 		const current = this.point();
 		this.assertIntact();
-		return { kind: this.kind, exponent: this.exponent, current, verified: this.verified };
+		const { kind, exponent, verified, needsMargin } = this;
+		return { kind, exponent, current, verified, ...(needsMargin && { needsMargin }) };
 	}
 
 	/** Returns to the last verified state, and continues from there with the given squarer. */

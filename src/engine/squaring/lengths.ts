@@ -3,8 +3,9 @@
 // more bits, and the rounding error grows until results round to the wrong integer. The limit
 // depends a little on the kernel, the code that computes the transform.
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
-import { type KernelName, type LaneKernelName, lanesOf, variantOf } from "../kernel/variants.ts";
+import { isNative, type KernelName, type LaneKernelName, lanesOf, variantOf, VARIANTS } from "../kernel/variants.ts";
 import { LENGTHS, shapesFor } from "../transform/shape.ts";
+import { CHECKED_ROUND_OFF_LIMIT, type Squarer } from "./squarer.ts";
 
 export function supportsLength(kernel: KernelName, length: number): boolean {
 	return shapesFor(length, lanesOf(kernel)).length > 0;
@@ -21,15 +22,25 @@ export function supportedLength(length: number, kernel: KernelName): number {
  * margin of 0.09 bits (0.12 below 2K words). The errors of all words were measured for a few
  * thousand iterations at 59 lengths, and extrapolated with the tail of the normal distribution. No
  * length deviated from this curve by more than 0.1 bits, and no radix of the transform's first
- * stage by more than 0.03.
+ * stage by more than 0.03. The real tail is closer to exponential; see isExpectedRoundOff().
  */
 const BITS_PER_WORD = [
 	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19,
 	17.9,
 ];
 const FIRST_LOG2_LENGTH = 7;
-const MARGIN_BITS = 0.09;
-const MIN_LENGTH_WITHOUT_MARGIN = 7 * 2 ** 20;
+
+/**
+ * Bits per word to add under the Gerbicz check. With the native kernels, the largest round-off of a
+ * squaring then averages at most 0.28, as measured at each length. The WebAssembly kernels have not
+ * been measured that way, so they only give up the margin.
+ */
+const CHECKED_BONUS = {
+	native: { bits: 0.16, minLength: 2 ** 19 },
+	webAssembly: { bits: 0.09, minLength: 7 * 2 ** 20 },
+} as const;
+/** Within this many bits per word of a length's limit, a long test may exceed ROUND_OFF_LIMIT by chance. */
+const NEAR_LIMIT_BITS = 0.1;
 
 /**
  * Bits per word to subtract for lengths of 9, 15 or 45 times 2^n. Their odd-radix stage reuses a few
@@ -92,17 +103,30 @@ export function lengthFor(exponent: number, kernel?: KernelName, products = 1): 
 	return length;
 }
 
+/** Like largestExponent(), for squarings under the Gerbicz check. */
+export function largestCheckedExponent(length: number, kernel?: KernelName): number {
+	const { bits, minLength } = CHECKED_BONUS[kernel !== undefined && isNative(kernel) ? "native" : "webAssembly"];
+	return largestExponent(length, kernel) + (length >= minLength ? Math.floor(bits * length) : 0);
+}
+
 /**
- * The length for a PRP test. Its Gerbicz check finds any wrong rounding, so a long test does without
- * the margin. If the round-off grows too large, it goes back to its last check and continues with the
- * next length. That costs less than 1 % of the test, whereas the next length costs 2 to 9 %.
+ * The length for a PRP test, whose Gerbicz check catches any incorrect rounding. That is rare and costs
+ * at most a million squarings, whereas the next length slows the whole test by 2 to 9 %.
  */
 export function lengthForCheckedTest(exponent: number, kernel?: KernelName): number {
-	const fits = (length: number): boolean => {
-		const extraBits = length >= MIN_LENGTH_WITHOUT_MARGIN ? MARGIN_BITS : 0;
-		return exponent <= largestExponent(length, kernel) + extraBits * length;
-	};
-	return LENGTHS.find(fits) ?? lengthFor(exponent, kernel);
+	return LENGTHS.find((length) => exponent <= largestCheckedExponent(length, kernel)) ?? lengthFor(exponent, kernel);
+}
+
+/**
+ * Whether sound hardware can produce this round-off, because the transform is at its limit. Beyond the
+ * usual limit, even 0.5 is possible.
+ */
+export function isExpectedRoundOff(squarer: Squarer, roundOff: number): boolean {
+	const { exponent, transformLength: length } = squarer;
+	const kernel = VARIANTS.find(({ name }) => name === squarer.kernel)?.name;
+	if (kernel === undefined || exponent > largestCheckedExponent(length, kernel)) return false;
+	const spareBits = (largestExponent(length, kernel) - exponent) / length;
+	return spareBits < NEAR_LIMIT_BITS && roundOff <= (spareBits < 0 ? 0.5 : CHECKED_ROUND_OFF_LIMIT);
 }
 
 /** The next longer length, or the same one if it is the longest. */

@@ -24,6 +24,8 @@ export type Product = readonly [to: Slot, a: Slot, b: Slot];
  * rounded to the wrong one.
  */
 export const ROUND_OFF_LIMIT = 0.4;
+/** The Gerbicz check catches incorrect rounding anyway, so there the round-off is only an early warning. */
+export const CHECKED_ROUND_OFF_LIMIT = 0.49;
 
 /**
  * The largest `coefficients` that the second stage of P-1 factoring asks of a squarer with this many

@@ -68,7 +68,7 @@ interface Run {
 	 * Called after the save has been read, because it may take long, and the progress should be known
 	 * by then.
 	 */
-	readonly createSquarer: () => Squarer | Promise<Squarer>;
+	readonly createSquarer: (needsMargin: boolean) => Squarer | Promise<Squarer>;
 	/**
 	 * Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a
 	 * full test.
@@ -161,10 +161,10 @@ export class ExponentTest {
 		const mark = this.#findAdoptedMark();
 		// After one repair, a second failure means that the stored residues were made to pass the audit.
 		if (mark !== undefined && (this.#prover === undefined || this.#failedProofs > 1)) return this.#discardAdopted(mark);
-		const createSquarer = () =>
+		const createSquarer = (needsMargin: boolean) =>
 			squarers.fastest(exponent, {
 				iterations,
-				isChecked: this.#kind === "PRP",
+				isChecked: this.#kind === "PRP" && !needsMargin,
 				pause: reportingPause(exponent, "tuning", this.#context),
 			});
 		const suffix = this.#isFullTest ? "" : `-${iterations}`;
@@ -303,7 +303,7 @@ export class ExponentTest {
 		const stage = isConfirmation ? "confirmation" : kind;
 		if (saved !== undefined) this.#estimate?.resume(stage, saved.history.seconds);
 		this.#estimate?.update(stage, Math.min(1, iteration / iterations));
-		const squarer = await createSquarer();
+		const squarer = await createSquarer(saved?.state.needsMargin === true);
 		const residues = kind === "PRP" ? this.#prover?.residuesFrom(iteration) : undefined;
 		const start = { squarer, iterations, resume: saved?.state };
 		const sequence =
