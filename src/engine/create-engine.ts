@@ -16,7 +16,7 @@ import {
 } from "./engine.ts";
 import { CostModel } from "./host/cost-model.ts";
 import { LOWEST_PRIORITY } from "../platform/priority.ts";
-import { defaultMemoryMib } from "./host/machine.ts";
+import { defaultMemoryMib, maxMemoryMib } from "./host/machine.ts";
 import { MAX_LANE_EXPONENT } from "./limits.ts";
 import { removeExpiredSaves, removeFinishedSaves, removeSuperseded } from "./saves/remove-saves.ts";
 import { savedTests } from "./saves/saved-tests.ts";
@@ -134,6 +134,7 @@ class Pool {
 	 */
 	#whySlow: string | undefined;
 	#hasLoggedSlowness = false;
+	#hasCheckedMemory = false;
 
 	constructor(options: EngineOptions) {
 		this.#options = options;
@@ -268,6 +269,7 @@ class Pool {
 				const { id, progress } = report;
 				this.costs.recordProgress(progress);
 				this.#logSlowness(progress);
+				if (progress.kind.startsWith("P-1")) this.#logMemoryLimit();
 				const job = worker.jobs.get(id);
 				if (job === undefined) return;
 				job.isInStageTwo = progress.kind === "P-1 stage 2";
@@ -316,6 +318,17 @@ class Pool {
 		}
 		this.#options.onLog?.(`${problem}, and is computed again`);
 		this.#queue.unshift(job);
+	}
+
+	#logMemoryLimit(): void {
+		if (this.#hasCheckedMemory) return;
+		this.#hasCheckedMemory = true;
+		const { memoryMib = 0, onLog } = this.#options;
+		const maxMib = maxMemoryMib();
+		if (memoryMib <= maxMib) return;
+		onLog?.(
+			`P-1 will use at most ${maxMib} of the requested ${memoryMib} MiB, to fit this machine or its memory limit`,
+		);
 	}
 
 	#logSlowness(progress: FactorProgress): void {
@@ -436,6 +449,7 @@ function describeSubject(order: WorkOrder): string {
 
 function settingsWithDefaults(options: EngineOptions): Omit<ComputeSettings, "crashCount" | "slotShare"> {
 	const { workers, threads, dataDir = null, saveEverySeconds = 300, memoryMib = defaultMemoryMib() } = options;
+	const shareOf = (mib: number): number => (mib * 2 ** 20) / (options.memoryShares ?? workers);
 	return {
 		threads,
 		workers,
@@ -443,7 +457,8 @@ function settingsWithDefaults(options: EngineOptions): Omit<ComputeSettings, "cr
 		saveIntervalMs: saveEverySeconds * 1000,
 		progressIntervalMs: options.progressIntervalMs,
 		saveBytesPerDay: options.saveBytesPerDay ?? SAVE_BYTES_PER_DAY,
-		memoryBytes: (memoryMib * 2 ** 20) / (options.memoryShares ?? workers),
+		memoryBytes: shareOf(memoryMib),
+		maxMemoryBytes: shareOf(maxMemoryMib()),
 		nice: options.nice ?? LOWEST_PRIORITY,
 		throttle: options.throttle ?? 100,
 		kernel: options.kernel ?? "auto",

@@ -365,7 +365,7 @@ interface PMinusOneBounds {
 	readonly b1: number;
 	/**
 	 * Without b2, or with b2 <= b1, there is no second stage. "auto" picks a fixed multiple of b1, up
-	 * to MAX_B2, or 0 if that stage is not possible.
+	 * to MAX_SUGGESTED_B2, or 0 if that stage is not possible.
 	 */
 	readonly b2?: number | "auto";
 }

@@ -64,8 +64,13 @@ export function needsLargerK(exponent: number, bits: number): boolean {
  * prime up to it has 144 million bits.
  */
 export const MAX_B1 = 10 ** 8;
-/** The maximum for B2, the bound of P-1's second stage. */
-export const MAX_B2 = 10 ** 9;
+/** The maximum for B2, the bound of P-1's stage 2. Positions in that range are doubles, exact up to 2^53. */
+export const MAX_B2 = 10 ** 15;
+/**
+ * Caps a B2 that is only a rule of thumb or a recommendation, and so ignores the available memory.
+ * Changing it would orphan stage 2 saves, whose names include B2.
+ */
+export const MAX_SUGGESTED_B2 = 10 ** 9;
 /**
  * The minimum B1 if there is a second stage, because that stage skips the primes that divide its
  * step size, which go up to 11.

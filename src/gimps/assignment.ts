@@ -349,7 +349,7 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 function parseBoundsPrefix(text: string): Bounds | undefined {
 	const find = (name: string): number =>
 		parseBound(name, new RegExp(`${name}=([^,]*)`, "i").exec(text)?.[1]?.trim() ?? "0");
-	const bounds = { b1: Math.min(find("B1"), limits.MAX_B1), b2: Math.min(find("B2"), limits.MAX_B2) };
+	const bounds = { b1: Math.min(find("B1"), limits.MAX_B1), b2: Math.min(find("B2"), limits.MAX_SUGGESTED_B2) };
 	return limits.problemWithBounds(bounds) === undefined ? bounds : undefined;
 }
 

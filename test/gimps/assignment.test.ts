@@ -185,8 +185,8 @@ describe("a line of a work file", () => {
 		['"Test=86243,64,1"', "in quotes"],
 		["Pminus1=1,2,86243,-1,1000000001,0", "B1 is too large: 1000000001, and this program goes up to 100000000"],
 		[
-			"Pminus1=1,2,86243,-1,10000,30000000000000",
-			"B2 is too large: 30000000000000, and this program goes up to 1000000000",
+			"Pminus1=1,2,86243,-1,10000,3000000000000000",
+			"B2 is too large: 3000000000000000, and this program goes up to 1000000000000000",
 		],
 		["Pminus1=1,2,86243,-1,10000,many", "B2 is not a number"],
 		["Pminus1=1,2,86243,-1,7,1000", "at least 11"],

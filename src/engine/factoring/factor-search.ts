@@ -4,7 +4,7 @@
 // the bounds B1 and B2. A search that was stopped resumes from its save.
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
-import { MAX_B2, MAX_K_BITS, MIN_B1_WITH_B2 } from "../limits.ts";
+import { MAX_K_BITS, MAX_SUGGESTED_B2, MIN_B1_WITH_B2 } from "../limits.ts";
 import { savedBounds } from "../saves/saves.ts";
 import { PROGRESS_INTERVAL_MS, type WorkContext } from "../sequence/sequence-run.ts";
 import type { Factoring } from "./factoring.ts";
@@ -94,7 +94,10 @@ async function runTrialFactoring(
 
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
-	const chosen = boundsFor(exponent, search, slots);
+	// Stage 1 needs no extra memory and may be continued on a larger machine, so B1 follows the requested
+	// amount. B2 follows what is available here, and is chosen again until stage 2 starts.
+	const { b1 } = boundsFor(exponent, search, context.squarers.slotsFor(exponent, Infinity));
+	const chosen = { ...boundsFor(exponent, search, slots), b1 };
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
 	const bounds = begun === undefined ? chosen : boundsForResuming(begun, chosen, slots);
 	if (bounds.b1 === 0) return { method: "P-1", ...bounds, factor: undefined, transformLength: 0 } as const;
@@ -103,10 +106,11 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 
 /**
  * The best bounds depend on the memory, and may have changed since the search began. Its saved work
- * is kept unless its B1 is far too small. `slots` is the memory, in numbers of p bits.
+ * is kept unless it is still in stage 1 with a B1 that is far too small.
+ * `slots` is the memory, in numbers of p bits.
  */
 function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bounds, slots: number): Bounds {
-	const { b1, b2 } = begun.b1 >= best.b1 / 2 ? { ...best, ...begun } : best;
+	const { b1, b2 } = begun.b2 !== undefined || begun.b1 >= best.b1 / 2 ? { ...best, ...begun } : best;
 	const fitsMemory = Number.isFinite(costInSquarings(slots, { b1, b2 }));
 	return { b1, b2: fitsMemory ? b2 : 0 };
 }
@@ -119,7 +123,7 @@ function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bo
 	}
 	const { b1, b2 = 0 } = search;
 	if (b2 !== "auto") return { b1, b2 };
-	const balanced = Math.min(MAX_B2, BALANCED_B2_RATIO * b1);
+	const balanced = Math.min(MAX_SUGGESTED_B2, BALANCED_B2_RATIO * b1);
 	const canRunStageTwo = b1 >= MIN_B1_WITH_B2 && chooseStageTwo(b1, balanced, slots) !== undefined;
 	return { b1, b2: canRunStageTwo ? balanced : 0 };
 }

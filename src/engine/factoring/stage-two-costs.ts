@@ -4,9 +4,9 @@
 
 export const COST = {
 	/** Multiplying two slots. */
-	product: 1.5,
+	product: 1.4,
 	/** Propagating the carries in one coefficient of a product of polynomials. */
-	carry: 1.4,
+	carry: 1.2,
 	/** Multiplying the stage's running product by a slot. */
 	term: 1.2,
 	/** Multiplying it by the difference of two slots. */
@@ -20,7 +20,7 @@ export const COST = {
 	/** Reading a slot for such a sum. */
 	read: 0.07,
 	/** Adding one product to it. */
-	summand: 0.11,
+	summand: 0.18,
 	/** A modular inverse. */
 	inverse: 4_500,
 } as const;
@@ -30,7 +30,7 @@ export function sumCost(slotsRead: number, products: number): number {
 	return COST.sum + COST.read * slotsRead + COST.summand * products;
 }
 
-/** The cost of a product of polynomials with this many coefficients, without the carries. */
+/** The cost of a product of polynomials with this many coefficients, without the carries. The factor is fitted. */
 export function convolutionCost(length: number): number {
-	return 0.25 * length * (Math.log2(length) - 1);
+	return 0.17 * length * (Math.log2(length) - 1);
 }

@@ -78,20 +78,23 @@ function estimatePrimeCount(x: number): number {
 const PARTNER_COUNTS = [1, 2, 4, 8] as const;
 /** Setting up the giant steps costs as much as this many small powers. */
 const GIANT_SETUP_POWERS = 12;
+/** Keeps the estimated share of primes below 1 in tiny ranges, where the prime count is inaccurate. */
 const MAX_PRIME_SHARE = 0.9;
 
 function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageTwoPlan[] {
 	const minBabySteps = babyStepCount(step);
 	const maxBabySteps = maxSlots - FIXED_SLOTS.pairs;
 	if (minBabySteps > maxBabySteps) return [];
-	// The share of primes among the numbers that are coprime to the step.
+	// The share of primes among the numbers that are coprime to the step: two per baby step and giant step.
 	const primeShare = Math.min(MAX_PRIME_SHARE, primes / (2 * minBabySteps * giantSteps));
 	return PARTNER_COUNTS.map((partners) => {
 		const babySteps = Math.min(partners * minBabySteps, maxBabySteps);
 		// This estimate is exact for one and two possible partners.
 		const unpairedShare = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / minBabySteps);
 		const setupCost = COST.power * (babySteps + GIANT_SETUP_POWERS);
+		// Each giant step updates its power of h, and the ratio to the next one.
 		const giantStepsCost = 2 * COST.product * giantSteps;
+		// An unpaired prime needs a whole term, and a paired one half a term.
 		const termsCost = (COST.pair * primes * (1 + unpairedShare)) / 2;
 		const squarings = setupCost + giantStepsCost + termsCost;
 		return { method: "pairs", step, length: 1, slots: FIXED_SLOTS.pairs + babySteps, squarings };
@@ -108,6 +111,7 @@ const WIDTH_SHARES = [1, 0.75, 0.5] as const;
 
 function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
 	const { step, maxSlots } = task;
+	// A sweep of width n needs 3 n + 1 slots.
 	const maxWidth = Math.min(MAX_SWEEP_WIDTH, (maxSlots - FIXED_SLOTS.recurrence - 1) / 3);
 	const babyStepsDone = begun?.step === step ? begun.start : 0;
 	const babySteps = babyStepCount(step) - babyStepsDone;
@@ -123,11 +127,17 @@ function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
 }
 
 function sweepCost({ step, giantSteps }: Task, width: number): number {
+	// Each of the first 2 n + 1 values takes n products, and the coefficients take n^2 / 2 in total.
+	// About 8 n more operations step through Lucas sequences and adjust signs.
 	const productsForTables = 2.5 * width * width + 8 * width;
+	// A sweep counts up to its last baby step, which is on average halfway to step / 2.
 	const productsForBabySteps = step / 4;
+	// A Montgomery ladder takes two products per bit.
 	const productsForFirstGiantStep = 2 * Math.log2(giantSteps);
+	// Each of these has the form a b - c: three slots read and one product.
 	const setupCost = sumCost(3, 1) * (productsForTables + productsForBabySteps + productsForFirstGiantStep);
-	// A block reads the tables once. Each of its values also needs the earlier ones of the block.
+	// A block reads the 3 n table slots once. Each value takes n products, plus one product and two
+	// reads per earlier value in its block, of which there are block / 2 on average.
 	const block = blockLength(width);
 	const costPerValue = sumCost((3 * width) / block + block, width + block / 2);
 	const valuesAfterSetup = Math.max(0, giantSteps - (2 * width + 1));
@@ -153,6 +163,7 @@ function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 	const babySteps = babyStepCount(step);
 	const degree = 2 * babySteps;
 	const maxWindow = polynomialSlots(babySteps, maxSlots).window;
+	// Two products extend the window (chirp.ts). The resulting value is carried and multiplied in.
 	const costPerGiantStep = 2 * COST.product + COST.carry + COST.term;
 	return LENGTHS.flatMap((length) => {
 		if (length > maxCoefficients(maxSlots) || degree >= PRODUCTS_PER_COEFFICIENT * length) return [];
@@ -161,6 +172,7 @@ function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 		while (polynomialSlots(babySteps, slots).window > length) slots--;
 		const { chains, window } = polynomialSlots(babySteps, slots);
 		if (window <= degree) return [];
+		// The first `degree` values of the window take two products each, and each chain starts from two powers.
 		const setupCost = buildCost(babySteps) + 2 * degree * COST.product + 2 * chains * COST.power + slots * COST.slot;
 		const passes = Math.ceil(giantSteps / (window - degree));
 		const squarings = setupCost + costPerGiantStep * giantSteps + passes * convolutionCost(length);
@@ -182,6 +194,8 @@ function buildCost(babySteps: number): number {
 	const known = buildCostCache.get(babySteps);
 	if (known !== undefined) return known;
 	const costOfProduct = (degree: number): number => convolutionCost(polynomialLength(2 * degree + 1));
+	// Each baby step takes about four products: one for its power of h, and three to scale a coefficient.
+	// The last product of polynomials makes the result symmetric (product-tree.ts).
 	let cost = babySteps * (4 * COST.product + COST.carry) + costOfProduct(babySteps);
 	// Each level of a product tree multiplies babySteps / degree polynomials in pairs.
 	for (let degree = 1; degree < babySteps; degree *= 2) {

@@ -44,6 +44,14 @@ export function cpuSeconds(): number {
 const MEMORY_SHARE = 1 / 4;
 const MIB = 2 ** 20;
 
+/** What P-1 leaves free for the operating system and our own processes, whatever --memory says. */
+const RESERVE = { share: 0.1, mib: 256 } as const;
+
+/** The most that P-1 may use, given the physical memory and any container, systemd or Slurm limit. */
+export function maxMemoryMib(): number {
+	return Math.max(defaultMemoryMib(), Math.floor((memoryBytes() * (1 - RESERVE.share)) / MIB) - RESERVE.mib);
+}
+
 /** Default memory for P-1. */
 export function defaultMemoryMib(): number {
 	return Math.floor((memoryBytes() * MEMORY_SHARE) / MIB);

@@ -1,15 +1,10 @@
 // Types for the parts of WebAssembly's JavaScript interface that the engine relies on: TypeScript
 // declares it for browsers only.
 declare namespace WebAssembly {
-	class Memory {
-		constructor(descriptor: {
-			readonly initial: number | bigint;
-			readonly maximum?: number | bigint;
-			readonly shared?: boolean;
-			readonly address?: "i64";
-		});
+	interface Memory {
 		readonly buffer: ArrayBuffer | SharedArrayBuffer;
 	}
+	const Memory: new (descriptor: { initial: number; maximum?: number; shared?: boolean }) => Memory;
 	class Global {
 		value: number;
 	}

@@ -20,7 +20,7 @@ export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
 /** Rejects with EngineError if the user chose a kernel that cannot be used here. */
 export async function findCapabilities(settings: ComputeSettings, onLog: OnWarning) {
-	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, slotShare } = settings;
+	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, maxMemoryBytes, slotShare } = settings;
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
@@ -29,7 +29,8 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	const isNamed = choice !== "auto";
 	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: kernels.first });
 	await plans.read();
-	const squarers = new SquarerSource({ threads, kernels, isNamed, memoryBytes, slotShare, plans, onRefused: onLog });
+	const memory = { memoryBytes, maxMemoryBytes, slotShare };
+	const squarers = new SquarerSource({ threads, kernels, isNamed, ...memory, plans, onRefused: onLog });
 	const costs = new CostModel((exponent) => squarers.msPerIteration(exponent));
 	const loadKernel = () => loadFactorKernel({ choice: allowsNative ? choice : "wasm-fma-256", fused: allowsFused });
 	const factoring = new Factoring({ dataDir, loadKernel, costs, onWarning: onLog });

@@ -55,6 +55,8 @@ export interface ComputeSettings extends Required<
 	readonly saveBytesPerDay: number;
 	/** Memory for the second stage of P-1. */
 	readonly memoryBytes: number;
+	/** This process's share of what the machine can spare. Default: no limit. */
+	readonly maxMemoryBytes?: number;
 	/**
 	 * The share that stage uses of what it could. It is halved whenever a process is killed in that
 	 * stage.

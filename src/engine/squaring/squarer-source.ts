@@ -54,11 +54,8 @@ const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
 
 /** Reading and saving a residue takes as much additional memory as this many slots. */
 const SLOTS_FOR_READING = 4;
-/**
- * WebAssembly kernels have addresses of 32 bits, and V8 allocates at most 16 GiB. There must be
- * room for a longer transform after an error.
- */
-const MAX_MEMORY_BYTES = { webAssembly: 3 * 2 ** 30, native: 13 * 2 ** 30 } as const;
+/** WebAssembly has addresses of 32 bits, and there must be room for a longer transform after an error. */
+const MAX_WEB_ASSEMBLY_BYTES = 3 * 2 ** 30;
 /** More slots would save almost no time. */
 const MAX_SLOTS = 5_000;
 
@@ -73,6 +70,8 @@ interface SquarerSpec {
 interface SquarerSourceOptions extends TuningOptions {
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
+	/** What the machine can spare, which may be less. Default: no limit. */
+	readonly maxMemoryBytes?: number | undefined;
 	/** The share of the slots that fit which may really be used. Default: 1. */
 	readonly slotShare?: number;
 	/** Called with one line for the user if a kernel failed its check. */
@@ -122,12 +121,13 @@ export class SquarerSource {
 	/**
 	 * The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search.
 	 */
-	slotsFor(exponent: number): number {
+	slotsFor(exponent: number, maxBytes: number = this.#options.maxMemoryBytes ?? Infinity): number {
 		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
+		const allowedBytes = Math.min(this.#options.memoryBytes ?? 0, maxBytes);
 		let fitting = 0;
 		let tooMany = MAX_SLOTS + 1;
 		for (let slots = MAX_SLOTS; fitting + 1 < tooMany; slots = Math.floor((fitting + tooMany) / 2)) {
-			if (this.#fits(exponent, slots)) fitting = slots;
+			if (this.#fits(exponent, slots, allowedBytes)) fitting = slots;
 			else tooMany = slots;
 		}
 		return Math.floor(fitting * (this.#options.slotShare ?? 1));
@@ -137,15 +137,15 @@ export class SquarerSource {
 	 * Whether the slots fit with every length that fastest() may choose. More slots allow longer
 	 * polynomials, which need a longer transform.
 	 */
-	#fits(exponent: number, slots: number): boolean {
+	#fits(exponent: number, slots: number, allowedBytes: number): boolean {
 		const coefficients = maxCoefficients(slots);
 		const shortest = this.#lengthFor(exponent);
 		const longest = attempt(() => this.#lengthFor(exponent, coefficients), MAX_LENGTH);
 		return LENGTHS.filter((length) => length >= shortest && length <= longest).every((length) => {
 			const settings = this.#settingsFor({ length, slots, coefficients });
 			const { bytes, slotBytes } = layOut(settings);
-			const maxBytes = MAX_MEMORY_BYTES[isNative(settings.kernel) ? "native" : "webAssembly"];
-			return bytes + SLOTS_FOR_READING * slotBytes <= Math.min(this.#options.memoryBytes ?? 0, maxBytes);
+			const maxBytes = isNative(settings.kernel) ? Infinity : MAX_WEB_ASSEMBLY_BYTES;
+			return bytes + SLOTS_FOR_READING * slotBytes <= Math.min(allowedBytes, maxBytes);
 		});
 	}
 

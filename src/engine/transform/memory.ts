@@ -1,5 +1,5 @@
-// Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. Machine code
-// uses a WebAssembly memory too, which is aligned, never moves, and can be shared by threads.
+// Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. The memory is
+// page-aligned, never moves, and can be shared by threads.
 import { HAS_SHARED_MEMORY } from "../host/flags.ts";
 import { CONSTANTS_END } from "../kernel/kernel.ts";
 import { isNative } from "../kernel/variants.ts";
@@ -35,10 +35,18 @@ export function constantParts(memory: WebAssembly.Memory, shape: Shape, layout: 
 	return parts.map(({ byteOffset, byteLength }) => new Int32Array(buffer, byteOffset, Math.ceil(byteLength / 4)));
 }
 
-/** Only machine code, with addresses of 64 bits, can use more than 4 GiB. */
+/**
+ * Only machine code can use more than 4 GiB, and it needs only the buffer. V8 limits a WebAssembly
+ * memory to 16 GiB. A growable buffer has no such limit, and unlike a plain one it is page-aligned.
+ */
 function allocate(pages: number, kernel: string): WebAssembly.Memory {
 	const shared = HAS_SHARED_MEMORY;
 	if (pages <= MAX_32_BIT_PAGES) return new WebAssembly.Memory({ initial: pages, maximum: pages, shared });
 	if (!isNative(kernel)) throw new RangeError(`${kernel} has no addresses for more than 4 GiB of memory`);
-	return new WebAssembly.Memory({ initial: BigInt(pages), maximum: BigInt(pages), shared, address: "i64" });
+	const bytes = pages * PAGE_BYTES;
+	try {
+		return { buffer: new SharedArrayBuffer(bytes, { maxByteLength: bytes }) };
+	} catch (cause) {
+		throw new RangeError("could not allocate memory", { cause });
+	}
 }

@@ -194,7 +194,7 @@ describe("stage 1 of P-1", () => {
 		const exponent = 1213;
 		const b1 = 20_000;
 		const expected = await find(exponent, b1);
-		const roundOffs = [0.45, 0.1, Number.NaN];
+		const roundOffs = [0.5, 0.1, Number.NaN];
 		const inexact = new BigIntSquarer(exponent);
 		inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
 		const lines: string[] = [];
@@ -433,7 +433,7 @@ describe("both stages of P-1", () => {
 			const bounds = { b1: 100, b2: 300_000 };
 			const expected = await find(exponent, bounds);
 			const lines: string[] = [];
-			const roundOffs = [0.1, 0.1, 0.45, 0.1, Number.NaN];
+			const roundOffs = [0.1, 0.1, 0.5, 0.1, Number.NaN];
 			const inexact = new BigIntSquarer(exponent);
 			inexact.takeRoundOff = () => roundOffs.shift() ?? 0.1;
 			expect(
@@ -458,6 +458,29 @@ describe("both stages of P-1", () => {
 			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
 			expect(bytesToBigInt(stage.result().residue) % BigInt(2 * order + 1), `${order}`).toBe(0n);
 		}
+	});
+
+	it.each([
+		{ method: "pairs", step: 30, length: 1, slots: 9, exponent: 127, order: 77_158_673_929 },
+		{ method: "recurrence", step: 60, length: 9, slots: 18, exponent: 521, order: 108_140_989_558_681 },
+		{ method: "polynomials", step: 30, length: 16, slots: 26, exponent: 521, order: 108_140_989_558_681 },
+	] as const)("stay exact near $order with $method", async ({ exponent, order, ...sizes }) => {
+		// Modulo the prime 2^n - 1, a base of order r makes the product zero exactly if r is covered.
+		const modulus = (1n << BigInt(exponent)) - 1n;
+		const h = power3((modulus - 1n) / BigInt(order), modulus);
+		const base = residueBytes(sizes.method === "recurrence" ? (h + inverse(h, modulus)) % modulus : h, exponent);
+		const productFrom = async (from: number): Promise<bigint> => {
+			const options = { base, plan: { ...sizes, squarings: 1 }, b1: 11, from, b2: from + 2_000 };
+			const stage = new StageTwo({
+				...options,
+				squarer: new BigIntSquarer(exponent),
+				start: residueBytes(1n, exponent),
+			});
+			while (!stage.finished) await (stage.checkDue ? stage.check() : stage.advance(1_000));
+			return bytesToBigInt(stage.result().residue);
+		};
+		expect(await productFrom(order - 1_500)).toBe(0n);
+		expect(await productFrom(order + 200)).not.toBe(0n);
 	});
 
 	it("resume after the bound in a save of version 1.0.0", () => {

@@ -1,15 +1,15 @@
 // The squarers that SquarerSource creates: they have room for the polynomials of P-1's second
 // stage, observe the memory limits, and are long enough.
-import { expect, it } from "vitest";
+import { expect, it, onTestFinished } from "vitest";
 import { chooseStageTwo } from "../../../src/engine/factoring/stage-two-plan.ts";
-import type { KernelName } from "../../../src/engine/kernel/variants.ts";
+import { isNative, type KernelName } from "../../../src/engine/kernel/variants.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { largestExponent, lengthFor, lengthForCheckedTest } from "../../../src/engine/squaring/lengths.ts";
 import { defaultShape, usefulThreads } from "../../../src/engine/squaring/default-shape.ts";
 import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
-import { PRODUCTS_PER_COEFFICIENT } from "../../../src/engine/squaring/squarer.ts";
+import { NO_SLOT, PRODUCTS_PER_COEFFICIENT } from "../../../src/engine/squaring/squarer.ts";
 import { layOut } from "../../../src/engine/transform/layout.ts";
 
 const GIB = 2 ** 30;
@@ -32,13 +32,37 @@ it("uses at most the allowed memory, and at most what its kernel can address, wi
 					const usedThreads = usefulThreads(length, threads);
 					const shape = defaultShape(length, kernel, usedThreads, plan.length > 1);
 					const { bytes } = layOut({ shape, threads: usedThreads, slots: plan.slots, coefficients: plan.length });
-					const maxBytes = Math.min(memoryBytes, (kernel === "native-512" ? 16 : 4) * GIB);
+					const maxBytes = Math.min(memoryBytes, kernel === "native-512" ? Infinity : 4 * GIB);
 					expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(maxBytes);
 				}
 			}
 		}
 	}
 	expect(plans).toBeGreaterThan(50);
+});
+
+it("gives native kernels all the allowed memory", () => {
+	const kernels = new TrustedKernels(["native-256"]);
+	expect(sourceOf({ threads: 1, kernels, memoryBytes: 56 * GIB }).slotsFor(148_999_993)).toBeGreaterThan(700);
+});
+
+it("multiplies in slots beyond 16 GiB, with two threads", { tags: "long" }, async ({ skip }) => {
+	skip(process.platform !== "linux", "other systems commit memory for unused slots");
+	skip(!isNative(availableKernels()[0]!), "native kernels don't run here");
+	const source = sourceOf({ threads: 2, kernels: new TrustedKernels(availableKernels()) });
+	const squarer = await source.fastest(9_999_991, { pause, slots: 5_000, coefficients: 4 });
+	onTestFinished(() => squarer.close());
+	squarer.load(3n ** 1_000n);
+	squarer.keep(4_999);
+	Array.from(squarer.multiplyPolynomials([4_999, 4_999], [4_999, 4_999], [NO_SLOT, 4_998, NO_SLOT, NO_SLOT]));
+	squarer.multiplyByKept(4_998);
+	expect(squarer.read()).toBe(2n * 3n ** 3_000n);
+});
+
+it("uses no more memory than the machine has", () => {
+	const options = { threads: 1, kernels: new TrustedKernels(["native-256"]) };
+	const limited = sourceOf({ ...options, memoryBytes: 56 * GIB, maxMemoryBytes: 4 * GIB });
+	expect(limited.slotsFor(148_999_993)).toBe(sourceOf({ ...options, memoryBytes: 4 * GIB }).slotsFor(148_999_993));
 });
 
 it("reports that there is too little memory if the kernel cannot address it", async () => {
@@ -85,6 +109,6 @@ it("shortens the transform of a long checked test, with the same residues", { ta
 });
 
 it("keeps the margin in shorter tests, which would lose too much by an error", () => {
-	const exponent = largestExponent(2 ** 20) + 1;
-	expect(lengthForCheckedTest(exponent)).toBe(lengthFor(exponent));
+	const exponent = largestExponent(2 ** 18, "native-256") + 1;
+	expect(lengthForCheckedTest(exponent, "native-256")).toBe(lengthFor(exponent, "native-256"));
 });
