@@ -41,7 +41,7 @@ export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: 
 	if (iteration === 0) return { obstacle: explainNoSave(from, exponent) };
 	if (iteration / exponent <= ownShare) return { obstacle: "its latest save is damaged" };
 	const power = powerWithin(exponent, defaultPower(exponent), maxBytes);
-	if (power === 0) return { obstacle: "this node's --proof-disk has no room for the proof that would check its save" };
+	if (power === 0) return { obstacle: "this node's --proof-disk has no room for the proof needed to verify its save" };
 	const names = residuesForProof(source, exponent, iteration, power);
 	if (names === undefined) return { obstacle: "the residues for its proof are missing, so its save cannot be checked" };
 
@@ -82,7 +82,7 @@ function canContinue({ iterations, state }: Save, exponent: number): boolean {
 
 function explainNoSave(dataDir: string, exponent: number): string {
 	if (hasSave(dataDir, exponent, "LL")) return "a Lucas-Lehmer test has no proof, so its save cannot be checked";
-	if (existsSync(programFolder(dataDir, exponent))) return "its save is that of another program";
+	if (existsSync(programFolder(dataDir, exponent))) return "its save was written by another program";
 	return "its folder has no usable save of a PRP test";
 }
 

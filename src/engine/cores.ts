@@ -70,8 +70,8 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 		(SHARE_OF_MEMORY * memoryBytes()) / (PROCESS_BYTES.fixed + PROCESS_BYTES.perBit * exponent),
 	);
 	if (exponent < MIN_LONG_EXPONENT || cores === 1) {
-		const whyNoThreads = cores === 1 ? "there is one core" : "this work gains nothing from threads";
-		const reason = byMemory < cores ? "the memory allows no more" : whyNoThreads;
+		const whyNoThreads = cores === 1 ? "only one core is available" : "extra threads would not speed up this work";
+		const reason = byMemory < cores ? "limited by available memory" : whyNoThreads;
 		return { workers: Math.max(1, Math.min(cores, byMemory)), threads: 1, reason };
 	}
 	ensureFolder(dataDir);
@@ -83,7 +83,7 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 		const remedy = byDisk < byMemory && power > 0 ? "; a lower --proof-disk makes room for more" : "";
 		return {
 			...mostTests,
-			reason: `the ${byDisk < byMemory ? "disk" : "memory"} allows no more tests at once${remedy}`,
+			reason: `the ${byDisk < byMemory ? "disk" : "memory"} limits the number of concurrent tests${remedy}`,
 		};
 	}
 

@@ -255,7 +255,7 @@ class Pool {
 				// A process that was started before the pause says nothing about the failure.
 				if (this.#failedStarts === 0 || this.#pause !== undefined) return;
 				this.#failedStarts = 0;
-				return this.#options.onLog?.("compute processes start again");
+				return this.#options.onLog?.("compute processes are starting normally again");
 			case "ready":
 				this.#whySlow ??= report.whySlow;
 				return this.#options.onReady?.(report);
@@ -316,7 +316,7 @@ class Pool {
 		if (this.#closed || ++job.deaths >= MAX_DEATHS) {
 			return job.reject(new EngineError(`${problem}, and is withheld: ${UNRELIABLE}`));
 		}
-		this.#options.onLog?.(`${problem}, and is computed again`);
+		this.#options.onLog?.(`${problem}, and will be recomputed`);
 		this.#queue.unshift(job);
 	}
 
@@ -338,7 +338,7 @@ class Pool {
 		if (seconds < MIN_SECONDS_TO_LOG_SLOWNESS) return;
 		this.#hasLoggedSlowness = true;
 		this.#options.onLog?.(
-			`this work takes a fifth longer than it could, or more, without machine code; ${this.#whySlow}`,
+			`without the native kernels, this work takes at least 20% longer than it could; ${this.#whySlow}`,
 		);
 	}
 
@@ -393,11 +393,11 @@ class Pool {
 	#onFailedStart(reason: string): void {
 		if (this.#pause !== undefined) return;
 		const problem = `cannot start a compute process (${reason})`;
-		if (this.#failedStarts === 0) this.#options.onLog?.(`${problem}: trying again after growing pauses`);
+		if (this.#failedStarts === 0) this.#options.onLog?.(`${problem}: retrying with increasing delays`);
 		this.#pauseStarts(this.#failedStarts++);
 		if (this.#options.keepsTrying === true || this.#failedStarts < MAX_FAILED_STARTS || this.#workers.size > 0) return;
 		const error = new NoProcessError(
-			`${problem}: check the free memory, and that Node and gimps-node are still installed`,
+			`${problem}: check that there is enough free memory and that Node and gimps-node are still installed`,
 		);
 		for (const job of this.#queue.splice(0)) job.reject(error);
 	}

@@ -523,7 +523,7 @@ export interface TortureRow extends Pick<History, "roundOff" | "errors"> {
 }
 
 /** Appended to error messages when there were too many errors to be chance. */
-export const UNRELIABLE = "this machine does not compute reliably: check its overclocking, its cooling and its memory";
+export const UNRELIABLE = "this machine does not compute reliably: check for overclocking, overheating or faulty RAM";
 
 export class EngineError extends Error {
 	override readonly name = "EngineError";

@@ -91,7 +91,7 @@ export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2
 	if (!Number.isInteger(b1) || b1 < 2 || b1 > MAX_B1) return `B1 must be a whole number from 2 to ${MAX_B1}`;
 	if (b2 <= b1) return undefined;
 	if (!Number.isInteger(b2) || b2 > MAX_B2) return `B2 must be a whole number up to ${MAX_B2}`;
-	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} where there is a B2` : undefined;
+	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} when B2 is set` : undefined;
 }
 
 /** The longest name of a number in the header of a proof. It keeps the work with known factors cheap. */
@@ -105,7 +105,7 @@ export function numberName(exponent: number, knownFactors: readonly string[] = [
 /** Returns why these factors leave no cofactor of 2^exponent - 1 to test, or undefined if they do. */
 export function problemWithFactors(exponent: number, knownFactors: readonly string[]): string | undefined {
 	if (numberName(exponent, knownFactors).length > MAX_NUMBER_NAME_LENGTH) {
-		return `its factors are longer than the ${MAX_NUMBER_NAME_LENGTH} characters that a proof can name`;
+		return `its factors are longer than the ${MAX_NUMBER_NAME_LENGTH} characters allowed in a proof header`;
 	}
 	const divides = (divisor: bigint): boolean => powerOfTwo(exponent, divisor) === 1n;
 	let product = 1n;
@@ -114,7 +114,7 @@ export function problemWithFactors(exponent: number, knownFactors: readonly stri
 		product *= BigInt(factor);
 		if (!divides(product)) return `the factor ${factor} repeats an earlier one`;
 	}
-	return product.toString(2).length === exponent ? `M${exponent} has no other factors than these` : undefined;
+	return product.toString(2).length === exponent ? `M${exponent} has no other factors` : undefined;
 }
 
 /** The number of squarings after which a test has its verdict. */

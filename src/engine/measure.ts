@@ -29,7 +29,7 @@ export async function bench(
 	onKernels: (report: KernelReport) => void = () => {},
 ): Promise<void> {
 	let reasons: readonly string[] = [];
-	await runProcess(order, "the measuring process", (message: BenchRow | KernelReport) => {
+	await runProcess(order, "the benchmark process", (message: BenchRow | KernelReport) => {
 		if (!("kernels" in message)) onRow(message);
 		else if (message.kernels.length > 0) onKernels(message);
 		else reasons = message.refused;
@@ -46,7 +46,7 @@ export async function torture(
 	onRow: (row: TortureRow) => void,
 ): Promise<void> {
 	const runs = Array.from({ length: common.workers }, (_, worker) =>
-		runProcess({ ...common, worker }, "a process of the self-test", onRow, signal),
+		runProcess({ ...common, worker }, "a self-test process", onRow, signal),
 	);
 	const failed = (await Promise.allSettled(runs)).find((run) => run.status === "rejected");
 	if (failed !== undefined) throw failed.reason;

@@ -88,7 +88,7 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 		try {
 			const save = decodePrime95Save(file);
 			if (save.state.kind !== kind) {
-				throw new InvalidSaveError(`it is a ${save.state.kind} test, and the line asks for another`);
+				throw new InvalidSaveError(`it is a ${save.state.kind} test, but the assignment is for a different type`);
 			}
 			if (save.state.current.iteration > (furthest?.save.state.current.iteration ?? 0)) furthest = { name, save };
 		} catch (error) {
@@ -105,7 +105,7 @@ export async function importUnfinishedTest(options: ImportOptions, test: Unfinis
 	await saveStoreFor(dataDir, saveName(exponent, kind), log)?.write(save);
 	const proof = residues > 0 ? `, with ${residues} residues for its proof` : "";
 	log(
-		`M${exponent}: continues where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`,
+		`M${exponent}: resuming where Prime95 stopped, at iteration ${iteration} of ${save.iterations} (${name})${proof}`,
 	);
 }
 
@@ -117,7 +117,7 @@ async function assertProofSurvives(folder: string, name: string, save: Prime95Sa
 	const choices = `finish the test with Prime95, delete ${stemOf(name)} and ${stemOf(name)}.* to start it again, or continue it without a proof with --proof-power 0`;
 	if (parts !== 1 || version !== PROOF_VERSION) {
 		const form = parts === 1 ? `of version ${version}` : `in ${parts} parts (${power}x${parts})`;
-		throw new EngineError(`Prime95 has begun a proof ${form}, which only it can complete: ${choices}`);
+		throw new EngineError(`Prime95 started a proof ${form}, which only Prime95 can complete: ${choices}`);
 	}
 	const missing = new Set(proofPoints(exponent, Math.min(power, MIN_ACCEPTED_POWER)));
 	for await (const { point } of storedResidues(folder, name, save)) missing.delete(point);

@@ -25,13 +25,13 @@ export async function describeShortage(exponent: number, { dataDir, workers }: P
 	if (workers * neededMemory > memory) {
 		const fitting = Math.floor(memory / neededMemory);
 		const remedy = fitting > 0 ? `lower --workers to ${fitting}` : "add memory, or choose smaller exponents";
-		problems.push(`a worker needs up to ${mib(neededMemory)} of memory, and there is only ${mib(memory)}: ${remedy}`);
+		problems.push(`a worker needs up to ${mib(neededMemory)} of memory, but there is only ${mib(memory)}: ${remedy}`);
 	}
 	const neededDisk = (RESIDUES_IN_SAVES * exponent) / 8;
 	const disk = dataDir === null ? Infinity : await freeDiskBytes(dataDir).catch(() => Infinity);
 	if (neededDisk > disk) {
 		problems.push(
-			`its saves need ${mib(neededDisk)}, and the disk of ${dataDir} has only ${mib(disk)} free: make room`,
+			`its saves need ${mib(neededDisk)}, but the disk holding ${dataDir} has only ${mib(disk)} free: free up some space`,
 		);
 	}
 	if (problems.length === 0) return undefined;

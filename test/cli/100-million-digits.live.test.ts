@@ -31,7 +31,7 @@ test.for([`test ${EXPONENT}`, "work"])("%s warns of too little memory at its sta
 	const env = { SLURM_CPUS_ON_NODE: "1", SLURM_MEM_PER_NODE: "512" };
 	const run = bed.run([...command.split(" "), "--nice", "0"], { cwd, env });
 	await until("it warns", () => run.stderr.includes("typical core"));
-	expect(run.stderr).toMatch(/needs up to \d+ MiB of memory, and there is only 512 MiB.* about \d+ days/);
+	expect(run.stderr).toMatch(/needs up to \d+ MiB of memory, but there is only 512 MiB.* about \d+ days/);
 });
 
 test("a disk that is too small for the saves is named", async ({ skip }) => {
@@ -48,7 +48,7 @@ test("P-1 refuses a second stage without memory before it runs the first", async
 		cwd: bed.folder(),
 	});
 	expect((await run.ended).code).toBe(1);
-	expect(run.stderr).toContain("give more with --memory");
+	expect(run.stderr).toContain("increase --memory");
 });
 
 test("a node refuses such a range, and names the command that takes it", async () => {

@@ -45,8 +45,8 @@ describe("unfinished work of Prime95 in a folder", () => {
 			imported.toSorted(),
 		);
 		expect(logged).toEqual([
-			`p0001279: Prime95's unfinished test of M${P} cannot be continued here: it is cut short`,
-			`M${P}: continues where Prime95 stopped, at iteration 134 of ${P} (p0001279.write), with ${imported.length} residues for its proof`,
+			`p0001279: Prime95's unfinished test of M${P} cannot be continued here: it is truncated`,
+			`M${P}: resuming where Prime95 stopped, at iteration 134 of ${P} (p0001279.write), with ${imported.length} residues for its proof`,
 		]);
 		expect(readdirSync(folder)).toEqual([...before, "gimps-data"].toSorted());
 	});
@@ -60,12 +60,12 @@ describe("unfinished work of Prime95 in a folder", () => {
 		});
 		await importUnfinishedTest(options(), { exponent: P, kind: "LL", hasResultWithShift: () => false });
 		expect(saved().exists).toBe(false);
-		expect(logged).toEqual([expect.stringContaining("it is a PRP test, and the line asks for another")]);
+		expect(logged).toEqual([expect.stringContaining("it is a PRP test, but the assignment is for a different type")]);
 	});
 
 	it.each([
-		[{ parts: 2 }, "a proof in 2 parts (6x2), which only it can complete"],
-		[{ version: 1 }, "a proof of version 1, which only it can complete"],
+		[{ parts: 2 }, "a proof in 2 parts (6x2), which only Prime95 can complete"],
+		[{ version: 1 }, "a proof of version 1, which only Prime95 can complete"],
 		[{}, "p0001279.residues, which its proof needs, is missing or damaged"],
 	])("is left to Prime95 if its proof %j would be lost, unless no proof is wanted", async (proof, reason) => {
 		put("p0001279", prpSave(22, START, START, [x(START), x(START)], END, proof));

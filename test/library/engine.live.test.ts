@@ -150,7 +150,7 @@ it("rejects, with the result as the cause, if the proof cannot be made", async (
 
 it("names its own option if P-1 lacks memory", async () => {
 	await using small = await createEngine({ nice: 0, memoryMib: 0 });
-	await expect(small.factor(20_011, { b1: 100, b2: 10_000 })).rejects.toThrow("give more with memoryMib");
+	await expect(small.factor(20_011, { b1: 100, b2: 10_000 })).rejects.toThrow("increase memoryMib");
 });
 
 it("gives a verdict only for the number of iterations of a whole test", async () => {

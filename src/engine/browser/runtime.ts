@@ -89,11 +89,11 @@ export async function explainIfRefused(action: Promise<void> | undefined): Promi
 // Replacements for native/native-library.ts:
 
 export function openNativeLibrary(): { readonly reason: string } {
-	return { reason: "a browser runs no machine code" };
+	return { reason: "browsers cannot run native code" };
 }
 
 export function nativeKernel(): never {
-	throw new Error("a browser runs no machine code");
+	throw new Error("browsers cannot run native code");
 }
 
 // Replacement for transform/team.ts:

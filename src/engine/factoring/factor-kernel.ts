@@ -78,7 +78,7 @@ export class FactorKernel {
 		}));
 		this.#wasm.makePrimes();
 		if (!this.tests.every((test) => this.#passesSelfTest(test))) {
-			throw new EngineError(`${name}: its results in the self-test were wrong`);
+			throw new EngineError(`${name}: failed the self-test`);
 		}
 	}
 

@@ -63,7 +63,7 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	if (divisor === modulus) divisor = await euclid.gcd(valueOf(h) - 1n);
 	await euclid.removeSaves();
 	if (modulus % divisor !== 0n) {
-		throw new DamagedStateError("the divisor that P-1 has found does not divide the number");
+		throw new DamagedStateError("the factor found by P-1 does not divide the number");
 	}
 	await firstStore?.remove();
 	await secondStore?.remove();
@@ -75,7 +75,7 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 
 function lackOfMemory(exponent: number): EngineError {
 	return new EngineError(
-		`the second stage of P-1 of M${exponent} needs more memory than it may use: give more with --memory, or leave out B2 for the first stage only`,
+		`P-1 stage 2 for M${exponent} needs more memory than is allowed: increase --memory, or omit B2 to run only stage 1`,
 	);
 }
 

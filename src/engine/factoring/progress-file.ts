@@ -34,7 +34,9 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 			const bytes = path === undefined ? undefined : await readIfPresent(path).catch(() => undefined);
 			if (bytes === undefined) return { tried: 1 };
 			const progress = decode(bytes.toString(), exponent);
-			if (progress === undefined) onWarning(`${path} is refused: it was changed; the search for factors starts again`);
+			if (progress === undefined) {
+				onWarning(`${path} was modified and will be ignored; restarting the search for factors`);
+			}
 			return progress ?? { tried: 1 };
 		},
 		/** File system errors, such as a full disk, only cause a warning. At worst, some work is repeated. */

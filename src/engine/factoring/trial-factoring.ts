@@ -92,7 +92,7 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 		while (length > first && testFor(first, length) === undefined) length = Math.max(first, Math.floor(length / 2));
 		const test = testFor(first, length);
 		if (test === undefined) {
-			throw new EngineError(`factors of M${exponent} above ${MAX_FACTOR_BITS} bits cannot be searched for`);
+			throw new EngineError(`cannot search for factors of M${exponent} above ${MAX_FACTOR_BITS} bits`);
 		}
 		yield { first, length, test };
 		first += length;

@@ -49,7 +49,7 @@ export function compileKernel(name: string): WebAssembly.Module {
 	if (process.argv.includes(REVECTORIZE_FLAG)) setFlagsFromString(REVECTORIZE_FLAG);
 	const file = new URL(`${name}.wasm`, KERNELS_FOLDER);
 	if (!waitForBuiltFileSync(file)) {
-		throw new EngineError(`the kernel ${name} is missing: run npm run build, or install the program again`);
+		throw new EngineError(`the kernel ${name} is missing: run npm run build, or reinstall gimps-node`);
 	}
 	return new WebAssembly.Module(readFileSync(file));
 }

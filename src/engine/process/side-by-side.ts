@@ -54,7 +54,7 @@ export async function testGroup(
 	} catch (error) {
 		if (!(error instanceof DamagedStateError)) throw error;
 		const { onWarning } = dependencies.contextFor(group[0]!);
-		onWarning(`check failed in tests side by side: ${error.message}, they continue one by one`);
+		onWarning(`check failed in a batch of tests: ${error.message}; continuing them one at a time`);
 	}
 	return [...unfinished];
 }
@@ -167,7 +167,7 @@ class GroupRun {
 			const refusal = await explainIfRefused(
 				store?.write({ iterations, state: states[lane]!, history: this.#history() }),
 			);
-			if (refusal !== undefined) return context.onWarning(`cannot save tests side by side: ${refusal}`, "save-failed");
+			if (refusal !== undefined) return context.onWarning(`cannot save a batch of tests: ${refusal}`, "save-failed");
 		}
 	}
 

@@ -57,7 +57,7 @@ async function readStart(path: string, exponent: number): Promise<Unshifted> {
 		const { size } = await file.stat();
 		if (size !== length && size !== MD5_DIGITS + length) {
 			throw new EngineError(
-				`${path}: it has ${size} bytes, and a start value for M${exponent} has ${length}, or ${MD5_DIGITS + length} with its MD5 in front`,
+				`${path}: it has ${size} bytes, but a start value for M${exponent} has ${length}, or ${MD5_DIGITS + length} with its MD5 prefix`,
 			);
 		}
 		const bytes = await file.readFile();
@@ -65,7 +65,7 @@ async function readStart(path: string, exponent: number): Promise<Unshifted> {
 		const start = withChecksum({ iteration: 0, shift: 0, residue });
 		const md5 = bytes.toString("latin1", 0, size - length).toLowerCase();
 		if (md5 !== "" && md5 !== hash("md5", residue)) {
-			throw new EngineError(`${path}: it does not match the MD5 in front of it: fetch it again`);
+			throw new EngineError(`${path}: it does not match the MD5 prefix: download it again`);
 		}
 		if (isZero(residue) || !isResidue(residue, exponent)) {
 			throw new EngineError(`${path}: it does not contain a residue of M${exponent}`);

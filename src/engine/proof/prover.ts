@@ -117,7 +117,7 @@ export class Prover {
 		this.#store = store;
 		if (store.power < power && resumedAt < this.#exponent) {
 			this.#isLossLogged = store.power === 0;
-			if (this.#isLossLogged) this.#log("residues of the test so far are missing: no proof");
+			if (this.#isLossLogged) this.#log("earlier residues are missing, so this test will have no proof");
 			else this.#log(`the residues stored so far allow only a proof of power ${store.power}`);
 		}
 		return store.power === 0 ? undefined : store;
@@ -155,7 +155,7 @@ export class Prover {
 					);
 				}
 				if (isLastTry) return this.#log(`no proof in ${file}: ${error.message}`);
-				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot make the proof now, and will try again: ${error.message}`);
+				if (retryMs === FIRST_RETRY_MS) this.#log(`cannot build the proof now, will retry: ${error.message}`);
 				await this.#sleep(retryMs);
 				retryMs *= 2;
 			}
@@ -188,7 +188,9 @@ export class Prover {
 		while (store.power > 0) {
 			try {
 				await this.#build(store, claim, isLastTry);
-				if (store.power < planned) this.#log(`some residues are missing or damaged: a proof of power ${store.power}`);
+				if (store.power < planned) {
+					this.#log(`some residues are missing or damaged: falling back to a proof of power ${store.power}`);
+				}
 				return await this.#verifyAndMove(store, claim.result);
 			} catch (error) {
 				if (error instanceof DamagedResidueError) await this.#repair(store, error.iteration, isLastTry);
@@ -276,7 +278,7 @@ export class Prover {
 		const existing = files.find((path) => existsSync(path));
 		if (existing === undefined) {
 			checkFences(this.#folder);
-			return this.#isLossLogged ? undefined : this.#log("too few residues are left: no proof");
+			return this.#isLossLogged ? undefined : this.#log("too few residues are left, so this test will have no proof");
 		}
 		const verdict = await verifyProof(existing, this.#context);
 		const isValid =
@@ -322,7 +324,7 @@ export class Prover {
 
 function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {
 	if (verdict.res64 !== result.res64 || verdict.prime !== (result.isCofactorPrime ?? result.prime)) {
-		throw new FailedProofError(`it shows the residue ${verdict.res64}, and the test ${result.res64}`);
+		throw new FailedProofError(`it shows the residue ${verdict.res64}, but the test ended with ${result.res64}`);
 	}
 }
 

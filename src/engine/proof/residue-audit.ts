@@ -64,7 +64,7 @@ export class ResidueAudit {
 			if (refusal !== undefined) onWarning(`M${this.#exponent}: cannot save: ${refusal}`, "save-failed");
 		}
 		const { iteration } = save.state.current;
-		onWarning(`M${this.#exponent}: its stored residues are right up to iteration ${iteration} of ${this.#exponent}`);
+		onWarning(`M${this.#exponent}: its stored residues are correct up to iteration ${iteration} of ${this.#exponent}`);
 		return save;
 	}
 
@@ -74,7 +74,7 @@ export class ResidueAudit {
 		const start = await this.#read(previous);
 		if (start === undefined) return false;
 		this.#residues.add(iteration, await this.#square(start, iteration - previous));
-		this.#context.onWarning(`M${this.#exponent}: the stored residue of iteration ${iteration} was computed again`);
+		this.#context.onWarning(`M${this.#exponent}: the stored residue of iteration ${iteration} was recomputed`);
 		return true;
 	}
 

@@ -150,7 +150,7 @@ export class ResidueStore {
 	#lowerPower(reason: string): void {
 		this.#setPower(this.#power - 1);
 		this.#options.onWarning(
-			`M${this.#options.exponent}: ${reason}: the proof gets power ${this.#power}, which needs half as many residues`,
+			`M${this.#options.exponent}: ${reason}: reducing the proof to power ${this.#power}, which needs half as many residues`,
 		);
 	}
 
@@ -197,7 +197,7 @@ export class ResidueStore {
 				attempt(() => rmSync(path, { force: true }), undefined);
 				const reason = isDiskFull(error) ? "the disk is full" : explainFileError(error);
 				if (this.#writeError === undefined) {
-					onWarning(`M${exponent}: ${reason}: residues for the proof wait in memory`, "save-failed");
+					onWarning(`M${exponent}: ${reason}: keeping the proof residues in memory for now`, "save-failed");
 				}
 				this.#writeError = error;
 				return;

@@ -86,7 +86,7 @@ export class VerificationSaves {
 			const history = { seconds: 0, errors: 0, roundOff: 0 };
 			const refusal = await explainIfRefused(store.write({ iterations, state, history }));
 			if (refusal !== undefined) {
-				onWarning(`${this.#number}: cannot save the check of its proof: ${refusal}`, "save-failed");
+				onWarning(`${this.#number}: cannot save the progress of its proof verification: ${refusal}`, "save-failed");
 			}
 			timer.recordSave(startedAt);
 		};

@@ -68,7 +68,7 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const claims = resultWithChecksum({ exponent: number.n, ...outcome });
 		await saves.remove();
 		if (outcome === INCONCLUSIVE || outcome === DAMAGED) throw new EngineError(`${path}: ${outcome.refusal}`);
-		if ((await md5Of(path)) !== md5) throw new EngineError(`${path}: it has changed during its check`);
+		if ((await md5Of(path)) !== md5) throw new EngineError(`${path}: the file changed during verification`);
 		const proof = { version: PROOF_VERSION, power, hashSize, md5, file: path };
 		const cost = { squarings: totalCost(file.header), seconds: (now() - started) / 1000 };
 		return { number: number.text, base, proof, multiplicity, ...claims, ...cost };

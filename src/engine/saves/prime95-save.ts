@@ -134,13 +134,13 @@ function readLucasLehmer(body: BodyReader, exponent: number, counter: number): O
 }
 
 function readPrp(body: BodyReader, counter: number, version: number): PrpRecord {
-	if (version < MIN_PRP_VERSION) throw new InvalidSaveError("Prime95 wrote it before version 30.3");
+	if (version < MIN_PRP_VERSION) throw new InvalidSaveError("it was written by a Prime95 version before 30.3");
 	const fields = body.words(...PRP_FIELDS);
 	if (fields.base !== 3 || fields.onlySquares !== 1 || !FERMAT_RESIDUE_TYPES.has(fields.residueType)) {
 		throw new InvalidSaveError("it is not a test with base 3 and residue type 1");
 	}
 	const { power, hasResult } = body.words("power", "unused", "unused", "hasResult");
-	if (hasResult !== 0) throw new InvalidSaveError("its test has ended");
+	if (hasResult !== 0) throw new InvalidSaveError("its test has already finished");
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "unused");
 	// Files without this field are for version 1 of proofs, which needs the residues of other
@@ -212,7 +212,7 @@ class BodyReader {
 	}
 
 	word(): number {
-		if (this.#offset + 4 > this.#file.length) throw new InvalidSaveError("it is cut short");
+		if (this.#offset + 4 > this.#file.length) throw new InvalidSaveError("it is truncated");
 		const value = this.#file.readUInt32LE(this.#offset);
 		this.#offset += 4;
 		this.#sum = (this.#sum + value) >>> 0;

@@ -213,7 +213,7 @@ function decodeHeader(file: Uint8Array): { readonly header: Header; readonly sta
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");
 	if (!beginning.startsWith(MAGIC)) throw new InvalidSaveError("it is not a save file of this version");
 	const end = beginning.indexOf("\n", MAGIC.length);
-	if (end < 0) throw new InvalidSaveError("its header is cut short");
+	if (end < 0) throw new InvalidSaveError("its header is truncated");
 	const header = attempt((): unknown => JSON.parse(beginning.slice(MAGIC.length, end)), null);
 	if (!isHeader(header)) throw new InvalidSaveError("its header is damaged");
 	return { header, start: end + 1 };

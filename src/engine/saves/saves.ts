@@ -108,7 +108,7 @@ export class SaveStore {
 			const save = decodeSave(bytes);
 			const isSame = save.state.exponent === exponent && save.state.kind === kind;
 			if (isSame && (iterations === undefined || save.iterations === iterations)) return save;
-			this.#onWarning(`${path} is of another test`);
+			this.#onWarning(`${path} belongs to a different test`);
 		} catch (error) {
 			if (!(error instanceof InvalidSaveError)) throw error;
 			// Moves the damaged file aside. Otherwise the next write would make it the previous save,

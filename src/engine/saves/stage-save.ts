@@ -125,7 +125,7 @@ export class StageSave<Value> {
 		const position = attempt((): unknown => JSON.parse(text.slice(MAGIC.length)), undefined);
 		const isSound = text.startsWith(MAGIC) && hash.digest().equals(await read(offset, DIGEST_BYTES));
 		if (isSound && Array.isArray(position)) return { position, values };
-		this.#context.onWarning(`${path} is refused: it is damaged`);
+		this.#context.onWarning(`${path} is damaged and will be ignored`);
 		return undefined;
 	}
 }

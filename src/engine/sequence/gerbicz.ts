@@ -175,7 +175,7 @@ export abstract class GerbiczSequence extends Sequence {
 		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
 		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
 			const isInSave = hasMissedFinal || this.blockLength === this.#savedBlockLength;
-			throw new DamagedStateError("the state of the error check is impossible", { isInSave });
+			throw new DamagedStateError("the state of the error check is invalid", { isInSave });
 		}
 	}
 

@@ -30,7 +30,7 @@ export async function restartAfterDamage<Result>(
 			}
 			// At a stop, the damage has prevented the save.
 			const kind = signal.aborted ? "save-failed" : undefined;
-			onWarning?.(`M${exponent}: check failed: ${error.message}, back to the last good state on disk`, kind);
+			onWarning?.(`M${exponent}: check failed: ${error.message}, rolling back to the last good state on disk`, kind);
 			signal.throwIfAborted();
 		}
 	}

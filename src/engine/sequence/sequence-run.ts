@@ -240,7 +240,7 @@ class SequenceRun {
 		squarer.takeRoundOff();
 		this.#msPerIteration = undefined;
 		const problem = cause === "check" ? "check failed" : `round-off ${roundOff.toFixed(3)}`;
-		const retry = `back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
+		const retry = `rolling back to ${this.#sequence.iteration} with ${squarer.kernel}, length ${squarer.transformLength}`;
 		const note = isExpected ? "; this can happen at a transform's size limit and is not counted as an error" : "";
 		this.#context.onWarning?.(`M${exponent}: ${problem} at iteration ${failedAt}, ${retry}${note}`);
 	}

@@ -225,16 +225,14 @@ export class SquarerSource {
 		const settings = this.#settingsFor(spec);
 		const { kernel, shape } = settings;
 		if (!this.#options.kernels.passesCheck(kernel, shape, coefficients > 0)) {
-			this.#options.onRefused?.(`${kernel} is not used any more: its results in the self-test were wrong`);
+			this.#options.onRefused?.(`${kernel} has been disabled: it failed the self-test`);
 			return this.#create(exponent, { length, slots, coefficients });
 		}
 		try {
 			return new TransformSquarer({ exponent, ...settings });
 		} catch (error) {
 			if (slots === 0 || !(error instanceof RangeError) || !error.message.includes("memory")) throw error;
-			throw new EngineError(
-				`M${exponent}: the system does not give the memory that was to be used (${error.message}): give less with --memory`,
-			);
+			throw new EngineError(`M${exponent}: not enough memory is available (${error.message}): lower --memory`);
 		}
 	}
 }

@@ -46,7 +46,7 @@ export class TrustedKernels {
 	/** Why kernels cannot be used, for the user. */
 	get refused(): readonly string[] {
 		const failed = this.#candidates.filter((kernel) => this.#failed.has(kernel));
-		return [...this.#reasons, ...failed.map((kernel) => `${kernel}: its results in the self-test were wrong`)];
+		return [...this.#reasons, ...failed.map((kernel) => `${kernel}: failed the self-test`)];
 	}
 
 	/**

@@ -62,7 +62,7 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 		kernel === known?.kernel && shape.length === known.length && isSameShape(shape, known);
 	const candidates = listCandidates(exponent, options.length ?? lengthFor(exponent, kernels[0]), kernels, threads);
 	const first = candidates.find(isKnown) ?? candidates[0];
-	if (first === undefined) throw new RangeError("no kernel to time");
+	if (first === undefined) throw new RangeError("no kernel to benchmark");
 	const totals = { wallMs: 0, cpuMs: 0 };
 	const open = (candidate: Candidate): Contestant => {
 		const squarer = new TransformSquarer({ exponent, ...candidate });

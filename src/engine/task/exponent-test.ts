@@ -229,7 +229,9 @@ export class ExponentTest {
 	async #discardAdopted(mark: string): Promise<undefined> {
 		const { exponent } = this.#order;
 		const { dataDir, onWarning } = this.#context;
-		onWarning(`M${exponent}: no proof confirms the save that was taken over, so the test starts from the beginning`);
+		onWarning(
+			`M${exponent}: the save from another node could not be verified by a proof, so the test starts from the beginning`,
+		);
 		const remove = async (): Promise<void> => {
 			await this.#storeFor("")!.remove();
 			await rm(residueFolder(dataDir!, exponent), { recursive: true, force: true });
@@ -275,7 +277,7 @@ export class ExponentTest {
 			if (result.prime) return { ...first, errors, failedChecks, seconds };
 			errors++;
 			failedChecks++;
-			this.#context.onWarning(`M${exponent}: one run says prime, another ${result.res64}`);
+			this.#context.onWarning(`M${exponent}: one run says prime, but another ended with residue ${result.res64}`);
 			if (residues.has(result.res64)) return { ...result, errors, failedChecks, seconds };
 			residues.add(result.res64);
 		}

@@ -42,7 +42,7 @@ export function constantParts(memory: WebAssembly.Memory, shape: Shape, layout: 
 function allocate(pages: number, kernel: string): WebAssembly.Memory {
 	const shared = HAS_SHARED_MEMORY;
 	if (pages <= MAX_32_BIT_PAGES) return new WebAssembly.Memory({ initial: pages, maximum: pages, shared });
-	if (!isNative(kernel)) throw new RangeError(`${kernel} has no addresses for more than 4 GiB of memory`);
+	if (!isNative(kernel)) throw new RangeError(`${kernel} cannot address more than 4 GiB of memory`);
 	const bytes = pages * PAGE_BYTES;
 	try {
 		return { buffer: new SharedArrayBuffer(bytes, { maxByteLength: bytes }) };

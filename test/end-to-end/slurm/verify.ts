@@ -78,7 +78,7 @@ async function hunt(): Promise<void> {
 	await step("the queue is empty", async () => (await slurm.run("squeue --noheader")) === "");
 	assert.equal(startsOf(cancelled), 2, "the cancelled job has come back");
 	for (const job of remaining) {
-		assert.doesNotMatch(textOf(job), /starts from the beginning|its proof failed|is refused/);
+		assert.doesNotMatch(textOf(job), /starts from the beginning|its proof failed|is refused|will be ignored/);
 		const starts = lines(job, "listening");
 		const identities = new Set(starts.map(({ key, name, folder: own }) => JSON.stringify([key, name, own])));
 		const hosts = new Set(hostsOf(job));

@@ -177,7 +177,9 @@ describe("the progress file of factoring", () => {
 		expect((await factorBelow(exponent, 2)).warnings).toEqual([]);
 		for (let at = 0; at < good.length - 1; at++) {
 			await writeFile(pathOf(exponent), `${good.slice(0, at)}${good[at] === "7" ? "8" : "7"}${good.slice(at + 1)}`);
-			expect((await factorBelow(exponent, 2)).warnings, `byte ${at}`).toEqual([expect.stringContaining("refused")]);
+			expect((await factorBelow(exponent, 2)).warnings, `byte ${at}`).toEqual([
+				expect.stringContaining("was modified"),
+			]);
 		}
 	});
 

@@ -116,7 +116,7 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		target: /^argument\[\].state.gerbicz.block$/,
 		stops: true,
 		runs: 12,
-		message: /the state of the error check is impossible/,
+		message: /the state of the error check is invalid/,
 		removal: ["sequence/gerbicz.ts", " || this.blockLength === this.#savedBlockLength", ""],
 	},
 	"counters-at-jacobi": {
@@ -132,14 +132,14 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 		from: /after LaneSequences.\$points/,
 		target: /^returned\[\].residue$/,
 		runs: 30,
-		message: /side by side: a residue has changed/,
+		message: /batch of tests: a residue has changed/,
 		removal: ["sequence/lane-sequences.ts", 'for (const point of points) assertIntact(point, "a residue");', ""],
 	},
 	"counters-side-by-side": {
 		scenario: "PRP side by side",
 		from: /after LaneSequences.advance/,
 		target: /^LaneSequences.shifts/,
-		message: /side by side: an iteration or a shift/,
+		message: /batch of tests: an iteration or a shift/,
 		removal: ["sequence/lane-sequences.ts", "!this.#starts.every(agrees)", "false"],
 	},
 	"continue-from-final": {
@@ -184,7 +184,7 @@ export const PROTECTIONS: Readonly<Record<string, Protection>> = {
 	},
 	"failed-is-not-missing": {
 		...IN_STORED_RESIDUE,
-		message: /was computed again/,
+		message: /was recomputed/,
 		removal: ["proof/prover.ts", "return { failure: error.message };", "return undefined;"],
 	},
 	"verdict-twice": {

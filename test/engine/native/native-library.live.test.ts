@@ -150,7 +150,7 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 		]);
 		expect(outcome).toEqual({
 			used: [kernel, "wasm-fma-128", "wasm-fma-128"],
-			log: [`${kernel} is not used any more: its results in the self-test were wrong`],
+			log: [`${kernel} has been disabled: it failed the self-test`],
 		});
 	});
 });

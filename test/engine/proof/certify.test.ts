@@ -40,7 +40,7 @@ it("gives the hash of the end value, also after an abort", async () => {
 	expect(await readdir(join(dataDir, "tests"))).toEqual([]);
 });
 
-it("gives the hash that another program prints, from a start value with its MD5 in front", async () => {
+it("gives the hash that another program prints, from a start value with its MD5 prefix", async () => {
 	const file = join(dataDir, "start");
 	const start = littleEndian(3n, 160);
 	const md5 = createHash("md5").update(start).digest("hex");
@@ -56,7 +56,7 @@ it("rejects an invalid start value with a one-line message", async () => {
 	const work = { ...quiet, dataDir };
 	const request = { exponent: 127, squarings: 10 };
 	for (const [name, content, reason] of [
-		["short", Buffer.alloc(15, 1), "it has 15 bytes, and a start value for M127 has 16, or 48 with its MD5 in front"],
+		["short", Buffer.alloc(15, 1), "it has 15 bytes, but a start value for M127 has 16, or 48 with its MD5 prefix"],
 		[
 			"changed",
 			Buffer.concat([Buffer.from("0123456789abcdef0123456789abcdef"), Buffer.alloc(16, 1)]),

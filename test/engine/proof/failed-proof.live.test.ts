@@ -95,7 +95,7 @@ it.each([0, 13, 30])("a test that went wrong after its stored residue %d continu
 	const result = await runTest();
 	await expectPrimeWithProof(result);
 	expect(result.failedChecks).toBe(1);
-	expect(log.at(-1)).toContain(`right up to iteration ${POINTS[index + 1]} of`);
+	expect(log.at(-1)).toContain(`correct up to iteration ${POINTS[index + 1]} of`);
 });
 
 it("wrong stored residues are computed again, and the test is not", async () => {
@@ -104,8 +104,8 @@ it("wrong stored residues are computed again, and the test is not", async () => 
 	for (const iteration of wrong) await storeResidue(iteration, residueBytes(5n, EXPONENT));
 	await expectPrimeWithProof(await runTest());
 	expect(log.slice(1)).toEqual([
-		...wrong.map((iteration) => expect.stringContaining(`iteration ${iteration} was computed again`)),
-		expect.stringContaining(`right up to iteration ${EXPONENT} of`),
+		...wrong.map((iteration) => expect.stringContaining(`iteration ${iteration} was recomputed`)),
+		expect.stringContaining(`correct up to iteration ${EXPONENT} of`),
 	]);
 });
 
@@ -192,7 +192,7 @@ it("a proof that is built but cannot be verified gives no result", async () => {
 it("a stop counts as a failed save if it loses residues that wait in memory", async () => {
 	await mkdir(join(dataDir, "tests"));
 	await writeFile(dirname(residuePath(0)), "a file in place of the folder");
-	await expect(runTest({ stopsAt: /wait in memory/ })).rejects.toThrow("aborted");
+	await expect(runTest({ stopsAt: /residues in memory/ })).rejects.toThrow("aborted");
 	expect(failedSaves.at(-1)).toContain("M4423: cannot save the residues for its proof");
 });
 

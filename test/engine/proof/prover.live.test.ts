@@ -236,7 +236,7 @@ describe("the stored residues", () => {
 		expect(await later.read(points[2]!)).toBeDefined();
 	});
 
-	it("wait in memory while the disk is full", async ({ skip, onTestFinished }) => {
+	it("residues in memory while the disk is full", async ({ skip, onTestFinished }) => {
 		const reason = diskSkipReason();
 		if (reason !== undefined) skip(reason);
 		const disk = await SmallDisk.open(dataDir, 64);
@@ -263,10 +263,10 @@ describe("the stored residues", () => {
 				encodeProof({ header: "", residues: [powerResidue(127, point)], bytes: 16 }),
 			);
 		}
-		expect(lines).toEqual(["M127: the disk is full: residues for the proof wait in memory"]);
+		expect(lines).toEqual(["M127: the disk is full: keeping the proof residues in memory for now"]);
 	});
 
-	it("wait in memory during an outage, and then give a lower power instead of none", async () => {
+	it("residues in memory during an outage, and then give a lower power instead of none", async () => {
 		const lines: string[] = [];
 		const folder = join(dataDir, "residues");
 		await writeFile(folder, "a file in the way");
@@ -294,7 +294,7 @@ describe("the stored residues", () => {
 				.map((point) => `${point}.residue`)
 				.toSorted(),
 		);
-		expect(lines).toEqual([expect.stringContaining("wait in memory"), expect.stringContaining("gets power 4")]);
+		expect(lines).toEqual([expect.stringContaining("residues in memory"), expect.stringContaining("proof to power 4")]);
 	});
 
 	it("are freed as far as a lower power does not need them", async () => {

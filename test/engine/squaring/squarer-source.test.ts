@@ -67,7 +67,7 @@ it("uses no more memory than the machine has", () => {
 
 it("reports that there is too little memory if the kernel cannot address it", async () => {
 	const source = sourceOf({ threads: 1, kernels: new TrustedKernels(["wasm-128"]) });
-	await expect(source.fastest(100_003, { pause, slots: 200_000 })).rejects.toThrow("does not give the memory");
+	await expect(source.fastest(100_003, { pause, slots: 200_000 })).rejects.toThrow("not enough memory");
 });
 
 it("has room for polynomials with the next kernel if the first one fails their check", async () => {
