@@ -1,13 +1,12 @@
-// Detects the end of a shared search with an upper bound, and decides when this node may exit. The
-// range is settled once every exponent is resolved and this node has done its final double checks.
-// It then finishes the tests that it has begun, and stays while proofs are needed: its own by others,
-// or that of a prime by itself.
+// Detects the end of a shared search that has an upper bound, and decides when this node may exit.
+// The range is settled once every exponent is resolved and this node has run its final double checks.
+// The node then finishes its tests in progress, and stays while a proof still has to be transferred.
 //
-// If it left at once, the last results could be lost. So for up to a minute it also waits until it
-// is idle, no other node holds a lease (a reservation of exponents), and each partner has confirmed
-// this node's whole journal (the signed log of its results). Nodes that end together have the same
-// journals, because of the order of their messages: a node that a batch gives more to check takes a
-// lease before it confirms the batch, and announces its last batch before it gives the lease up.
+// Exiting immediately could lose the last results. So the node also waits, for up to a minute, until
+// it is idle, no other node holds a lease, and every partner has confirmed its whole journal. Nodes
+// that finish together end up with the same journals, because of two ordering rules: a node that must
+// check a batch takes a lease before it confirms the batch, and it announces its last batch before it
+// releases its lease.
 import type { SoloSearch } from "../alone.ts";
 import { blockOf } from "../blocks.ts";
 import type { Evidence } from "./checks/evidence.ts";
@@ -39,6 +38,8 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "options"> {
 	/** Whether the user wants the node to exit after its begun tests. */
 	readonly isLeaving: () => boolean;
 }
+
+type LeaseStep = { readonly holdFor: number } | "release" | "keep";
 
 export class Termination {
 	readonly #dependencies: Dependencies;
@@ -80,32 +81,46 @@ export class Termination {
 	 * the range, but only once.
 	 */
 	update(now: number): SharedEventOutput[] {
-		const { evidence, isLeaving, isStopped, journals, options, scheduler, tests } = this.#dependencies;
+		const { journals, options } = this.#dependencies;
 		const { from, to } = options;
-		// The timeout starts even while other checks run. Otherwise a liar could keep this node here
-		// forever, by provoking one after another.
-		const isDone = this.#isSettled && !(scheduler.begun.hasOwnTest && this.#mayHaveTests);
-		const hasLeft = isLeaving() && tests.size === 0 && (!scheduler.begun.hasOwnTest || options.workers === 0);
-		this.#doneSince = isDone || hasLeft ? (this.#doneSince ?? now) : null;
+		this.#doneSince = this.#isOwnWorkDone ? (this.#doneSince ?? now) : null;
 		const isWaiting = now - (this.#doneSince ?? now) < EXIT_TIMEOUT_MS;
 		if (this.#doneSince !== null && isWaiting) journals.announcer.askForConfirmation(now);
 		if (to === null) return [];
-		const isResolved = this.#isResolved;
-		if (!isResolved && !scheduler.own.isEmpty) return [];
-		const owed = isResolved ? evidence.checks.doubleChecks.owedFinal : this.#awaitedCheck(now);
-		const checking = isStopped() ? undefined : (tests.oldest ?? owed);
-		if (checking !== undefined) scheduler.own.holdForCheck(now, checking);
+		this.#performLeaseStep(now, this.#nextLeaseStep(now));
 		if (!this.isFinished) return [];
-		if (checking === undefined) {
-			const hasLease = (scheduler.own.lease?.cells.length ?? 0) > 0;
-			if (hasLease) journals.announcer.sendChecksumIfNew(journals.partners.active());
-			scheduler.own.releaseFinished(now);
-		}
 		if (isWaiting) journals.announcer.onRangeResolved(now);
-		// A node without workers skips the small exponents, which may leave nothing of its range.
+		// A node without workers skips the small exponents, which may leave its range empty.
 		if (this.#isReported || from > to) return [];
 		this.#isReported = true;
 		return [event("range-settled", { from, to })];
+	}
+
+	/** Checks of other nodes' results don't count, or a liar could keep this node here by provoking them. */
+	get #isOwnWorkDone(): boolean {
+		const { isLeaving, options, scheduler, tests } = this.#dependencies;
+		if (this.#isSettled && !(scheduler.begun.hasOwnTest && this.#mayHaveTests)) return true;
+		return isLeaving() && tests.size === 0 && (!scheduler.begun.hasOwnTest || options.workers === 0);
+	}
+
+	/** Near the end of the range, a lease tells the other nodes that this one is still checking results. */
+	#nextLeaseStep(now: number): LeaseStep {
+		const { evidence, isStopped, scheduler, tests } = this.#dependencies;
+		const isResolved = this.#isResolved;
+		if (!isResolved && !scheduler.own.isEmpty) return "keep";
+		const owed = isResolved ? evidence.checks.doubleChecks.owedFinal : this.#awaitedCheck(now);
+		const checking = isStopped() ? undefined : (tests.oldest ?? owed);
+		if (checking !== undefined) return { holdFor: checking };
+		return this.isFinished ? "release" : "keep";
+	}
+
+	#performLeaseStep(now: number, step: LeaseStep): void {
+		const { journals, scheduler } = this.#dependencies;
+		if (step === "keep") return;
+		if (step !== "release") return scheduler.own.holdForCheck(now, step.holdFor);
+		const hasLease = (scheduler.own.lease?.cells.length ?? 0) > 0;
+		if (hasLease) journals.announcer.sendChecksumIfNew(journals.partners.active());
+		scheduler.own.releaseFinished(now);
 	}
 
 	/** An open exponent for which this idle node is going to check another key's result. */

@@ -6,15 +6,20 @@ import { Author, type Peer, times } from "../core/scripted-peers.ts";
 import { keyOf } from "../../simulation/simulated-crypto.ts";
 import { batchOf, JournalsUnderTest, messagesIn } from "./journals-under-test.ts";
 
+const wantBatch = (key: string, seq: number) => [key, seq, /* count */ 1] as const;
+/** On the wire, batch 0 stands for the two conflicting batches. */
+const wantForkProof = (key: string) => wantBatch(key, 0);
+/** Nodes store a record of an unknown kind without interpreting it. */
+const anyRecord = (exponent: number) => [exponent, /* kind */ "X"] as const;
 const wantsAt = (peer: Peer): unknown[] => peer.got("WANT").flatMap(({ data }) => data);
 
 /** The node has the first batch of a key. A partner has another version of it. */
 function twoVersions() {
 	const node = new ScriptedNode({ workers: 0 });
 	const eve = node.author("eve");
-	eve.publish([3, "X"]);
+	eve.publish(anyRecord(3));
 	const twin = new Author(node, eve.key);
-	twin.sign([[5, "X"]]);
+	twin.sign([anyRecord(5)]);
 	const peer = node.partner();
 	peer.servesBatches = false;
 	return { node, eve, twin, peer };
@@ -25,17 +30,13 @@ it("a head with another hash is requested once, and proves a fork, which the nod
 	peer.have({ heads: [eve.head] });
 	expect(wantsAt(peer)).toEqual([]);
 	times(2, () => peer.have({ heads: [twin.head] }));
-	expect(wantsAt(peer)).toEqual([[eve.key, 1, 1]]);
+	expect(wantsAt(peer)).toEqual([wantBatch(eve.key, 1)]);
 	peer.send("RESULT", twin.batches);
 	expect(eve.trust).toBe("forked");
 	node.restart();
 	eve.sign();
 	const late = node.partner({ heads: [eve.head], forks: [eve.key] });
-	late.send("WANT", [
-		[keyOf("other"), 0, 1],
-		[eve.key, 0, 1],
-		[eve.key, 1, 1],
-	]);
+	late.send("WANT", [wantForkProof(keyOf("other")), wantForkProof(eve.key), wantBatch(eve.key, 1)]);
 	node.pass(SECOND);
 	expect(late.got("RESULT").map(({ data }) => data)).toEqual([[eve.batches[0], twin.batches[0]], [eve.batches[0]]]);
 	expect(wantsAt(late)).toEqual([]);
@@ -48,10 +49,7 @@ it("a batch that does not continue the journal is refused without a penalty, and
 	node.pass(SECOND);
 	peer.send("RESULT", twin.batches.slice(1));
 	expect(node.events("page-refused")).toEqual([{ peer: peer.id, key: eve.key, seq: 2 }]);
-	expect(wantsAt(peer)).toEqual([
-		[eve.key, 2, 1],
-		[eve.key, 1, 1],
-	]);
+	expect(wantsAt(peer)).toEqual([wantBatch(eve.key, 2), wantBatch(eve.key, 1)]);
 	expect(node.of("fault")).toEqual([]);
 	peer.send("RESULT", twin.batches.slice(0, 1));
 	expect(eve.status).toMatchObject({ trust: "forked", batches: 1 });
@@ -90,7 +88,7 @@ it("a fork that two partners prove at once is stored once, and ends the download
 
 it("a partner is asked for the proofs of at most 64 forks", () => {
 	const peer = new ScriptedNode({ workers: 0 }).partner({ forks: times(65, (index) => keyOf(`key ${index}`)) });
-	expect(wantsAt(peer)).toEqual(times(64, (index) => [keyOf(`key ${index}`), 0, 1]));
+	expect(wantsAt(peer)).toEqual(times(64, (index) => wantForkProof(keyOf(`key ${index}`))));
 });
 
 it("a request that got no answer is repeated after 2 minutes", () => {
@@ -146,8 +144,8 @@ it("a batch that is missing from the database proves no fork, and is not served"
 	const partner = node.connect(1);
 	node.announce(partner, ["eve"]);
 	node.deliver(partner, [batchOf("eve", 1)]);
-	node.run(() => node.journals.server.onWant(0, partner, [["eve", 1, 1]]));
-	expect(messagesIn(node.outputs, "WANT")).toMatchObject([{ data: [["eve", 1, 1]] }]);
+	node.run(() => node.journals.server.onWant(0, partner, [wantBatch("eve", 1)]));
+	expect(messagesIn(node.outputs, "WANT")).toMatchObject([{ data: [wantBatch("eve", 1)] }]);
 	expect(node.outputsOfType("forked")).toEqual([]);
 	expect(messagesIn(node.outputs, "RESULT")).toEqual([]);
 });
@@ -155,7 +153,7 @@ it("a batch that is missing from the database proves no fork, and is not served"
 it("a request for the proof of a fork is dropped if that is deleted while the request waits", () => {
 	const node = new JournalsUnderTest({ forks: [FORK] });
 	const [partner, { server, forks }] = [node.connect(1), node.journals];
-	times(2, () => server.onWant(0, partner, [["eve", 0, 1]]));
+	times(2, () => server.onWant(0, partner, [wantForkProof("eve")]));
 	forks.delete("eve");
 	server.onDrained(0, partner.link);
 	expect(messagesIn(node.outputs, "RESULT")).toMatchObject([{ data: FORK.batches }]);

@@ -1,17 +1,19 @@
-// A claimed prime is named at once, and counts as verified only after this node's own check.
+// A claimed prime is reported immediately, and counts as verified only after this node's own check.
 import { describe, expect, it } from "vitest";
+import { proofIn } from "../../../src/search/payloads.ts";
 import { HOUR, MINUTE, type Options, ScriptedNode, SECOND } from "../core/scripted-node.ts";
 import { checked, LIE, ll, OPEN, proof, prp, WRONG } from "../core/scripted-peers.ts";
 
+/** Two untested exponents. Ben claims that the first gives a new prime. */
 const [NEW, OTHER] = OPEN as [number, number];
-const ONE = "0000000000000001";
+const PRIME_RESIDUE = "0000000000000001";
 
 function withClaim(options: Options) {
 	const node = new ScriptedNode({ from: NEW, to: OTHER, secondsPerTest: 1_000, searches: false, ...options });
 	node.carrier.serveProofs([NEW, OTHER]);
 	const ben = node.author("ben");
-	ben.publish(prp(NEW, ONE), proof(NEW));
-	/** Answers the relay's question whether it has a file already. */
+	ben.publish(prp(NEW, PRIME_RESIDUE), proof(NEW));
+	/** Advances the time, and answers each read of a stored proof with `bytes` (empty: there is no file). */
 	const pass = (ms: number, bytes = ""): void => {
 		for (let left = ms; left > 0; left -= SECOND) {
 			node.pass(SECOND);
@@ -24,14 +26,14 @@ function withClaim(options: Options) {
 describe.for([0, 1])("a node with %i workers", (workers) => {
 	it("names a new prime and its finder, and confirms it only by checking the proof", () => {
 		const { node, ben, pass } = withClaim({ workers });
-		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, ONE));
+		for (const name of ["cleo", "dan"]) node.author(name).publish(checked(NEW, PRIME_RESIDUE));
 		pass(20 * SECOND);
 		const claim = { exponent: NEW, testers: [ben.key], isNew: true, isContradicted: false };
 		expect(node.core.finderOf(claim)?.key).toBe(ben.key);
 		expect(node.core.primeClaims()).toEqual([{ ...claim, isVerifiedHere: false }]);
-		expect(node.of("check-proof")).toEqual([{ type: "check-proof", exponent: NEW, hash: proof(NEW)[4] }]);
+		expect(node.of("check-proof")).toEqual([{ type: "check-proof", exponent: NEW, hash: proofIn(proof(NEW))!.hash }]);
 		expect(node.events("prime-confirmed")).toEqual([]);
-		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: ONE } });
+		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: PRIME_RESIDUE } });
 		expect(node.events("prime-confirmed")).toMatchObject([{ exponent: NEW }]);
 		node.restart();
 		pass(20 * SECOND);
@@ -77,13 +79,13 @@ describe("a node without workers", () => {
 		const { node, pass } = withClaim({ workers: 0, to: NEW });
 		pass(5 * MINUTE);
 		expect(node.core.isDone).toBe(false);
-		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: ONE } });
+		node.feed({ type: "proof-checked", exponent: NEW, verdict: { type: "holds", res64: PRIME_RESIDUE } });
 		expect(node.msUntil(() => node.core.isDone, HOUR)).toBeLessThan(MINUTE);
 	});
 
 	it("checks one claim at a time, and pauses after a false one for 11 times as long as that took", () => {
 		const { node, pass } = withClaim({ workers: 0 });
-		node.author("eve").publish(prp(OTHER, ONE), proof(OTHER));
+		node.author("eve").publish(prp(OTHER, PRIME_RESIDUE), proof(OTHER));
 		pass(10 * SECOND);
 		const [first, ...others] = node.of("check-proof");
 		expect(others).toEqual([]);

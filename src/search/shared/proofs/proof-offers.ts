@@ -1,6 +1,6 @@
-// The proofs that other keys have offered in their journals, as far as they are worth checking. An
-// offer is remembered even after somebody has checked it, because it may be needed for a dispute or
-// a double check. proofs.ts works through them.
+// Tracks the proofs that other nodes offer for download. A node makes an offer by publishing the
+// proof's hash in its journal. Offers are kept even after someone has checked them, because a dispute
+// or a double check may need the proof again. proofs.ts downloads and verifies them.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { type Entry, isByProof } from "../../knowledge/table.ts";
 import { DAY_MS, MAX_TRUST_CHECK_MS } from "../../limits.ts";
@@ -18,13 +18,13 @@ interface Dependencies extends Pick<PartDependencies, "journals" | "secondsPerTe
 
 export interface Offer extends OfferedProof {
 	/**
-	 * When it is this node's turn to check the proof. unscheduled: it has to meet its peers first.
-	 * never: the check has become unnecessary.
+	 * When this node should check the proof. It is "unscheduled" until the node has met its peers, and
+	 * "never" once the check is unnecessary.
 	 */
 	turnAt: number | "unscheduled" | "never";
-	/** How many have failed since one got further than all before it, that one included. */
+	/** Consecutive failed downloads. The count restarts at 1 when a download gets further than any before it. */
 	failedDownloads: number;
-	/** The most bytes that a failed download has had. */
+	/** The furthest that any failed download got. */
 	reachedBytes: number;
 }
 
@@ -54,8 +54,8 @@ export class ProofOffers {
 	readonly #all = new Set<Offer>();
 	readonly #byExponent = new Map<number, readonly Offer[]>();
 	/**
-	 * The deleted offers of trusted keys, by key and exponent. A key must not avoid the test of its
-	 * result by offering a missing proof again and again.
+	 * Remembers deleted offers from trusted keys. Otherwise a key could postpone the retest of its result
+	 * forever, by repeatedly offering a proof that doesn't exist.
 	 */
 	readonly #deleted = new Set<string>();
 
@@ -83,7 +83,7 @@ export class ProofOffers {
 	}
 
 	/**
-	 * The offer that a notice makes; undefined if it makes none, or the proof is not worth checking.
+	 * Extracts the offer from a journal record. Returns undefined if there is none that is worth checking.
 	 */
 	read(now: number, { key, time, record }: Notice, { isForExport = false } = {}): Offer | undefined {
 		const { evidence, journals, unixMs } = this.#dependencies;
@@ -110,9 +110,9 @@ export class ProofOffers {
 	}
 
 	/**
-	 * That of a trusted key, or else any. Among them, the oldest whose download has failed least
-	 * often: anybody can offer a file that does not exist. Offers that others have checked come
-	 * later, and if `now` is given, those that wait for a retry come last.
+	 * Chooses which offer to download for an exponent. In order of importance, it prefers offers that
+	 * are not waiting for a retry, that still need a check, that come from a trusted key, that have
+	 * failed least often, and that are oldest.
 	 */
 	best(exponent: number, now = Number.POSITIVE_INFINITY, isSuitable: OfferFilter = () => true): Offer | undefined {
 		const { trust } = this.#dependencies.evidence;
@@ -150,8 +150,9 @@ export class ProofOffers {
 	}
 
 	/**
-	 * An offer that needs no check, or else the oldest offer of the key that has the most. Untrusted
-	 * keys lose theirs first. An offer stays while it is in use, or its key could avoid the verdict.
+	 * Chooses an offer to drop when the table is full: preferably one that needs no check, otherwise the
+	 * oldest from the key with the most offers, untrusted keys first. An offer that is being checked is
+	 * never dropped, or its key could escape the verdict by flooding the table.
 	 */
 	toEvict(isInUse: OfferFilter): Offer {
 		const { trust } = this.#dependencies.evidence;
@@ -164,8 +165,8 @@ export class ProofOffers {
 	}
 
 	/**
-	 * Those of the offers, given oldest first, that there is room for. It chooses like toEvict(),
-	 * which would be too slow for all offers in the stored journals.
+	 * Trims a list of offers, sorted oldest first, to MAX_OFFERS. It applies the policy of toEvict() in
+	 * one pass, because evicting one by one would be too slow when the stored journals are loaded.
 	 */
 	toKeep(offers: readonly Offer[]): Offer[] {
 		const { trust } = this.#dependencies.evidence;
