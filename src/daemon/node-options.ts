@@ -1,5 +1,5 @@
 // Translates the options of a user into those of the core and of the transport.
-import { formatAddress, isLoopback } from "../common/address.ts";
+import { formatAddress, isLoopback, LOOPBACK } from "../common/address.ts";
 import type { NodeConfig } from "./config/options.ts";
 import type { TransportOptions } from "../net/transport.ts";
 import type { CoreOptions } from "../search/core/create-core.ts";
@@ -19,12 +19,15 @@ export function coreOptions(
 	{ publicKey: key }: Pick<Identity, "publicKey">,
 ): CoreOptions {
 	const { host, port, workers, from, to, "double-check": doubleCheck } = config;
+	// With --lan, `advertise` is missing only while this machine has no network.
+	const localHost = config.lan ? LOOPBACK : host;
 	return {
 		id,
 		peers: config.peers,
 		// On one machine, peers assume that a node's id is its port. A node for which that is false has
 		// to advertise its address.
-		advertise: config.advertise ?? (id !== port && isLoopback(host) ? formatAddress({ host, port }) : null),
+		advertise:
+			config.advertise ?? (id !== port && isLoopback(localHost) ? formatAddress({ host: localHost, port }) : null),
 		timing: {
 			...TIMING,
 			// A node pauses after each prime so that users can follow. A run that exits at the end of its
