@@ -17,18 +17,18 @@ const KNOWN_OPTIONS = optionGroup("Known:", {
 });
 
 const SUPPORTED_LISTS =
-	"factors (exponent,k or exponent,factor), bounds (exponent, tfnf, b1, b2), reports of LL and PRP tests, or results.json.txt";
+	"factors (exponent,k or exponent,factor), bounds (exponent, tfnf, b1, b2), LL and PRP test reports, and results.json.txt";
 
 export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	command: "known <file..>",
-	describe: "Import lists of factors, bounds and tests that GIMPS publishes",
+	describe: "Import GIMPS's published lists of factors, bounds and tests",
 	builder: (yargs) =>
 		yargs.positional("file", {
 			type: "string",
 			array: true,
 			coerce: (files: string[]) => files.map(parseFileArgument),
 			demandOption: true,
-			describe: "lists to import; they can be compressed as .xz, .gz or .zip; - reads the standard input",
+			describe: "files to import, optionally compressed (.xz, .gz or .zip); use - for standard input",
 		}),
 	examples: [
 		["$0 known mersenneca_known_factors_0G.txt.xz --from 140000000", "import the known factors of large exponents"],
@@ -69,7 +69,7 @@ async function importList(
 		const start = parser.unknownFormat?.slice(0, 80);
 		if (start !== undefined) {
 			throw new CommandError(
-				`${list.name} has an unknown format. It begins with "${start}"; give lists of ${SUPPORTED_LISTS}`,
+				`${list.name} has an unknown format. It begins with "${start}". Supported formats: ${SUPPORTED_LISTS}`,
 			);
 		}
 	};

@@ -144,8 +144,8 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 		const parts = { ...splitFields(rest), bounds: prefix === undefined ? undefined : parseBoundsPrefix(prefix) };
 		const parse = PARSERS.get(keyword.toLowerCase());
 		if (parse !== undefined) return parse(parts);
-		if (UNSUPPORTED_KEYWORD.test(keyword)) return new Unsupported(`this program does not do ${keyword}`);
-		return new Unsupported(`"${keyword}" is not a kind of work`);
+		if (UNSUPPORTED_KEYWORD.test(keyword)) return new Unsupported(`${keyword} is not supported`);
+		return new Unsupported(`"${keyword}" is not a known work type`);
 	} catch (error) {
 		if (error instanceof Refusal) return error;
 		throw error;
@@ -197,7 +197,7 @@ function parseLucasLehmer(
 	{ aid, hints, bounds, fields }: LineParts,
 ): TestAssignment {
 	const [p, bits, done] = atMost(3, isMersenne(fields) ? reduceToExponent(fields) : fields);
-	const testsSaved = done !== undefined && parseNumber(done, "field for P-1") === 0 ? TESTS_SAVED[keyword] : 0;
+	const testsSaved = done !== undefined && parseNumber(done, "P-1 flag") === 0 ? TESTS_SAVED[keyword] : 0;
 	return {
 		type: "test",
 		keyword,
@@ -218,7 +218,7 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	const [bits, saved = "0", base = "3", type = "5"] = atMost(4, others);
 	// 0 means the default. Without known factors, residue type 5 equals type 1.
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {
-		throw new Unsupported(`this program supports only base 3 and residue type 1 or 5, not ${base} and ${type}`);
+		throw new Unsupported(`only base 3 with residue type 1 or 5 is supported, not base ${base} with type ${type}`);
 	}
 	const testsSaved = parseNumber(saved, "tests saved");
 	const test: TestAssignment = {
@@ -233,13 +233,13 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 		bounds,
 	};
 	if (factorList === undefined) return test;
-	if (Number(type) === 1) throw new Unsupported("this program tests cofactors with residue type 5, not 1");
+	if (Number(type) === 1) throw new Unsupported("cofactor tests require residue type 5, not 1");
 	// A search for factors would only find the known ones again.
 	return { ...test, knownFactors: parseKnownFactors(factorList, test.exponent), tfBits: undefined, testsSaved: 0 };
 }
 
 function parseKnownFactors(list: string, exponent: number): readonly string[] {
-	if (!list.endsWith('"')) throw new Refusal("its list of factors does not end with a quote");
+	if (!list.endsWith('"')) throw new Refusal("the factor list is missing its closing quote");
 	const factors = list
 		.slice(1, -1)
 		.split(",")
@@ -271,7 +271,7 @@ function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	refuseKnownFactors(fields);
 	const [p, bits, last] = atMost(3, isOldForm ? fields : reduceToExponent(fields));
 	const tfBits = parseNumber(bits, "bits");
-	let testsSaved = parseNumber(last, isOldForm ? "field for a double check" : "tests saved");
+	let testsSaved = parseNumber(last, isOldForm ? "double-check flag" : "tests saved");
 	if (isOldForm) testsSaved = testsSaved === 0 ? TESTS_SAVED.Test : TESTS_SAVED.DoubleCheck;
 	return { type: "P-1", keyword: "Pfactor", aid, exponent: parseExponent(p), bound: bounds ?? { tfBits, testsSaved } };
 }
@@ -292,7 +292,7 @@ function parseCert({ aid, fields }: LineParts): CertAssignment {
 	const [p, count] = atMost(2, reduceToExponent(fields));
 	const squarings = parseNumber(count, "squarings");
 	if (!Number.isInteger(squarings) || squarings < 1 || squarings > MAX_SQUARINGS) {
-		throw new Refusal(`its squarings must be a whole number from 1 to ${MAX_SQUARINGS}`);
+		throw new Refusal(`the number of squarings must be an integer from 1 to ${MAX_SQUARINGS}`);
 	}
 	return { type: "Cert", keyword: "Cert", aid, exponent: parseExponent(p), squarings };
 }
@@ -303,13 +303,14 @@ function isMersenne([k, b, , c]: readonly string[]): boolean {
 
 /** Replaces the leading fields 1,2,p,-1 by p. */
 function reduceToExponent(fields: readonly string[]): string[] {
-	if (!isMersenne(fields)) throw new Unsupported("it is not about a Mersenne number 1,2,p,-1");
+	if (!isMersenne(fields)) throw new Unsupported("it is not a Mersenne number (expected 1,2,p,-1)");
 	return [fields[2]!, ...fields.slice(4)];
 }
 
 /** A field in quotes lists known factors. */
 function refuseKnownFactors(fields: readonly string[]): void {
-	if (fields.some((field) => field.startsWith('"'))) throw new Unsupported("this program cannot exclude known factors");
+	if (fields.some((field) => field.startsWith('"')))
+		throw new Unsupported("known factors are not supported for this work type");
 }
 
 function atMost(count: number, fields: readonly string[]): readonly string[] {
@@ -338,7 +339,7 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 	if (text === undefined) throw new Refusal(`its ${name} is missing`);
 	if (!BOUND.test(text)) throw new Refusal(`its ${name} is not a number`);
 	const bound = Math.floor(Number(text));
-	if (bound > max) throw new Refusal(`its ${name} is too large: ${text}, and this program goes up to ${max}`);
+	if (bound > max) throw new Refusal(`its ${name} is too large: ${text} (the maximum is ${max})`);
 	return bound;
 }
 
@@ -361,7 +362,7 @@ function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|"[^"]+$|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];
 	while (fields.at(-1) === "") fields.pop();
 	const [first = ""] = fields;
-	if (AID_OF_WRONG_LENGTH.test(first)) throw new Refusal(`its id has ${first.length} hex digits, not 32`);
+	if (AID_OF_WRONG_LENGTH.test(first)) throw new Refusal(`the assignment ID has ${first.length} hex digits, not 32`);
 	const aid = fields.length > 1 && AID.test(first) ? fields.shift() : undefined;
 	let hints = "";
 	while (HINT.test(fields[0] ?? "")) hints += `${fields.shift()},`;

@@ -115,7 +115,7 @@ export class AutoPrimeNet {
 		const found = (file === null ? folders.map((dir) => resolve(dir, "autoprimenet.py")) : [file]).find(existsSync);
 		if (found === undefined) {
 			throw new EngineError(
-				`there is no ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
+				`cannot find ${file ?? "autoprimenet.py"}: download it from https://github.com/tdulcet/AutoPrimeNet into ${folder}`,
 			);
 		}
 		await warnAboutAccount(options);
@@ -169,7 +169,7 @@ export class AutoPrimeNet {
 				return true;
 			}
 			if (exit.code === EXIT_WRONG_USAGE) {
-				throw new EngineError("AutoPrimeNet refuses its options, for the reason above");
+				throw new EngineError("AutoPrimeNet rejected its options; see the error above");
 			}
 			if (!this.#hasJustRegistered(exit)) this.#countFailure(exit);
 		}
@@ -197,7 +197,7 @@ export class AutoPrimeNet {
 		const seconds = PAUSES_SECONDS.slice(0, this.#failuresInARow).at(-1) ?? 0;
 		const ms = this.#failedAt + 1_000 * seconds - performance.now();
 		if (ms > 0 && !signal.aborted) {
-			this.#options.log(`AutoPrimeNet starts again in ${Math.ceil(ms / 1_000)} s`);
+			this.#options.log(`restarting AutoPrimeNet in ${Math.ceil(ms / 1_000)} s`);
 			await sleep(ms, undefined, { signal }).catch(() => {});
 		}
 		if (!signal.aborted) await this.#options.beforeStart?.();
@@ -259,8 +259,8 @@ export class AutoPrimeNet {
 			child.on("error", ({ message }) => done({ code: null, needsRetry, description: `could not start: ${message}` }));
 			child.on("close", (code, signal) => {
 				if (code !== 0) removeAutoPrimeNetLocks(folder, extraArgs.includes(UPLOAD_ONLY) ? "export" : "work", log);
-				const end = signal === null ? `exited with code ${code}` : `was ended by ${signal}`;
-				done({ code, needsRetry, description: lastLine === "" ? end : `${end}, after: ${lastLine}` });
+				const end = signal === null ? `exited with code ${code}` : `was killed by ${signal}`;
+				done({ code, needsRetry, description: lastLine === "" ? end : `${end}; last output: ${lastLine}` });
 			});
 		});
 	}
@@ -341,14 +341,14 @@ async function findPython(probe: string, environmentDir: string, log: (line: str
 		}
 		throw new EngineError(
 			process.platform === "linux"
-				? 'AutoPrimeNet needs the Python package Requests: type "sudo apt install python3-requests" (on Debian and Ubuntu; other systems have a similar package), and start again'
-				: "AutoPrimeNet needs the Python package Requests, and pip could not install it: check the internet connection, and start again",
+				? 'AutoPrimeNet needs the Python package Requests: run "sudo apt install python3-requests" (on Debian and Ubuntu; other systems have a similar package) and try again'
+				: "AutoPrimeNet needs the Python package Requests, and pip could not install it: check your internet connection and try again",
 		);
 	}
 	throw new EngineError(
 		process.platform === "linux"
-			? 'AutoPrimeNet needs Python: type "sudo apt install python3 python3-requests", and start again'
-			: "AutoPrimeNet needs Python: install it from https://www.python.org/downloads/, and start again",
+			? 'AutoPrimeNet needs Python: run "sudo apt install python3 python3-requests" and try again'
+			: "AutoPrimeNet needs Python: install it from https://www.python.org/downloads/ and try again",
 	);
 }
 

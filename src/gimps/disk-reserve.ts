@@ -46,7 +46,7 @@ export function createDiskReserve({ folder, dataDir, signal, log }: FolderOption
 						continue;
 					}
 					onWait?.();
-					if (!isFull) log(`the disk of ${folder} is full: results wait in memory until there is room`);
+					if (!isFull) log(`the disk containing ${folder} is full; keeping results in memory until space is available`);
 					isFull = true;
 					if (signal?.aborted === true) throw error;
 					await sleep(RETRY_INTERVAL_MS, undefined, { signal }).catch(() => {});

@@ -68,7 +68,7 @@ export function removeAutoPrimeNetLocks(
 		const owner = readFileSync(lock).toString("latin1");
 		if (owner !== `AutoPrimeNet for ${command}` && !(includesUnmarked && owner === "")) return;
 		rmSync(lock);
-		log(`deleted ${lock}, which an earlier run has left behind`);
+		log(`deleted ${lock}, left behind by an earlier run`);
 	};
 	for (const lock of locksIn(folder)) attempt(() => removeIfStale(lock), undefined);
 }
@@ -79,7 +79,7 @@ export function oldLockWarnings(folder: string): string[] {
 		.filter((lock) => attempt(() => Date.now() - statSync(lock).mtimeMs > ADVISE_AFTER_MS, false))
 		.map(
 			(lock) =>
-				`${lock} is over ${ADVISE_AFTER_MS / 60_000} minutes old, and may hold up the work: delete it if no program is using it`,
+				`${lock} is over ${ADVISE_AFTER_MS / 60_000} minutes old and may be blocking progress: delete it if no program is using it`,
 		);
 }
 

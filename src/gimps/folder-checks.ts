@@ -44,7 +44,7 @@ export function ignoredListsWarning(folder: string): string | undefined {
 	const hasLines = (name: string): boolean => new Worktodo(readText(join(folder, name))).size > 0;
 	const started = names.filter((name) => PRPLL_LIST.test(name) && attempt(() => hasLines(name), false)).join(", ");
 	if (started === "") return undefined;
-	return `${started} has work that PRPLL began, which gimps-node ignores: rename the file to worktodo.add if PRPLL is no longer running`;
+	return `${started} contains work started by PRPLL and is being ignored: rename the file to worktodo.add if PRPLL is no longer running`;
 }
 
 /**
@@ -62,10 +62,10 @@ export function findStartValue(
 	const expected = Math.ceil(exponent / 8);
 	if (size === expected || size === MD5_DIGITS + expected) return found;
 	const isDownloading = size === undefined || (size < expected && Date.now() - mtimeMs < DOWNLOAD_STALL_MS);
-	if (isDownloading) return { ...found, problem: `waits for its start value, ${file}` };
+	if (isDownloading) return { ...found, problem: `waiting for its start value, ${file}` };
 	return {
 		...found,
-		problem: `waits: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5`,
+		problem: `cannot start: ${file} has ${size} bytes instead of ${expected}, or ${MD5_DIGITS + expected} with a leading MD5`,
 	};
 }
 
@@ -96,7 +96,7 @@ export function checkLink(folder: string): void {
 	const target = resolve(folder, readlinkSync(worktodo));
 	if (!existsSync(dirname(target))) {
 		throw new EngineError(
-			`worktodo.txt is a link to ${target}, which is missing: mount its disk, or delete the link, and start again`,
+			`worktodo.txt is a link to ${target}, which is missing: mount the disk or delete the link, then try again`,
 		);
 	}
 }

@@ -68,7 +68,7 @@ export async function runJob(job: Job): Promise<void> {
 	const { exponent } = assignment;
 	if (assignment.type === "test" && folder.unconfirmed.includes(assignment)) return confirmPrime(job, assignment);
 	if (folder.isRecorded(assignment)) {
-		log(`${nameOf(assignment)}: its result is already in results.json.txt, so its line is removed`);
+		log(`${nameOf(assignment)}: its result is already in results.json.txt; removing the line`);
 		return record(job, null);
 	}
 	switch (assignment.type) {
@@ -84,7 +84,7 @@ export async function runJob(job: Job): Promise<void> {
 			if (result.method !== "TF" || result.bits > from) return record(job, gimpsFactorResult(result, credit));
 			// Like GIMPS's program Prime95, this writes no result for work that was not needed.
 			log(
-				`M${exponent}: trial factoring above 2^${from} would cost more than it saves, so its line is removed without a result`,
+				`M${exponent}: trial factoring above 2^${from} would cost more than it saves; removing the line without a result`,
 			);
 			return record(job, null);
 		}
@@ -116,7 +116,9 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const isUnconfirmed = "isUnconfirmed" in result;
 	await record(job, gimpsResult(result, job.credit), { isUnconfirmed });
 	if (isUnconfirmed) {
-		job.log(`M${exponent} is prime according to its first run: the result is written, and a second run confirms it`);
+		job.log(
+			`M${exponent} is prime according to its first run; the result has been saved and will be checked by a second run`,
+		);
 	}
 }
 

@@ -140,6 +140,6 @@ export function moveProofsOfPrime95(folder: string, log: (line: string) => void)
 	for (const name of proofsOfPrime95(folder)) {
 		ensureFolder(join(folder, "proof"));
 		renameSync(join(folder, name), join(folder, "proof", name));
-		log(`${name}: Prime95 has not uploaded this proof, so it is moved to proof/, from where it is sent`);
+		log(`${name}: Prime95 has not uploaded this proof; moved it to proof/ for upload`);
 	}
 }

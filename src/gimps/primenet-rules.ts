@@ -41,16 +41,16 @@ const CODES: Readonly<Record<number, Code>> = {
 	5: { meaning: "invalid transaction", remedy: UPDATE },
 	// Prime95 discards a result after this answer. We keep sending it, since an update may help.
 	7: { meaning: "invalid parameter", remedy: UPDATE },
-	9: { meaning: "access denied", remedy: "check --user, and your account on mersenne.org" },
+	9: { meaning: "access denied", remedy: "check --user and your mersenne.org account" },
 	11: { meaning: "database corrupt" },
 	13: { meaning: "database full or broken" },
-	21: { meaning: "invalid user", remedy: "give --user your name on mersenne.org, or ANONYMOUS" },
+	21: { meaning: "invalid user", remedy: "set --user to your mersenne.org username or ANONYMOUS" },
 	30: { meaning: "computer not registered" },
 	31: { meaning: "obsolete client", remedy: UPDATE },
 	32: { meaning: "stale information about the computer" },
 	33: {
 		meaning: "computer identity mismatch",
-		remedy: "delete the lines ComputerGUID and HardwareGUID from prime.ini or autoprimenet.ini, and start again",
+		remedy: "delete the ComputerGUID and HardwareGUID lines from prime.ini or autoprimenet.ini, then restart",
 	},
 	34: { meaning: "computer configuration mismatch" },
 	40: { meaning: "no assignment", isFinal: true },
@@ -75,9 +75,9 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 	// Certificates are optional, and the server usually has none.
 	if (request === "cert") return { type: "none" };
 	const { meaning, endsAssignment, remedy } = CODES[code] ?? UNKNOWN_CODE;
-	const answered = `GIMPS's server has answered "${meaning}" (error ${code})`;
+	const answered = `the GIMPS server responded with "${meaning}" (error ${code})`;
 	if (endsAssignment && request === undefined) {
-		const advice = "autoprimenet.log names the assignment: stop the work, and delete its line";
+		const advice = "find the assignment in autoprimenet.log, stop gimps-node, and delete its line";
 		return { type: "warn", warning: `${answered}; ${advice}` };
 	}
 	// After a refused result, as in Prime95, only the next report of progress ends the rest of its line.
@@ -197,7 +197,7 @@ export class Intake {
 
 	warning(now: number): string | undefined {
 		if (now >= this.#pausedUntil() + WARNING_MS) return undefined;
-		return `GIMPS's server has sent work that could not be used ${this.#useless} times in a row, so work is requested less often: check --workpref, and the reasons in the log`;
+		return `the GIMPS server sent unusable work ${this.#useless} times in a row, so work is requested less often: check --workpref and see the log for details`;
 	}
 
 	#countUseless(now: number): void {
@@ -235,7 +235,7 @@ export function whyTooLong(
 ): string | undefined {
 	const seconds = (testSeconds(exponent) * squarings) / exponent;
 	if (seconds <= CERTIFICATE_SECONDS.accepted) return undefined;
-	return `it would take this machine ${Math.round(seconds / 86_400)} days, and expire before that`;
+	return `it would take ${Math.round(seconds / 86_400)} days on this machine and expire before it finishes`;
 }
 
 /** AutoPrimeNet asks the server for a PRP test with these preferences, but lists it as a Lucas-Lehmer test. */
@@ -243,5 +243,5 @@ const PRP_INSTEAD: Readonly<Record<string, string>> = { 100: "150", 102: "152", 
 
 export function warningAboutPreference(preference: string): string | undefined {
 	if (!Object.hasOwn(PRP_INSTEAD, preference)) return undefined;
-	return `--workpref ${preference} yields first Lucas-Lehmer tests, which earn no credit and have no proof: use --workpref ${PRP_INSTEAD[preference]} for PRP tests of the same numbers`;
+	return `--workpref ${preference} fetches first-time Lucas-Lehmer tests, which earn no credit and have no proof: use --workpref ${PRP_INSTEAD[preference]} for PRP tests of the same numbers`;
 }

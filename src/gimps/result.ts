@@ -260,9 +260,9 @@ export function resultSentence(result: GimpsResult): string {
 	const proof = result["proof"] !== undefined ? ", with a proof" : "";
 	if (result["status"] === "F") return `${number} has the factor ${field("factors")}, found by ${field("worktype")}`;
 	if (result["worktype"] === "TF") return `${number} has no factor between 2^${field("bitlo")} and 2^${field("bithi")}`;
-	if (result["worktype"] === "P-1") return `${number}: P-1 with B1 = ${field("b1")} finds no factor`;
+	if (result["worktype"] === "P-1") return `${number}: P-1 with B1 = ${field("b1")} found no factor`;
 	if (result["worktype"] === "Cert") {
-		return `${number}: the proof of another test was checked, hash ${field("sha3-hash")}`;
+		return `${number}: proof certification complete, hash ${field("sha3-hash")}`;
 	}
 	if (reportsMersennePrime(result)) return `${number} is prime${proof}`;
 	if (result["status"] === "P") return `the cofactor ${number} is a probable prime${proof}`;

@@ -50,9 +50,7 @@ export function readJson(path: string): unknown {
 	try {
 		return text === "" ? undefined : JSON.parse(text);
 	} catch {
-		throw new EngineError(
-			`${path} is damaged: copy any results that you can still read in it, delete it, and start again`,
-		);
+		throw new EngineError(`${path} is damaged: copy out any readable results, delete the file, and try again`);
 	}
 }
 

@@ -136,7 +136,9 @@ export class WorkFolder {
 			const intact = logged.filter(isIntact);
 			for (const recording of intact) this.#pendingRecordings.add(recording);
 			if (intact.length < logged.length) {
-				log(`${this.#paths.recordings} has a damaged result, which is withheld: its line is done again`);
+				log(
+					`${this.#paths.recordings} contains a damaged result, which was discarded; the assignment will be run again`,
+				);
 				attempt(() => this.#saveRecordings(), undefined);
 			}
 			for (const recording of intact) await this.#apply(recording);
@@ -354,7 +356,7 @@ export class WorkFolder {
 	#assertIntact(recording: Recording): void {
 		if (isIntact(recording)) return;
 		this.#pendingRecordings.delete(recording);
-		throw new EngineError("its result has changed in memory while it waited to be written, and is withheld");
+		throw new EngineError("the result was corrupted in memory before it could be written, so it was discarded");
 	}
 
 	#saveRecordings(): void {

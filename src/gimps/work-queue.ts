@@ -152,8 +152,8 @@ export class WorkQueue {
 	#reportRefused({ refused }: Worktodo): void {
 		for (const { line, reason } of refused) {
 			const hasAssignmentId = idOfLine(line) !== undefined;
-			const remedy = hasAssignmentId ? '; "gimps-node work --give-back EXPONENT" returns it to GIMPS' : "";
-			this.#logOnce(`worktodo.txt: left alone: ${excerpt(line)} (${excerpt(reason)}${remedy})`);
+			const remedy = hasAssignmentId ? '; to return it to GIMPS, run "gimps-node work --give-back EXPONENT"' : "";
+			this.#logOnce(`worktodo.txt: skipped: ${excerpt(line)} (${excerpt(reason)}${remedy})`);
 		}
 		this.#hasMistakes = refused.some(({ isMistake }) => isMistake);
 	}

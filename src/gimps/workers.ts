@@ -189,7 +189,7 @@ export class Workers {
 				continue;
 			}
 			if (this.#lines.isEmpty && this.#jobsByWorker.size === 0 && !this.#hasLoggedOutOfWork) {
-				const failed = this.#lines.hasFailures ? ", apart from the lines that could not be done" : "";
+				const failed = this.#lines.hasFailures ? ", apart from the assignments that failed" : "";
 				log(`out of work${failed}${exitWhenDone ? "" : ": waiting for lines in worktodo.txt or worktodo.add"}`);
 				this.#hasLoggedOutOfWork = true;
 			}
@@ -221,7 +221,7 @@ export class Workers {
 			}
 			if (!(error instanceof EngineError) || error instanceof NoProcessError) throw error;
 			this.#lines.markFailed(attemptId, assignment.exponent, error.message);
-			const cause = `${nameOf(assignment)}: cannot be done, the line is left alone: ${error.message}`;
+			const cause = `${nameOf(assignment)}: failed and was set aside: ${error.message}`;
 			this.#options.log(cause);
 			this.#options.onFailure?.(cause);
 		} finally {

@@ -72,7 +72,7 @@ export class Worktodo {
 	constructor(text: ByteString, previous?: Worktodo) {
 		if (text.matchAll(LINES).drop(MAX_LINES).next().done !== true) {
 			throw new EngineError(
-				`the list of work has more than ${MAX_LINES} lines: shorten the worktodo files, and add the rest later`,
+				`the work list has more than ${MAX_LINES} lines: shorten the worktodo files, and add the rest later`,
 			);
 		}
 		const known = new Map(previous && previous.#open.values().map((line) => [line.text, line.assignment]));
@@ -290,8 +290,8 @@ function stablePart(key: string): string {
 
 function describeDropped(line: string, cause: string): UnusableLine {
 	const withoutId = line.replace(/[0-9a-f]{32}/i, "N/A");
-	const remedy = `any save is kept: to continue anyway, write ${withoutId} to worktodo.add`;
-	return { line, reason: `GIMPS's server has answered "${cause}"; ${remedy}` };
+	const remedy = `any checkpoint has been kept. To continue anyway, write ${withoutId} to worktodo.add`;
+	return { line, reason: `the GIMPS server responded with "${cause}"; ${remedy}` };
 }
 
 /** Puts this prefix in place of SET_ASIDE, if the line has that. A byte-order mark stays in front. */

@@ -62,7 +62,7 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 	for (const name of proofsIn(stored)) rmSync(join(stored, name));
 	const { hunt } = await anna.state();
 	expect(hunt!.unreported).toBeGreaterThan(0);
-	expect(await exportTo(out, annaDir, "--all")).not.toContain("left out");
+	expect(await exportTo(out, annaDir, "--all")).not.toMatch(/skipped|left out/);
 	expect(linesIn(out)).toHaveLength(hunt!.unreported);
 	expect(proofsIn(join(out, "proof")).length).toBe(linesIn(out).filter(({ status }) => status === "C").length);
 	expect((await anna.state()).hunt!.unreported).toBe(0);
@@ -173,11 +173,11 @@ test("only what is verified is exported, each result once, and never under a wro
 	]);
 	expect(existsSync(join(out, "unknown-program", "proof", "105019-5.proof"))).toBe(true);
 	for (const line of [
-		/1 factor of Ben \(M9421\): the division/,
-		/1 test of Ben \(M9689 as a prime\): a test without a proof/,
-		/2 tests of Ben \(M10009, M10037\): the proof is invalid/,
-		/1 test of Ben \(M10039\): the file of the proof is damaged/,
-		/2 tests of Ben \(M10067, M105019\): the journal does not say which program/,
+		/1 factor from Ben \(M9421\): the division/,
+		/1 test from Ben \(M9689 as a prime\): a test without a proof/,
+		/2 tests from Ben \(M10009, M10037\): the proof is invalid/,
+		/1 test from Ben \(M10039\): the proof file is damaged/,
+		/2 tests from Ben \(M10067, M105019\): the journal does not record which program/,
 		/1 factor from imported lists/,
 	]) {
 		expect(report).toMatch(line);

@@ -177,6 +177,6 @@ export function checkWarnings(site: Site): void {
 			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);
 		}
 	}
-	const complaint = /^.*(no sign of life|cannot be done|no proof|damaged|\n {4}at ).*$/m.exec(site.work.output);
+	const complaint = /^.*(no sign of life|was set aside|no proof|damaged|\n {4}at ).*$/m.exec(site.work.output);
 	if (complaint !== null) site.fault(`work says: ${complaint[0]}`);
 }

@@ -395,7 +395,7 @@ describe("a folder with work", () => {
 		const logged: string[] = [];
 		const log = (line: string): void => void logged.push(line);
 		await new WorkFolder({ folder, dataDir: join(folder, "gimps-data"), ...dependencies, log }).recover();
-		expect(logged).toEqual([expect.stringContaining("recordings.json has a damaged result")]);
+		expect(logged).toEqual([expect.stringContaining("recordings.json contains a damaged result")]);
 		expect(await text("worktodo.txt")).toBe("Test=61\n");
 		expect(deletedSaves).toEqual([]);
 		expect(await readdir(folder)).not.toContain("results.json.txt");
@@ -462,6 +462,6 @@ describe("a folder with work", () => {
 		await put("worktodo.txt", "");
 		expect(ignoredListsWarning(folder)).toBeUndefined();
 		await put("worktodo-1.txt", "PRP=1,2,4409,-1,70,0\n");
-		expect(ignoredListsWarning(folder)).toMatch(/^worktodo-1\.txt has work that PRPLL began/);
+		expect(ignoredListsWarning(folder)).toMatch(/^worktodo-1\.txt contains work started by PRPLL/);
 	});
 });

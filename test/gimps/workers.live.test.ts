@@ -263,7 +263,7 @@ describe("the workers of a folder", () => {
 		await untilRunning(13);
 		engine.finish(13);
 		expect(await ended).toBe(true);
-		expect(logged.filter((line) => line.includes("left alone"))).toHaveLength(2);
+		expect(logged.filter((line) => line.includes("skipped:"))).toHaveLength(2);
 		expect(await worktodo()).toBe("ECM2=1,2,4451,-1,50000,5000000,3\n2026, my lines\n");
 	});
 
@@ -300,7 +300,7 @@ describe("the workers of a folder", () => {
 		const file = join(folder, "M13.cert");
 		await start([`Cert=${AID},1,2,13,-1,5`, "Test=17"], { workers: 1 });
 		await untilRunning(17);
-		expect(logged).toEqual([`Cert of M13: waits for its start value, ${file}`]);
+		expect(logged).toEqual([`Cert of M13: waiting for its start value, ${file}`]);
 		await writeFile(file, "x");
 		engine.finish(17);
 		expect(await ended).toBe(false);

@@ -65,11 +65,11 @@ export class MembersExport {
 			const results = entries.map(([result]) => result);
 			for (const [member, ofMember] of Map.groupBy(results, (result) => result.member)) {
 				const count = plural(ofMember.length, reason === "false-factor" ? "factor" : "test");
-				log(sanitize(`left out ${count} of ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
+				log(sanitize(`skipped ${count} from ${member} (${listExponents(ofMember)}): ${this.#explain(reason)}`));
 			}
 		}
 		const { listedFactors } = this.#stored;
-		if (listedFactors > 0) log(`left out ${plural(listedFactors, "factor")} from imported lists: no member found them`);
+		if (listedFactors > 0) log(`skipped ${plural(listedFactors, "factor")} from imported lists: no member found them`);
 	}
 
 	/** Returns why the test is left out, or null if it is not. */
@@ -92,15 +92,16 @@ export class MembersExport {
 
 	#explain(reason: Reason): string {
 		const reasons: Record<Reason, string> = {
-			"false-factor": "the division leaves a remainder",
+			"false-factor": "the factor does not divide the number",
 			factored: "a factor is known",
-			"no-proof": "a test without a proof cannot be verified here; its member can export it",
-			"no-node": "the proof is not on this machine; repeat this command while the node runs, and it asks its peers",
-			missing: "the proof is not on this machine, and no connected member has sent it; try again when more are on",
-			damaged: "the file of the proof is damaged; delete it, and repeat this command while the node runs",
-			false: "the proof is invalid, or proves another residue",
+			"no-proof": "a test without a proof cannot be verified here; the member who ran it can export it",
+			"no-node": "the proof is not on this machine; start the node and try again to fetch it from peers",
+			missing:
+				"the proof is not on this machine, and no connected member has sent it; try again when more members are online",
+			damaged: "the proof file is damaged; delete it and try again while the node is running",
+			false: "the proof is invalid or has a different residue",
 			failed: "the proof could not be checked",
-			"unknown-program": `the journal does not say which program computed it; the verified proof and a line without a program are in ${this.#unknownProgram.path}`,
+			"unknown-program": `the journal does not record which program computed it; the verified proof and a result line with no program name are in ${this.#unknownProgram.path}`,
 		};
 		return reasons[reason];
 	}

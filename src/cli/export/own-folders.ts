@@ -36,10 +36,12 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 	const hasSeveral = all.length - handedOver.length > 1;
 	const uncertain = own.filter(({ number, job }) => number === null || (hasSeveral && job === undefined));
 	const remarks = handedOver.map(
-		(node) => `the results of ${describe(node)} do not count as yours; if they are, give --data-dir ${node.folder}`,
+		(node) => `the results of ${describe(node)} do not count as yours; if they are, pass --data-dir ${node.folder}`,
 	);
 	if (uncertain.length > 0) {
-		remarks.push(`the results of ${uncertain.map(describe).join(", ")} count as yours; --node chooses a single node`);
+		remarks.push(
+			`the results of ${uncertain.map(describe).join(", ")} count as yours; use --node to select a single node`,
+		);
 	}
 	return {
 		own: own.map(({ folder }) => folder),

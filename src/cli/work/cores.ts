@@ -38,9 +38,9 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 		exponent: typicalExponent(assignments, config),
 		proof: { power: makesProofs(assignments, config) ? config["proof-power"] : 0, diskGib: config["proof-disk"] },
 		dataDir: join(config.dir, DATA_DIR),
-		onMeasure: () => log("measuring how to use the cores best; this takes up to a minute or two"),
+		onMeasure: () => log("benchmarking worker and thread counts; this may take a minute or two"),
 	});
-	log(`uses ${plural(workers, "worker")} with ${plural(threads, "thread")}${workers > 1 ? " each" : ""}: ${reason}`);
+	log(`using ${plural(workers, "worker")} with ${plural(threads, "thread")}${workers > 1 ? " each" : ""}: ${reason}`);
 	return { ...config, workers, threads };
 }
 

@@ -20,6 +20,6 @@ function creditedName(option: keyof Names, config: Names, log: Log): string | un
 	// Names of machines often differ only at their end, so a hash replaces it.
 	const suffix = option === "computer" ? `-${createHash("sha256").update(name).digest("hex").slice(0, 4)}` : "";
 	const shortened = characters.slice(0, MAX_NAME_LENGTH - suffix.length).join("") + suffix;
-	log(`--${option}: GIMPS accepts at most ${MAX_NAME_LENGTH} characters: results say "${shortened}"`);
+	log(`--${option}: GIMPS accepts at most ${MAX_NAME_LENGTH} characters, so results will use "${shortened}"`);
 	return shortened;
 }

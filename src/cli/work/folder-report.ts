@@ -38,7 +38,8 @@ const MAX_REASON_LENGTH = 500;
 /** Throws UsageError unless the value of --dir is an existing folder. */
 export function checkFolder(dir: string): void {
 	const reason =
-		obstacleAt(dir, true) ?? (existsSync(dir) ? undefined : `there is no folder ${dir}: create it, or give another`);
+		obstacleAt(dir, true) ??
+		(existsSync(dir) ? undefined : `there is no folder ${dir}: create it or choose a different one`);
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
 }
 
@@ -149,13 +150,13 @@ export async function workReport(
 			.slice(0, MAX_SHOWN_LINES)
 			.map(({ line, reason }) => `set aside ${excerpt(line)}: ${excerpt(reason, MAX_REASON_LENGTH)}`),
 		...(setAside.length > MAX_SHOWN_LINES
-			? [`set aside ${setAside.length - MAX_SHOWN_LINES} more, which --json lists`]
+			? [`set aside ${setAside.length - MAX_SHOWN_LINES} more; use --json to list them all`]
 			: []),
 		...report.leftovers.slice(0, MAX_SHOWN_LINES).map(describeLeftover),
 		`results  ${results.length}; prime: ${primes.map((prime) => `M${prime}`).join(", ") || "none"}; with a factor: ${factored}`,
 		...report.primeCofactors.map((name) => `cofactor ${name} is a probable prime`),
 		`to send  ${plural(unsent.results, "result")}, ${plural(unsent.proofs, "proof")}${describeWait(unsentSince)}`,
-		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: ${REJECTED_FILE} has the server's reasons`] : []),
+		...(rejected > 0 ? [`rejected ${plural(rejected, "result")}: see ${REJECTED_FILE} for the reasons`] : []),
 		...warnings.map((warning) => `warning  ${warning}`),
 		"",
 	].join("\n");

@@ -9,37 +9,37 @@ import { PROOF_OPTIONS } from "../proof-choice.ts";
 
 export const WORK_OPTIONS = {
 	...optionGroup("Work:", {
-		dir: { help: "folder with worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
+		dir: { help: "folder containing worktodo.txt; results.json.txt is written there", fallback: ".", read: path },
 		cores: CORES_OPTION,
 		workers: {
-			help: "assignments to work on at the same time; all: one for each core",
+			help: "number of concurrent assignments; all: one per core",
 			fallback: "1",
 			read: workerCount(1),
 		},
 		threads: SHARED_OPTIONS.threads,
 		memory: SHARED_OPTIONS.memory,
 		nice: SHARED_OPTIONS.nice,
-		"exit-when-done": flagOption("exit when no assignment is left, instead of waiting for more"),
+		"exit-when-done": flagOption("exit when no assignments are left, instead of waiting for more"),
 	}),
 	...PROOF_OPTIONS,
 	...optionGroup("Results:", {
-		user: { help: "your name on mersenne.org, for the result lines; at most 20 characters", read: parseName },
-		computer: { help: "a name for this machine, for the result lines; at most 20 characters", read: parseName },
+		user: { help: "mersenne.org username to credit with results (up to 20 characters)", read: parseName },
+		computer: { help: "computer name to include in results (up to 20 characters)", read: parseName },
 		"on-prime": {
-			help: "shell command to run when a test finds a prime; GIMPS_EXPONENT has the exponent",
+			help: "shell command to run when a test finds a prime; the exponent is passed in GIMPS_EXPONENT",
 			read: shellCommand,
 		},
-		status: { help: "JSON file to write the progress to, every 5 seconds", read: path },
+		status: { help: "write progress to this JSON file every 5 seconds", read: path },
 	}),
-	...optionGroup("PrimeNet, the server of GIMPS:", {
-		primenet: flagOption("let AutoPrimeNet fetch work, and send results, proofs and progress"),
-		autoprimenet: { help: "path of autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
+	...optionGroup("PrimeNet (the GIMPS server):", {
+		primenet: flagOption("use AutoPrimeNet to fetch work and upload results, proofs and progress"),
+		autoprimenet: { help: "path to autoprimenet.py, if it is not in --dir, your home folder or the PATH", read: path },
 		"give-back": {
-			help: "return the assignment for this exponent to the server, and exit",
+			help: "return the assignment for this exponent to the server and exit",
 			read: integer(3, MAX_FACTORED_EXPONENT),
 		},
 		workpref: {
-			help: "kind of work to fetch: 150 first PRP tests, 151 double checks, 153 numbers of 100 million digits, 160 cofactors, 4 P-1, and others",
+			help: "type of work to fetch, such as 150 (first-time PRP tests), 151 (double checks), 153 (100-million-digit numbers), 160 (cofactors) or 4 (P-1)",
 			read: parseWorkPreference,
 		},
 	}),
@@ -77,6 +77,6 @@ function parseWorkPreference(text: string): string {
 	if (WORK_PREFERENCES.has(choice)) return choice;
 	for (const [number, name] of WORK_PREFERENCES) if (name === choice) return number;
 	throw new Error(
-		"must be 150 (first PRP tests), 151 (double checks), 152 (candidates for a record), 153 (100 million digits), 154 (exponents that need P-1), 160 (cofactors), 161 (their double checks), 4 (P-1 only), or 100 to 102 and 104 (Lucas-Lehmer tests); this program does not fetch other kinds",
+		"must be 150 (first-time PRP tests), 151 (double checks), 152 (world-record candidates), 153 (100 million digits), 154 (exponents that need P-1), 160 (cofactors), 161 (cofactor double checks), 4 (P-1 only), or 100 to 102 and 104 (Lucas-Lehmer tests); other work types are not supported",
 	);
 }

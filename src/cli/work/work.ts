@@ -55,22 +55,22 @@ const PROOF_WAITS_FOR_DISK = /^M(\d+): .*disk is full.*\bwait/;
 
 export const workCommand = defineCommand(WORK_OPTIONS, {
 	command: "work",
-	describe: "Do the GIMPS assignments in worktodo.txt",
+	describe: "Run the GIMPS assignments in worktodo.txt",
 	builder: (yargs) => withServiceOption(yargs),
 	examples: [
-		["$0 work", "do the lines of ./worktodo.txt in order; Ctrl-C saves, and the same command resumes"],
-		["$0 work --user NAME --primenet", "fetch work from GIMPS's server, and send the results"],
+		["$0 work", "run the assignments in ./worktodo.txt; Ctrl-C saves, and running it again resumes"],
+		["$0 work --user NAME --primenet", "fetch work from the GIMPS server and upload the results"],
 		["$0 work --cores all", "use the whole machine"],
-		["$0 work --dir ~/gimps --workers 4 --exit-when-done", "do four lines at a time, until none is left"],
+		["$0 work --dir ~/gimps --workers 4 --exit-when-done", "run four assignments at a time, then exit"],
 		["$0 work --hours 22-6 --pause-when-busy 2", "work at night, and only while the machine is not busy"],
 	],
 	handler: (given, argv) => {
 		checkFolder(given.dir);
 		if (given.primenet && given.user === null) {
-			throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
+			throw new UsageError("--primenet needs --user: pass your mersenne.org username, or ANONYMOUS");
 		}
 		if (argv.service && given["give-back"] !== null) {
-			throw new UsageError("--give-back is done only once: leave out --service");
+			throw new UsageError("--give-back is a one-time action and cannot be combined with --service");
 		}
 		const { dir: folder, nice } = given;
 		const service = { kind: "work", command: ["work"], options: WORK_OPTIONS, folder, nice } as const;
@@ -108,10 +108,10 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 		(engine, signal) => work(config, credit, progress, engine, problems, signal, onState),
 	);
 	progress.clearAll();
-	if (isAllDone === undefined) progress.log("interrupted; the same command continues from the last save");
+	if (isAllDone === undefined) progress.log("interrupted; run the same command to resume from the last checkpoint");
 	else if (!isAllDone) {
 		throw new CommandError(
-			"some lines could not be done; they are still in worktodo.txt, and the reason for each is given above",
+			"some assignments could not be completed and are still in worktodo.txt; see the errors above",
 		);
 	}
 }
@@ -216,7 +216,7 @@ async function work(
 		dataDir,
 		async ({ command }) => {
 			if (command === "state") return { lines: [], work: writeStatus(true) };
-			if (command !== "pause" && command !== "resume") return refuse("the work can only pause and resume");
+			if (command !== "pause" && command !== "resume") return refuse("gimps-node work only supports pause and resume");
 			const obeying = pauses.obey(command);
 			writeStatus(true);
 			const outcome = await obeying;
@@ -224,7 +224,7 @@ async function work(
 			writeStatus(true);
 			return say(`the work ${outcome}`);
 		},
-		(reason) => log(`pause and resume will get no answer: ${reason}`),
+		(reason) => log(`cannot respond to pause and resume commands: ${reason}`),
 	);
 	const files = [join(dataDir, STATUS_FILE), ...(config.status === null ? [] : [config.status])];
 	const running = (): number[] => Array.from(workers.queue.running.values(), ({ assignment }) => assignment.exponent);
@@ -272,7 +272,7 @@ async function work(
 			if (resultCount > countBefore || (await client.awaitOtherWork())) continue;
 			if (hasReachedServer) return isDone;
 			throw new CommandError(
-				"could not ask GIMPS's server for work, for the reason above: nothing is lost, start again later",
+				"could not request work from the GIMPS server (see the error above); nothing is lost, so try again later",
 			);
 		}
 	} catch (error) {
@@ -280,7 +280,7 @@ async function work(
 		// passed on.
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(
-			`cannot use the files in ${dir}: ${explainFileError(error)}; then start again, nothing is lost`,
+			`cannot use the files in ${dir}: ${explainFileError(error)}; nothing is lost, so try again once that is fixed`,
 		);
 	} finally {
 		closeChannel();
@@ -347,7 +347,7 @@ async function proofFor(
 	});
 	const isAccepted = proof === undefined || proof.power >= MIN_ACCEPTED_POWER;
 	log(
-		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS has no use for one below power ${MIN_ACCEPTED_POWER}`}`,
+		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS does not use proofs below power ${MIN_ACCEPTED_POWER}`}`,
 	);
 	// On a full disk the result waits for its proof, because recording the result deletes the saves
 	// from which the proof is made.
@@ -360,7 +360,7 @@ async function giveBack(exponent: number, folder: WorkFolder, client: PrimeNetSe
 	if (!(await isListed())) throw new CommandError(`--give-back: worktodo.txt has no line for M${exponent}`);
 	await client.unreserve(exponent);
 	if (await isListed()) {
-		throw new CommandError(`the server did not take M${exponent} back; its line is still in worktodo.txt`);
+		throw new CommandError(`could not return M${exponent} to the server; its line is still in worktodo.txt`);
 	}
 	return true;
 }

@@ -74,7 +74,7 @@ export class KnownStore {
 			this.#database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = NORMAL");
 			const [version] = query<[number]>(this.#database, "PRAGMA user_version")[0]!;
 			if (version > VERSION) {
-				throw new StorageError("newer", `${this.#path} was made by a later version of this program`);
+				throw new StorageError("newer", `${this.#path} was created by a later version of gimps-node`);
 			}
 			if (version === 0) this.#database.exec(`BEGIN IMMEDIATE; ${SCHEMA}; COMMIT`);
 			this.#inode = inodeOf(this.#path);

@@ -132,7 +132,7 @@ async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 			if (lines.some((line) => line.length > MAX_LINE_LENGTH)) {
 				throw new StorageError(
 					"unusable",
-					`${name} has a line of over ${MAX_LINE_LENGTH} characters: give a list with one row in each line`,
+					`${name} has a line of over ${MAX_LINE_LENGTH} characters: expected one row per line`,
 				);
 			}
 			rest = lines.pop()!;

@@ -146,9 +146,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	);
 
 	it.each([
-		['b"\\xe9".decode()', /code 1, after: UnicodeDecodeError.* as UTF-8/],
-		["threading.Thread(target=lambda: 1 / 0).start(); time.sleep(600)", /after: ZeroDivisionError/],
-		["os.kill(os.getpid(), 9)", /was ended by SIGKILL/],
+		['b"\\xe9".decode()', /code 1; last output: UnicodeDecodeError.* as UTF-8/],
+		["threading.Thread(target=lambda: 1 / 0).start(); time.sleep(600)", /last output: ZeroDivisionError/],
+		["os.kill(os.getpid(), 9)", /was killed by SIGKILL/],
 		["os._exit(0)", /exited with code 0/],
 		["os._exit(3)", /exited with code 3/],
 	])("pauses after %s, and status shows why and how long a result has waited", async (crash, reason) => {
@@ -156,7 +156,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		const timestamp = new Date(Date.now() - 3 * 86_400_000).toISOString().slice(0, 19).replace("T", " ");
 		writeFileSync(join(folder, "results.json.txt"), `${JSON.stringify({ status: "C", exponent: 71, timestamp })}\n`);
 		const ended = start();
-		await until("it pauses", () => output.includes("AutoPrimeNet starts again in"));
+		await until("it pauses", () => output.includes("restarting AutoPrimeNet in"));
 		const { out } = await runGimpsNode(["status", "--dir", folder], { dataDir: folder });
 		expect(out).toMatch(reason);
 		expect(out).toContain("the oldest has waited 3 d");
@@ -173,7 +173,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 
 	it("names what is missing", async () => {
 		expect(await start("--autoprimenet", join(folder, "none.py"))).toBe(1);
-		expect(output).toContain("there is no");
+		expect(output).toContain("cannot find");
 		// A Python with neither the package nor virtual environments, as on a small Debian.
 		const library = join(folder, "library");
 		mkdirSync(library);

@@ -1,5 +1,5 @@
 // How work --primenet follows the answers of GIMPS's server. A small client of our own stands in for
-// AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a drawn series
+// AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a random series
 // of events. The server is a fake on this machine.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
@@ -26,7 +26,7 @@ import { runGimpsNode } from "../gimps-node.ts";
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
 if (!hasPython) process.stderr.write("skipped: the answers of GIMPS's server, as there is no python3\n");
 if (REAL_CLIENTS.length === 0) {
-	process.stderr.write("skipped: a drawn series of answers, as AUTOPRIMENET names no autoprimenet.py\n");
+	process.stderr.write("skipped: a random series of answers, as AUTOPRIMENET names no autoprimenet.py\n");
 }
 
 /** The part of the Python package Requests in which the wrapper sees each request. */
@@ -156,7 +156,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(idsOf("au")).toEqual([idOf(4_421)]);
 		expect(output).toContain("earn no credit");
 		expect(read("prime.ini")).toMatch(/CertMaxExponent = \d+/);
-		expect(await status()).toMatch(/but idle\n[^]*not do ECM2\n.*2 parts.*\n.*its start value.*\n.*expire before/);
+		expect(await status()).toMatch(
+			/but idle\n[^]*ECM2 is not supported\n.*2 parts.*\n.*its start value.*\n.*expire before/,
+		);
 		expect(read("worktodo.txt")).toBe(list);
 		expect(idsOf("ap")).toEqual(expect.arrayContaining([1, 2, 3, 4].map(idOf)));
 	});
@@ -234,7 +236,7 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		put("autoprimenet.py", 'import time\nprint("PrimeNet error 47: Work no longer needed")\ntime.sleep(600)\n');
 		put("prime.ini", "[PrimeNet]\nCertMaxExponent = 1000\n");
 		start();
-		await until("it warns", () => output.includes("autoprimenet.log names the assignment"));
+		await until("it warns", () => output.includes("find the assignment in autoprimenet.log"));
 		expect(read("prime.ini")).toContain("CertMaxExponent = 1000\n");
 	});
 

@@ -92,7 +92,7 @@ describe("the status of a work folder", async () => {
 		const setAside = ["Test=89", "Test=61"].map((line) => ({ line, reason: "too little memory" }));
 		put("gimps-data/status.json", JSON.stringify({ ...JSON.parse(status(2 ** 30)), setAside }));
 		expect((await workReport(folder, false)).match(/^set aside .*/gm)).toEqual([
-			"set aside ECM2=1,2,1277,-1,50000,0,3: this program does not do ECM2",
+			"set aside ECM2=1,2,1277,-1,50000,0,3: ECM2 is not supported",
 			"set aside Test=89: too little memory",
 			expect.stringMatching(/A,107: .*"work no longer needed".* write Test=N\/A,107 to worktodo.add$/),
 		]);

@@ -67,7 +67,7 @@ describe("the command work", () => {
 		await put("Test=4423\nTest=4409\nFactor=N/A,160000103,30,31\n");
 		const work = start(["--cores", "2", "--exit-when-done"]);
 		expect(await work.ended).toBe(0);
-		expect(work.stderr()).toContain("uses 2 workers with 1 thread each");
+		expect(work.stderr()).toContain("using 2 workers with 1 thread each");
 		expect(await text()).toBe("");
 		const refused = start(["--cores", "all", "--threads", "2"]);
 		expect(await refused.ended).toBe(2);
@@ -175,7 +175,7 @@ describe("the command work", () => {
 		expect(found.filter(({ aid }) => aid !== undefined).map(({ exponent }) => exponent)).toEqual([1279, 4423, 4391]);
 		expect((await readdir(folder)).toSorted()).toEqual(["gimps-data", "proof", "results.json.txt", "worktodo.txt"]);
 		expect(found[2]!["shift-count"]).toEqual(expect.any(Number));
-		expect(work.stderr().match(/left alone/g)).toHaveLength(2);
+		expect(work.stderr().match(/skipped:/g)).toHaveLength(2);
 		expect(work.stderr()).toContain("M4423 is prime, confirmed by a second run");
 		expect(await readdir(join(folder, "gimps-data", "tests")).catch(() => [])).toEqual([]);
 	});
@@ -185,7 +185,7 @@ describe("the command work", () => {
 		const long = `${"rack-".repeat(4)}01`;
 		const work = start(["--exit-when-done", "--user", `${"ä".repeat(20)}xyz`, "--computer", long]);
 		expect(await work.ended).toBe(0);
-		expect(work.stderr()).toContain("GIMPS has no use for one below power 5");
+		expect(work.stderr()).toContain("GIMPS does not use proofs below power 5");
 		expect(work.stderr().match(/at most 20 characters/g)).toHaveLength(2);
 		const [result] = await results();
 		expect(result).toMatchObject({ exponent: 4409, user: "ä".repeat(20), proof: { power: 2 } });
@@ -239,7 +239,7 @@ describe("the command work", () => {
 			expect(await verify.ended, verify.stderr()).toBe(0);
 			first.child.kill("SIGTERM");
 			expect(await first.ended).toBe(130);
-			expect(first.stderr()).toContain("the same command continues");
+			expect(first.stderr()).toContain("run the same command to resume");
 			const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
 			const again = start([]);
 			await until("it continues", () => /iteration \d/.test(again.stderr()));

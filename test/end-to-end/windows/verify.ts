@@ -277,7 +277,7 @@ async function fullDisk(): Promise<void> {
 	await until("there is a result", () => (machine.linux("test", "-s", results), true), TIMEOUT_MS);
 	// The disk is filled repeatedly, because the program has reserved some space for its results.
 	const fill = (): void => machine.linux("sh", "-c", 'cat /dev/zero >>"$0/filler" 2>/dev/null || true', inside);
-	const isNoticed = (): boolean => readFileSync(machine.path("full.err"), "utf8").includes("is full: results wait");
+	const isNoticed = (): boolean => readFileSync(machine.path("full.err"), "utf8").includes("is full; keeping results");
 	await until("it reports that the disk is full", () => (fill(), isNoticed()), TIMEOUT_MS);
 	machine.linux("rm", join(inside, "filler"));
 	const { status, stderr } = await working;
