@@ -18,6 +18,8 @@ Before it stops, it waits up to 10 s for pending requests, because AutoPrimeNet 
 removes AutoPrimeNet's lock files. It also marks them, so that gimps-node can remove those that a kill leaves behind.
 """
 
+from __future__ import annotations
+
 import argparse
 import builtins
 import configparser
@@ -35,7 +37,8 @@ import sys
 import threading
 import time
 import traceback
-from typing import Any, Callable, Dict, List
+from collections.abc import Callable
+from typing import Any
 
 SECONDS, VERSION, PROGRAM, OPTIONS = float(sys.argv[1]), sys.argv[2], sys.argv[3], sys.argv[4:]
 FIXED_OPTIONS = ["--mlucas", "--results-file", "results.json.txt", "--cert-work", "--no-version-check"]
@@ -58,8 +61,8 @@ HIDDEN_WARNINGS = re.compile(r"""Finish cannot be estimated|Retrying \(|\w+ line
 LIMIT_RESPONSE = b"pnErrorResult=40\npnErrorDetail=gimps-node did not send this request: too many unfinished assignments\n==END==\n"
 LIMIT_ERRORS = re.compile(r"PrimeNet error 40|gimps-node did not send|Failed to get new assignments")
 
-ASSIGNMENT_ID = re.compile(r"=\s*([0-9A-F]{32})\s*,", re.I)
-PRIMALITY_TEST = re.compile(r"(Test|DoubleCheck|PRP|PRPDC)\s*=", re.I)
+ASSIGNMENT_ID = re.compile(r"=\s*([0-9A-F]{32})\s*,", re.IGNORECASE)
+PRIMALITY_TEST = re.compile(r"(Test|DoubleCheck|PRP|PRPDC)\s*=", re.IGNORECASE)
 # PrimeNet's result types for trial factoring and P-1 that found no factor.
 NO_FACTOR = ("4", "5")
 
@@ -69,11 +72,13 @@ REFUSAL = re.compile(r"PrimeNet error 4\d:")
 started = time.time()
 # Its list `refusal` has the errors that this thread has logged about its last request, if the server refused that.
 last_request = threading.local()
-locks, pending_requests, stopping = set(), set(), threading.Event()
+locks: set[str] = set()
+pending_requests: set[object] = set()
+stopping = threading.Event()
 # For each thread that has received an assignment or the answer to a result: until when it may take to write that to its file.
-recording_until = {}
+recording_until: dict[int, float] = {}
 READS_POLICY = bool(os.environ.get("WRAPPER_READS_POLICY"))
-policy: Dict[str, Any] = {"setAside": [], "limit": None}
+policy: dict[str, Any] = {"setAside": [], "limit": None}
 
 
 def option(name, default):
@@ -89,8 +94,8 @@ def read_settings():
     """Returns AutoPrimeNet's settings and their path: prime.ini, unless that file belongs to Prime95."""
     path = os.path.join(FOLDER, "prime.ini")
     if os.path.exists(path):
-        with io.open(path, encoding="utf-8") as file:
-            if re.search(r"^(StressTester|UsePrimenet|V\d+OptionsConverted)\s*=", file.read(), re.M):
+        with open(path, encoding="utf-8") as file:
+            if re.search(r"^(StressTester|UsePrimenet|V\d+OptionsConverted)\s*=", file.read(), re.MULTILINE):
                 path = os.path.join(FOLDER, "autoprimenet.ini")
     settings = configparser.RawConfigParser(strict=False, allow_no_value=True)
     settings.optionxform = str
@@ -144,7 +149,7 @@ def set_fetching(settings, may_fetch):
 
 
 def write_settings(settings, path):
-    with io.open(path + ".new", "w", encoding="utf-8") as file:
+    with open(path + ".new", "w", encoding="utf-8") as file:
         settings.write(file)
     os.replace(path + ".new", path)
 
@@ -172,15 +177,15 @@ def notice_answer(params, response):
         print_line("gimps-node answer: " + json.dumps(answer))
 
 
-def read_lines(name: str) -> List[str]:
+def read_lines(name: str) -> list[str]:
     try:
-        with io.open(os.path.join(FOLDER, name), encoding="utf-8-sig", errors="replace") as file:
+        with open(os.path.join(FOLDER, name), encoding="utf-8-sig", errors="replace") as file:
             return [line.strip() for line in file]
     except FileNotFoundError:
         return []
 
 
-def held_assignments() -> Dict[str, str]:
+def held_assignments() -> dict[str, str]:
     """Maps each assignment ID to its line, including the lines that AutoPrimeNet cannot parse."""
     lines = [line for line in read_lines("worktodo.txt") + read_lines("certwork.txt") if line[:1].isalpha()]
     return {key.upper(): line for line in lines for key in ASSIGNMENT_ID.findall(line)}
@@ -201,7 +206,7 @@ def has_more_results(key: str) -> bool:
     if PRIMALITY_TEST.search(held_assignments().get(key, "")):
         return True
     unsent = set(read_lines("results.json.txt")) - set(read_lines("results_sent.txt"))
-    return sum('"{}"'.format(key) in line.upper() for line in unsent) > 1
+    return sum(f'"{key}"' in line.upper() for line in unsent) > 1
 
 
 def is_at_limit() -> bool:
@@ -266,7 +271,7 @@ def list_refused_results(write):
 
     def list_and_write(line):
         if getattr(last_request, "refusal", None):
-            with io.open(os.path.join(FOLDER, "results_rejected.txt"), "a", encoding="utf-8") as file:
+            with open(os.path.join(FOLDER, "results_rejected.txt"), "a", encoding="utf-8") as file:
                 file.write("{}\t{}\n".format(": ".join(last_request.refusal), line.rstrip()))
         last_request.refusal = None
         count = write(line)
@@ -367,15 +372,15 @@ def track_requests(send):
     return send_and_track
 
 
-def exclude_set_aside(functions: Dict[str, Any]) -> None:
+def exclude_set_aside(functions: dict[str, Any]) -> None:
     """Set-aside lines don't count as queued work and are not newly reserved. The rest of AutoPrimeNet still sees them."""
 
-    def fetch(original: Callable[..., Any], arguments: Dict[str, Any]) -> Any:
+    def fetch(original: Callable[..., Any], arguments: dict[str, Any]) -> Any:
         if is_at_limit():
             return None
         return original(**dict(arguments, tasks=[task for task in arguments["tasks"] if not is_set_aside(task)]))
 
-    def register(original: Callable[..., Any], arguments: Dict[str, Any]) -> Any:
+    def register(original: Callable[..., Any], arguments: dict[str, Any]) -> Any:
         for task in arguments["tasks"]:
             if is_set_aside(task) and not task.uid:
                 task.ra_failed = True
@@ -467,7 +472,7 @@ def stop(code=0, last_line=None):
 
 def stop_after_crash(error):
     """AutoPrimeNet sends results from a thread. Without that, it would seem to run and do nothing."""
-    reason = "{}: {}".format(type(error).__name__, error)
+    reason = f"{type(error).__name__}: {error}"
     if isinstance(error, UnicodeDecodeError):
         reason += "; save worktodo.txt, results.json.txt and prime.ini as UTF-8"
     with contextlib.suppress(OSError):
@@ -517,7 +522,7 @@ if ONLY_UPLOADS:
     OPTIONS = [each for each in OPTIONS if each != "--upload-proofs"] + ["--timeout", "0"]
 settings_name = prepare_settings()
 sys.argv = [PROGRAM, "--config-file", settings_name] + FIXED_OPTIONS + OPTIONS
-code = 0
+code: int | str = 0
 try:
     runpy.run_path(PROGRAM, run_name="__main__")
 except SystemExit as error:
@@ -529,7 +534,7 @@ if ONLY_UPLOADS:
     set_fetching(settings, True)
     write_settings(settings, path)
 if SECONDS > 0:
-    print("AutoPrimeNet exited with code {}, and starts again in {:.0f} s".format(code, SECONDS))
+    print(f"AutoPrimeNet exited with code {code}, and starts again in {SECONDS:.0f} s")
     time.sleep(SECONDS)
 elif code == 0 and not was_registered and is_registered():
     code = ONLY_REGISTERED

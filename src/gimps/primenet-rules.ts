@@ -197,7 +197,7 @@ export class Intake {
 
 	warning(now: number): string | undefined {
 		if (now >= this.#pausedUntil() + WARNING_MS) return undefined;
-		return `the GIMPS server sent unusable work ${this.#useless} times in a row, so work is requested less often: check --workpref and see the log for details`;
+		return `newly fetched work could not be run ${this.#useless} times in a row, so work is requested less often: check --workpref and see the log for details`;
 	}
 
 	#countUseless(now: number): void {

@@ -173,7 +173,7 @@ test("only what is verified is exported, each result once, and never under a wro
 	]);
 	expect(existsSync(join(out, "unknown-program", "proof", "105019-5.proof"))).toBe(true);
 	for (const line of [
-		/1 factor from Ben \(M9421\): the division/,
+		/1 factor from Ben \(M9421\): the factor does not divide/,
 		/1 test from Ben \(M9689 as a prime\): a test without a proof/,
 		/2 tests from Ben \(M10009, M10037\): the proof is invalid/,
 		/1 test from Ben \(M10039\): the proof file is damaged/,

@@ -296,7 +296,7 @@ describe("a folder with work", () => {
 
 	it("names its write-ahead log if that is damaged, and does not change it", async () => {
 		await put("gimps-data/recordings.json", '[{"key":"Test,,61","res');
-		await expect(open().recover()).rejects.toThrow(/recordings\.json is damaged: .*delete it/);
+		await expect(open().recover()).rejects.toThrow(/recordings\.json is damaged: .*delete the file/);
 		expect(await text("gimps-data/recordings.json")).toContain("Test,,61");
 	});
 

@@ -142,7 +142,7 @@ export async function workReport(
 		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report)}`),
 		...report.waitingForDisk.map((exponent) => `waiting  M${exponent} needs more disk space to continue`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
-		`lines    ${lines} left in worktodo.txt${secondsToGo === null || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
+		`lines    ${lines} left in worktodo.txt${!secondsToGo || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		...(report.held === null
 			? []
 			: [`held     ${plural(report.held.count, "unfinished assignment")}; fetching stops at ${report.held.limit}`]),
