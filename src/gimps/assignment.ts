@@ -309,8 +309,9 @@ function reduceToExponent(fields: readonly string[]): string[] {
 
 /** A field in quotes lists known factors. */
 function refuseKnownFactors(fields: readonly string[]): void {
-	if (fields.some((field) => field.startsWith('"')))
+	if (fields.some((field) => field.startsWith('"'))) {
 		throw new Unsupported("known factors are not supported for this work type");
+	}
 }
 
 function atMost(count: number, fields: readonly string[]): readonly string[] {

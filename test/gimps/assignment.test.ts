@@ -184,7 +184,10 @@ describe("a line of a work file", () => {
 		// A spreadsheet saves lines in this form.
 		['"Test=86243,64,1"', "in quotes"],
 		["Pminus1=1,2,86243,-1,1000000001,0", "B1 is too large: 1000000001 (the maximum is 100000000)"],
-		["Pminus1=1,2,86243,-1,10000,3000000000000000", "B2 is too large: 3000000000000000 (the maximum is 1000000000000000)"],
+		[
+			"Pminus1=1,2,86243,-1,10000,3000000000000000",
+			"B2 is too large: 3000000000000000 (the maximum is 1000000000000000)",
+		],
 		["Pminus1=1,2,86243,-1,10000,many", "B2 is not a number"],
 		["Pminus1=1,2,86243,-1,7,1000", "at least 11"],
 		['Pminus1=1,2,86243,-1,1000,0,70,"7"', "known factors"],
