@@ -13,9 +13,9 @@ import { until } from "../helpers/until.ts";
 import { SEED } from "../helpers/seed.ts";
 import { isLong } from "../helpers/long.ts";
 import { seeded } from "../engine/reference.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: a mounted worktodo.add, because ${skipReason}\n`);
 
 const RECORDER = fileURLToPath(new URL("recorder.ts", import.meta.url));
 const AID = "0123456789ABCDEF0123456789abcdef";
@@ -166,8 +166,9 @@ describe("a folder with work", () => {
 		expect((await work.read()).assignments.map(({ exponent }) => exponent)).toEqual([61, 89]);
 	});
 
-	it.skipIf(skipReason !== undefined)(
+	it(
 		"empties a worktodo.add that is a mount point, also if its process was killed after copying it",
+		skipIf(skipReason !== undefined, skipReason),
 		async () => {
 			await put("worktodo.add", "Test=61\nTest=89\n");
 			await put("worktodo.adding", "Test=61\nTest=89\n");

@@ -26,60 +26,55 @@ const BLOCK_BEFORE_TEST = preloadArgs(`
 `);
 
 const obstacle = diskSkipReason();
-if (obstacle !== undefined) process.stderr.write(`skipped: a proof on a full disk: ${obstacle}\n`);
 
-it.skipIf(obstacle !== undefined)(
-	"a result waits until there is disk space for its proof",
-	{ tags: "long" },
-	async () => {
-		const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
-		const disk = await SmallDisk.open(folder, 2_048);
-		const [nsenter, ...args] = disk.program;
-		const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --nice 0 --proof-power 3`;
-		const child = spawn(nsenter, [
-			...args,
-			"sh",
-			"-ec",
-			script,
-			"sh",
-			process.execPath,
-			...BLOCK_BEFORE_TEST,
-			CLI,
-			"work",
-		]);
-		const ended = once(child, "close");
-		let [out, stderr] = ["", ""];
-		child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
-		child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
-		try {
-			// At this power there are so few residues that all of them fit into memory.
-			await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
-			disk.fill();
-			child.stdin.write("\n");
-			await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
-			expect(out).toBe("");
-			const status = execFileSync(nsenter, [...args, process.execPath, CLI, "status", "--dir", folder]);
-			expect(String(status)).toMatch(/^folder .*: waiting for disk space\n/);
-			disk.empty();
-			expect(await ended, stderr).toEqual([0, null]);
-			expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
-		} finally {
-			child.kill();
-			await disk.close();
-			await rm(folder, { recursive: true });
-		}
-	},
-);
+it("a result waits until there is disk space for its proof", { tags: "long" }, async ({ skip }) => {
+	skip(obstacle !== undefined, obstacle);
+	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const disk = await SmallDisk.open(folder, 2_048);
+	const [nsenter, ...args] = disk.program;
+	const script = `cd ${folder} && echo PRP=1,2,60013,-1,99,0 > worktodo.txt && exec "$@" --exit-when-done --nice 0 --proof-power 3`;
+	const child = spawn(nsenter, [
+		...args,
+		"sh",
+		"-ec",
+		script,
+		"sh",
+		process.execPath,
+		...BLOCK_BEFORE_TEST,
+		CLI,
+		"work",
+	]);
+	const ended = once(child, "close");
+	let [out, stderr] = ["", ""];
+	child.stdout.setEncoding("utf8").on("data", (text: string) => (out += text));
+	child.stderr.setEncoding("utf8").on("data", (text: string) => (stderr += text));
+	try {
+		// At this power there are so few residues that all of them fit into memory.
+		await until("the proof is chosen", () => stderr.includes("a proof of power 3"));
+		disk.fill();
+		child.stdin.write("\n");
+		await until("the result waits for disk space", () => stderr.includes("until there is room for its proof"));
+		expect(out).toBe("");
+		const status = execFileSync(nsenter, [...args, process.execPath, CLI, "status", "--dir", folder]);
+		expect(String(status)).toMatch(/^folder .*: waiting for disk space\n/);
+		disk.empty();
+		expect(await ended, stderr).toEqual([0, null]);
+		expect(JSON.parse(out)).toMatchObject({ exponent: 60013, worktype: "PRP-3", proof: { power: 3 } });
+	} finally {
+		child.kill();
+		await disk.close();
+		await rm(folder, { recursive: true });
+	}
+});
 
-it.skipIf(obstacle !== undefined)(
-	"a test frees its own residues if another program fills the disk for good",
-	async () => {
-		const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
-		const disk = await SmallDisk.open(folder, 1_024);
-		const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
-		// The test runs in the script's own process, so that the disk can be filled exactly in its
-		// middle.
-		const script = `
+it("a test frees its own residues if another program fills the disk for good", async ({ skip }) => {
+	skip(obstacle !== undefined, obstacle);
+	const folder = await mkdtemp(join(tmpdir(), "full-disk-"));
+	const disk = await SmallDisk.open(folder, 1_024);
+	const moduleAt = (path: string): string => JSON.stringify(new URL(`../../${path}.ts`, import.meta.url).href);
+	// The test runs in the script's own process, so that the disk can be filled exactly in its
+	// middle.
+	const script = `
 		import { spawnSync } from "node:child_process";
 		import { ExponentTest } from ${moduleAt("../src/engine/task/exponent-test")};
 		import { CostModel } from ${moduleAt("../src/engine/host/cost-model")};
@@ -96,16 +91,15 @@ it.skipIf(obstacle !== undefined)(
 		const context = { dataDir, squarers, factoring, signal: AbortSignal.timeout(100_000), onSquarings, onProgress() {}, onWarning: console.log };
 		const result = await new ExponentTest({ exponent: 30_011, kind: "PRP", factorFirst: false, proof }, context).test();
 		console.log("power", result.proof?.power);`;
-		try {
-			const [nsenter, ...args] = disk.program;
-			const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], {
-				encoding: "utf8",
-			});
-			expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
-			expect(out).not.toContain("waits until");
-		} finally {
-			await disk.close();
-			await rm(folder, { recursive: true });
-		}
-	},
-);
+	try {
+		const [nsenter, ...args] = disk.program;
+		const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], {
+			encoding: "utf8",
+		});
+		expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
+		expect(out).not.toContain("waits until");
+	} finally {
+		await disk.close();
+		await rm(folder, { recursive: true });
+	}
+});

@@ -32,12 +32,9 @@ import {
 	redirectingScript,
 	startFakeServer,
 } from "../../gimps/primenet-server.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
-if (!hasPython) process.stderr.write("skipped: work --primenet, as there is no python3\n");
-if (REAL_CLIENTS.length === 0) {
-	process.stderr.write("skipped: work --primenet with AutoPrimeNet itself, as AUTOPRIMENET names no autoprimenet.py\n");
-}
 
 /**
  * Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same
@@ -83,7 +80,7 @@ with open("results_sent.txt", "a") as sent:
         sent.write(line)
 `;
 
-describe.skipIf(!hasPython)("work --primenet", () => {
+describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () => {
 	let folder = "";
 	let output = "";
 	let environment: NodeJS.ProcessEnv = {};
@@ -130,8 +127,9 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(existsSync(join(folder, "other.lck"))).toBe(false);
 	});
 
-	it.skipIf(!HAS_PROC).each(["SIGTERM", "SIGKILL"])(
+	it.each(["SIGTERM", "SIGKILL"])(
 		"leaves no lock for the next run after %s to every process",
+		skipIf(!HAS_PROC, "needs /proc"),
 		async (signal) => {
 			writeFileSync(join(folder, "autoprimenet.py"), FAKE_CLIENT);
 			const lock = join(folder, "other.lck");
@@ -282,161 +280,165 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 	const id = (digit: string): string => digit.repeat(32);
 	const prp = (digit: string, n: number) => ({ w: 150, k: id(digit), A: 1, b: 2, n, c: -1, sf: 75, saved: 0 });
 
-	describe.each(REAL_CLIENTS)("with %s", (real) => {
-		it(
-			"sends each result, proof and certificate once, and the progress, whatever the server answers",
-			{ timeout: 300_000 },
-			async () => {
-				const faults = [3, 30, "lost", 32] as const;
-				const injected: (number | string)[] = [];
-				const { calls, proofs } = await startServerFor(
-					{
-						work: [prp("A", 110_503), { w: 2, k: id("B"), n: 20_000_003, sf: 40, ef: 42 }, prp("C", 132_049)],
-						certificates: [{ w: 200, k: id("D"), A: 1, b: 2, n: 86_243, c: -1, ns: 5_000 }],
-						startValue: () => littleEndian(5n, 10_781),
-						// The faults are injected in order, each on the first call that it applies to.
-						fault: ({ t, cert }) => {
-							const next = faults[injected.length];
-							const isDue =
-								next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 32 ? t === "ap" : t === "ar";
-							if (next !== undefined && isDue) injected.push(next);
-							return isDue ? next : undefined;
+	describe.each(REAL_CLIENTS.length > 0 ? REAL_CLIENTS : ["AutoPrimeNet"])(
+		"with %s",
+		skipIf(REAL_CLIENTS.length === 0, "AUTOPRIMENET is not set to an autoprimenet.py"),
+		(real) => {
+			it(
+				"sends each result, proof and certificate once, and the progress, whatever the server answers",
+				{ timeout: 300_000 },
+				async () => {
+					const faults = [3, 30, "lost", 32] as const;
+					const injected: (number | string)[] = [];
+					const { calls, proofs } = await startServerFor(
+						{
+							work: [prp("A", 110_503), { w: 2, k: id("B"), n: 20_000_003, sf: 40, ef: 42 }, prp("C", 132_049)],
+							certificates: [{ w: 200, k: id("D"), A: 1, b: 2, n: 86_243, c: -1, ns: 5_000 }],
+							startValue: () => littleEndian(5n, 10_781),
+							// The faults are injected in order, each on the first call that it applies to.
+							fault: ({ t, cert }) => {
+								const next = faults[injected.length];
+								const isDue =
+									next === 3 || next === 30 ? t === "ga" && cert === undefined : next === 32 ? t === "ap" : t === "ar";
+								if (next !== undefined && isDue) injected.push(next);
+								return isDue ? next : undefined;
+							},
 						},
-					},
-					real,
-				);
-				writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
-				expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
-				const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
-				expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
-				expect(proofs.size).toBe(2);
-				expect(calls.find(({ t }) => t === "uc")).toMatchObject({
-					a: expect.stringContaining(`gimps-node,v${VERSION}`),
-					u: "me",
-					cn: "lab7",
-				});
-				expect(calls.some(({ t }) => t === "ap")).toBe(true);
-				expect(Number(calls.find(({ cert }) => cert !== undefined)?.["max"])).toBeLessThanOrEqual(400_000_000);
-			},
-		);
+						real,
+					);
+					writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=N/A,44497,70,1\n");
+					expect(await start("--workers", "2", "--computer", "lab7", "--exit-when-done"), output).toBe(0);
+					const received = calls.filter(({ t, fault }) => t === "ar" && fault === undefined).map(({ n }) => Number(n));
+					expect(received.toSorted((a, b) => a - b)).toEqual([44_497, 86_243, 110_503, 132_049, 20_000_003]);
+					expect(proofs.size).toBe(2);
+					expect(calls.find(({ t }) => t === "uc")).toMatchObject({
+						a: expect.stringContaining(`gimps-node,v${VERSION}`),
+						u: "me",
+						cn: "lab7",
+					});
+					expect(calls.some(({ t }) => t === "ap")).toBe(true);
+					expect(Number(calls.find(({ cert }) => cert !== undefined)?.["max"])).toBeLessThanOrEqual(400_000_000);
+				},
+			);
 
-		it("uploads the results and proofs of a node once, and fetches no work", { timeout: 300_000 }, async () => {
-			const { calls, proofs } = await startServerFor(
-				{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
-				real,
-			);
-			const run = async (args: string): Promise<void> => {
-				await promisify(execFile)(process.execPath, [CLI, ...args.split(" ")], { cwd: folder });
-			};
-			await run(
-				`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`,
-			);
-			for (let i = 0; i < 2; i++) await run("results --from 20000 --export . --primenet --user me");
-			const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
-			const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
-			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(
-				results.map(({ exponent }) => exponent),
-			);
-			expect(proofs.size).toBeGreaterThan(0);
-			expect(new Set(proofs.keys())).toEqual(new Set(results.flatMap(({ proof }) => proof?.md5 ?? [])));
-			expect(calls.filter(({ t }) => t === "ga")).toEqual([]);
-		});
-
-		it("reports a refused result, and sends it again for a changed user of the same computer", async () => {
-			const faults = new Map([
-				["9689", [3]],
-				["9697", [48]],
-			]);
-			const fault: FakeServerOptions["fault"] = ({ n = "" }) => faults.get(n)?.shift();
-			const { calls } = await startServerFor(
-				{ work: [], certificates: [], startValue: () => Buffer.alloc(0), fault },
-				real,
-			);
-			await search();
-			expect(await runInFolder("results --from 9680 --export . --primenet --user ada")).toEqual({
-				code: 1,
-				stderr: expect.stringMatching(
-					/uploaded 1 result .*\nM9697 was rejected: .*Invalid residue: as it was asked for\n/,
-				),
-			});
-			const earlier = calls.length;
-			expect(await runInFolder("results --from 9680 --export . --primenet --user ben")).toMatchObject({ code: 0 });
-			expect(calls.slice(earlier).filter(({ t }) => t !== "po")).toMatchObject([
-				{ t: "uc", u: "ben", g: calls[0]!["g"] },
-				{ t: "ar", n: "9697", ec: "00000000", fftlen: expect.stringMatching(/^[1-9]/) },
-			]);
-		});
-
-		it.each(["160", "161"])(
-			"takes cofactors from --workpref %s to their uploaded proofs",
-			{ timeout: 300_000 },
-			async (preference) => {
-				const doubleCheck: Record<string, number> = preference === "161" ? { dc: 1, base: 3, rt: 5 } : {};
-				const results = cofactors.cases.slice(0, 2).map(({ result }) => result);
-				const work = results.map((result, i) => ({
-					...prp(`${i + 1}`, result.exponent),
-					...doubleCheck,
-					kf: result["known-factors"].join(),
-				}));
+			it("uploads the results and proofs of a node once, and fetches no work", { timeout: 300_000 }, async () => {
 				const { calls, proofs } = await startServerFor(
-					{ work, certificates: [], startValue: () => Buffer.alloc(0) },
+					{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
 					real,
 				);
-				expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
-				expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
-				expect(calls.filter(({ t }) => t === "ar")).toMatchObject([
-					{ n: "130439", r: "151", nkf: "1" },
-					{ n: "110051", r: "150", nkf: "2", rt: "5", rd: results[1]!.res64 },
+				const run = async (args: string): Promise<void> => {
+					await promisify(execFile)(process.execPath, [CLI, ...args.split(" ")], { cwd: folder });
+				};
+				await run(
+					`--port ${await freePorts()} --from 20000 --to 20100 --prove-above 0 --kind prp --nice 0 --exit-when-done`,
+				);
+				for (let i = 0; i < 2; i++) await run("results --from 20000 --export . --primenet --user me");
+				const lines = readFileSync(join(folder, "results.json.txt"), "utf8").trim().split("\n");
+				const results = lines.map((line): { exponent: number; proof?: { md5: string } } => JSON.parse(line));
+				expect(calls.filter(({ t }) => t === "ar").map(({ n }) => Number(n))).toEqual(
+					results.map(({ exponent }) => exponent),
+				);
+				expect(proofs.size).toBeGreaterThan(0);
+				expect(new Set(proofs.keys())).toEqual(new Set(results.flatMap(({ proof }) => proof?.md5 ?? [])));
+				expect(calls.filter(({ t }) => t === "ga")).toEqual([]);
+			});
+
+			it("reports a refused result, and sends it again for a changed user of the same computer", async () => {
+				const faults = new Map([
+					["9689", [3]],
+					["9697", [48]],
 				]);
-				expect(new Set(proofs.keys())).toEqual(new Set(results.map(({ proof }) => proof.md5)));
-				expect(output).not.toMatch(/New \w+ Prime/);
-			},
-		);
+				const fault: FakeServerOptions["fault"] = ({ n = "" }) => faults.get(n)?.shift();
+				const { calls } = await startServerFor(
+					{ work: [], certificates: [], startValue: () => Buffer.alloc(0), fault },
+					real,
+				);
+				await search();
+				expect(await runInFolder("results --from 9680 --export . --primenet --user ada")).toEqual({
+					code: 1,
+					stderr: expect.stringMatching(
+						/uploaded 1 result .*\nM9697 was rejected: .*Invalid residue: as it was asked for\n/,
+					),
+				});
+				const earlier = calls.length;
+				expect(await runInFolder("results --from 9680 --export . --primenet --user ben")).toMatchObject({ code: 0 });
+				expect(calls.slice(earlier).filter(({ t }) => t !== "po")).toMatchObject([
+					{ t: "uc", u: "ben", g: calls[0]!["g"] },
+					{ t: "ar", n: "9697", ec: "00000000", fftlen: expect.stringMatching(/^[1-9]/) },
+				]);
+			});
 
-		it.each(["153", "104"])("asks for numbers of 100 million digits with --workpref %s", async (preference) => {
-			const { calls } = await startServerFor({ work: [], certificates: [], startValue: () => Buffer.alloc(0) }, real);
-			expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
-			// With 104 AutoPrimeNet also asks for a PRP test, but lists it as a Lucas-Lehmer test.
-			expect(output.includes("earn no credit")).toBe(preference === "104");
-			expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: "153" }));
-		});
-
-		it("registers each worker, and does not add up their completion dates", async () => {
-			const work = [prp("A", 9_697), prp("B", 9_719), prp("C", 9_721)];
-			const { calls } = await startServerFor({ work, certificates: [], startValue: () => Buffer.alloc(0) }, real);
-			expect(await start("--workers", "3", "--exit-when-done"), output).toBe(0);
-			expect(new Set(calls.flatMap(({ nw }) => nw ?? []))).toEqual(new Set(["3"]));
-			// Without a measured speed, AutoPrimeNet expects a week.
-			expect(calls.filter(({ t }) => t === "ap").slice(0, 3)).toMatchObject(
-				["0", "1", "2"].map((c) => ({ c, e: "604800" })),
+			it.each(["160", "161"])(
+				"takes cofactors from --workpref %s to their uploaded proofs",
+				{ timeout: 300_000 },
+				async (preference) => {
+					const doubleCheck: Record<string, number> = preference === "161" ? { dc: 1, base: 3, rt: 5 } : {};
+					const results = cofactors.cases.slice(0, 2).map(({ result }) => result);
+					const work = results.map((result, i) => ({
+						...prp(`${i + 1}`, result.exponent),
+						...doubleCheck,
+						kf: result["known-factors"].join(),
+					}));
+					const { calls, proofs } = await startServerFor(
+						{ work, certificates: [], startValue: () => Buffer.alloc(0) },
+						real,
+					);
+					expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
+					expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: preference }));
+					expect(calls.filter(({ t }) => t === "ar")).toMatchObject([
+						{ n: "130439", r: "151", nkf: "1" },
+						{ n: "110051", r: "150", nkf: "2", rt: "5", rd: results[1]!.res64 },
+					]);
+					expect(new Set(proofs.keys())).toEqual(new Set(results.map(({ proof }) => proof.md5)));
+					expect(output).not.toMatch(/New \w+ Prime/);
+				},
 			);
-		});
 
-		it("returns work that this program cannot do: by itself if it has fetched it, and else on request", async () => {
-			const tooLarge = prp("A", 400_000_009);
-			const { calls } = await startServerFor(
-				{ work: [tooLarge, prp("B", 9_697)], certificates: [], startValue: () => Buffer.alloc(0) },
-				real,
-			);
-			const ecm = `ECM2=${id("C")},1,2,1277,-1,50000,5000000,3\n`;
-			writeFileSync(join(folder, "worktodo.txt"), ecm);
-			const sent = (kind: string) => calls.filter(({ t }) => t === kind).map(({ k }) => k);
-			expect(await start("--exit-when-done"), output).toBe(0);
-			expect([sent("au"), sent("ar")]).toEqual([[id("A")], [id("B")]]);
-			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe(ecm);
-			expect(output).not.toContain("Illegal line");
-			expect(await start("--give-back", "1277"), output).toBe(0);
-			expect(sent("au")).toEqual([id("A"), id("C")]);
-			expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("");
-		});
+			it.each(["153", "104"])("asks for numbers of 100 million digits with --workpref %s", async (preference) => {
+				const { calls } = await startServerFor({ work: [], certificates: [], startValue: () => Buffer.alloc(0) }, real);
+				expect(await start("--workpref", preference, "--exit-when-done"), output).toBe(0);
+				// With 104 AutoPrimeNet also asks for a PRP test, but lists it as a Lucas-Lehmer test.
+				expect(output.includes("earn no credit")).toBe(preference === "104");
+				expect(calls).toContainEqual(expect.objectContaining({ t: "po", w: "153" }));
+			});
 
-		it("does the waiting work on a machine that was never registered", { timeout: 100_000 }, async () => {
-			const { calls } = await startServerFor(
-				{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
-				real,
-			);
-			expect(await start("--exit-when-done"), output).toBe(0);
-			expect(calls.filter(({ t }) => t === "ar").map(({ n }) => n)).toEqual(["44497"]);
-		});
-	});
+			it("registers each worker, and does not add up their completion dates", async () => {
+				const work = [prp("A", 9_697), prp("B", 9_719), prp("C", 9_721)];
+				const { calls } = await startServerFor({ work, certificates: [], startValue: () => Buffer.alloc(0) }, real);
+				expect(await start("--workers", "3", "--exit-when-done"), output).toBe(0);
+				expect(new Set(calls.flatMap(({ nw }) => nw ?? []))).toEqual(new Set(["3"]));
+				// Without a measured speed, AutoPrimeNet expects a week.
+				expect(calls.filter(({ t }) => t === "ap").slice(0, 3)).toMatchObject(
+					["0", "1", "2"].map((c) => ({ c, e: "604800" })),
+				);
+			});
+
+			it("returns work that this program cannot do: by itself if it has fetched it, and else on request", async () => {
+				const tooLarge = prp("A", 400_000_009);
+				const { calls } = await startServerFor(
+					{ work: [tooLarge, prp("B", 9_697)], certificates: [], startValue: () => Buffer.alloc(0) },
+					real,
+				);
+				const ecm = `ECM2=${id("C")},1,2,1277,-1,50000,5000000,3\n`;
+				writeFileSync(join(folder, "worktodo.txt"), ecm);
+				const sent = (kind: string) => calls.filter(({ t }) => t === kind).map(({ k }) => k);
+				expect(await start("--exit-when-done"), output).toBe(0);
+				expect([sent("au"), sent("ar")]).toEqual([[id("A")], [id("B")]]);
+				expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe(ecm);
+				expect(output).not.toContain("Illegal line");
+				expect(await start("--give-back", "1277"), output).toBe(0);
+				expect(sent("au")).toEqual([id("A"), id("C")]);
+				expect(readFileSync(join(folder, "worktodo.txt"), "utf8")).toBe("");
+			});
+
+			it("does the waiting work on a machine that was never registered", { timeout: 100_000 }, async () => {
+				const { calls } = await startServerFor(
+					{ work: [prp("A", 44_497)], certificates: [], startValue: () => Buffer.alloc(0) },
+					real,
+				);
+				expect(await start("--exit-when-done"), output).toBe(0);
+				expect(calls.filter(({ t }) => t === "ar").map(({ n }) => n)).toEqual(["44497"]);
+			});
+		},
+	);
 });

@@ -22,12 +22,9 @@ import { CLI } from "../../helpers/daemon-process.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { until } from "../../helpers/until.ts";
 import { runGimpsNode } from "../gimps-node.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
-if (!hasPython) process.stderr.write("skipped: the answers of GIMPS's server, as there is no python3\n");
-if (REAL_CLIENTS.length === 0) {
-	process.stderr.write("skipped: a random series of answers, as AUTOPRIMENET names no autoprimenet.py\n");
-}
 
 /** The part of the Python package Requests in which the wrapper sees each request. */
 const SMALL_REQUESTS = `
@@ -93,7 +90,7 @@ const noFactor = (n: number): string => prime95Result(n, { status: "NF", worktyp
 const composite = (n: number): string =>
 	prime95Result(n, { status: "C", worktype: "PRP-3", res64: idOf(n).slice(16), "residue-type": 1 });
 
-describe.skipIf(!hasPython)("work --primenet", () => {
+describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () => {
 	let folder = "";
 	let output = "";
 	let child: ChildProcess | undefined;
@@ -250,57 +247,62 @@ describe.skipIf(!hasPython)("work --primenet", () => {
 		expect(read("results.json.txt")).toContain('"exponent":61');
 	});
 
-	it.each(REAL_CLIENTS)("survives a random series of events with %s", { timeout: 900_000 }, async (real) => {
-		const kinds = fc.constantFrom("good", "good", "good", "type 4", "ECM", "ended");
-		const drawn = await fc.sample(kinds, { seed: SEED, numRuns: 10, unbiased: true });
-		const primes = (from: number) => Array.from({ length: 300 }, (_, i) => from + i).filter(isPrime);
-		const [small, large] = [primes(10_000), primes(3_000_000)];
-		const offers = ["good", "stuck", ...drawn, "good"].map((kind, i) => {
-			const work = prp((kind === "ended" ? large : small)[i]!, ["type 4", "stuck"].includes(kind) ? 4 : 1);
-			return { kind, work: kind === "ECM" ? { ...work, w: 5, B1: 50_000, B2: 5_000_000, CR: 3 } : work };
-		});
-		const ids = (...wanted: string[]) =>
-			offers.filter(({ kind }) => wanted.includes(kind)).map(({ work }) => work["k"]);
-		const troubles = fc.constantFrom(3, 13, 32, "lost" as const, ...Array.from({ length: 30 }, () => undefined));
-		const faults = await fc.sample(troubles, { seed: SEED, numRuns: 150, unbiased: true });
-		const fault: FakeServerOptions["fault"] = ({ t, k = "" }) =>
-			t === "ap" && ids("ended").includes(k) ? [43, 47][ids("ended").indexOf(k) % 2] : faults.shift();
-		await serve({ work: offers.map(({ work }) => work), fault }, real);
-		// An assignment with a save file is never given back.
-		mkdirSync(join(folder, "gimps-data", "tests"), { recursive: true });
-		put(`gimps-data/tests/M${small[1]}-prp.save`, "");
-		// Prime95 has sent 4441, abandoned 4447, and still has the P-1 result of its test in the spool.
-		const logged = (n: number): string => `Sending result to server: M${n} is not prime. RES64: ${idOf(n).slice(16)}\n`;
-		put("prime.txt", "V5UserID=me\nUsePrimenet=1\n");
-		put("prime.log", `${logged(4_441)}${logged(4_447)}Deleting unprocessed message from spool file.\n`);
-		put("prime.spl", spoolFile([{ type: 105, exponent: P, json: noFactor(P) }]));
-		put("results.json.txt", composite(4_441) + composite(4_447) + noFactor(P));
-		put("worktodo.txt", `PRP=${idOf(P)},1,2,${P},-1,99,0\n`);
-		put("p0001279", TWO_PART_SAVE);
-		const finished = [...ids("good"), ...[4_447, 4_451, 4_457].map(idOf)];
+	it.each(REAL_CLIENTS.length > 0 ? REAL_CLIENTS : ["AutoPrimeNet"])(
+		"survives a random series of events with %s",
+		{ ...skipIf(REAL_CLIENTS.length === 0, "AUTOPRIMENET is not set to an autoprimenet.py"), timeout: 900_000 },
+		async (real) => {
+			const kinds = fc.constantFrom("good", "good", "good", "type 4", "ECM", "ended");
+			const drawn = await fc.sample(kinds, { seed: SEED, numRuns: 10, unbiased: true });
+			const primes = (from: number) => Array.from({ length: 300 }, (_, i) => from + i).filter(isPrime);
+			const [small, large] = [primes(10_000), primes(3_000_000)];
+			const offers = ["good", "stuck", ...drawn, "good"].map((kind, i) => {
+				const work = prp((kind === "ended" ? large : small)[i]!, ["type 4", "stuck"].includes(kind) ? 4 : 1);
+				return { kind, work: kind === "ECM" ? { ...work, w: 5, B1: 50_000, B2: 5_000_000, CR: 3 } : work };
+			});
+			const ids = (...wanted: string[]) =>
+				offers.filter(({ kind }) => wanted.includes(kind)).map(({ work }) => work["k"]);
+			const troubles = fc.constantFrom(3, 13, 32, "lost" as const, ...Array.from({ length: 30 }, () => undefined));
+			const faults = await fc.sample(troubles, { seed: SEED, numRuns: 150, unbiased: true });
+			const fault: FakeServerOptions["fault"] = ({ t, k = "" }) =>
+				t === "ap" && ids("ended").includes(k) ? [43, 47][ids("ended").indexOf(k) % 2] : faults.shift();
+			await serve({ work: offers.map(({ work }) => work), fault }, real);
+			// An assignment with a save file is never given back.
+			mkdirSync(join(folder, "gimps-data", "tests"), { recursive: true });
+			put(`gimps-data/tests/M${small[1]}-prp.save`, "");
+			// Prime95 has sent 4441, abandoned 4447, and still has the P-1 result of its test in the spool.
+			const logged = (n: number): string =>
+				`Sending result to server: M${n} is not prime. RES64: ${idOf(n).slice(16)}\n`;
+			put("prime.txt", "V5UserID=me\nUsePrimenet=1\n");
+			put("prime.log", `${logged(4_441)}${logged(4_447)}Deleting unprocessed message from spool file.\n`);
+			put("prime.spl", spoolFile([{ type: 105, exponent: P, json: noFactor(P) }]));
+			put("results.json.txt", composite(4_441) + composite(4_447) + noFactor(P));
+			put("worktodo.txt", `PRP=${idOf(P)},1,2,${P},-1,99,0\n`);
+			put("p0001279", TWO_PART_SAVE);
+			const finished = [...ids("good"), ...[4_447, 4_451, 4_457].map(idOf)];
 
-		start("--workers", "2");
-		for (const [signal, appended] of [
-			["SIGKILL", 4_451],
-			["SIGINT", 4_457],
-		] as const) {
-			const count = idsOf("ar").length;
-			await until("more results arrive", () => idsOf("ar").length > count && idsOf("ga").length > 1, 400_000);
-			await stop(signal);
-			put("results.json.txt", read("results.json.txt") + composite(appended));
 			start("--workers", "2");
-		}
-		await until("all results have arrived", () => finished.every((id) => idsOf("ar").includes(id)), 600_000);
-		await stop();
-		const results = server!.calls.filter((call) => call["t"] === "ar" && !call["fault"]);
-		const reported = (done: string) => new Set(results.filter(({ d }) => d === done).map(({ k }) => k));
-		expect([reported("1"), reported("0")], output).toEqual([new Set(finished), new Set([idOf(P)])]);
-		// Prime95's assignment is reported under the ID of the newly registered computer.
-		const { g } = server!.calls.findLast(({ t }) => t === "uc")!;
-		expect(server!.calls).toContainEqual(expect.objectContaining({ t: "ap", k: idOf(P), g }));
-		expect(server!.mostHeld).toBeLessThanOrEqual(6);
-		expect(ids("type 4", "ECM")).toEqual(expect.arrayContaining(idsOf("au")));
-		for (const id of ids("ended", "stuck")) expect(read("worktodo.txt")).toContain(id);
-		expect(output).not.toMatch(/(Illegal|Bad) line/);
-	});
+			for (const [signal, appended] of [
+				["SIGKILL", 4_451],
+				["SIGINT", 4_457],
+			] as const) {
+				const count = idsOf("ar").length;
+				await until("more results arrive", () => idsOf("ar").length > count && idsOf("ga").length > 1, 400_000);
+				await stop(signal);
+				put("results.json.txt", read("results.json.txt") + composite(appended));
+				start("--workers", "2");
+			}
+			await until("all results have arrived", () => finished.every((id) => idsOf("ar").includes(id)), 600_000);
+			await stop();
+			const results = server!.calls.filter((call) => call["t"] === "ar" && !call["fault"]);
+			const reported = (done: string) => new Set(results.filter(({ d }) => d === done).map(({ k }) => k));
+			expect([reported("1"), reported("0")], output).toEqual([new Set(finished), new Set([idOf(P)])]);
+			// Prime95's assignment is reported under the ID of the newly registered computer.
+			const { g } = server!.calls.findLast(({ t }) => t === "uc")!;
+			expect(server!.calls).toContainEqual(expect.objectContaining({ t: "ap", k: idOf(P), g }));
+			expect(server!.mostHeld).toBeLessThanOrEqual(6);
+			expect(ids("type 4", "ECM")).toEqual(expect.arrayContaining(idsOf("au")));
+			for (const id of ids("ended", "stuck")) expect(read("worktodo.txt")).toContain(id);
+			expect(output).not.toMatch(/(Illegal|Bad) line/);
+		},
+	);
 });

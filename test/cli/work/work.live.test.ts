@@ -13,6 +13,7 @@ import { until } from "../../helpers/until.ts";
 import { ENVIRONMENT, ON_TERMINAL } from "../gimps-node.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue } from "../../engine/reference.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const AID = "0123456789ABCDEF0123456789abcdef";
 const PROOF = fileURLToPath(new URL("../../old-data/c70e0f1/M10007-3.proof", import.meta.url));
@@ -261,19 +262,22 @@ describe("the command work", () => {
 		expect(existsSync(join(folder, "worktodo.txt.lck"))).toBe(false);
 	});
 
-	if (process.platform === "win32") process.stderr.write("skipped: a pause by SIGUSR1, which Windows lacks\n");
-	it.skipIf(process.platform === "win32")("pauses on SIGUSR1, and continues on the next one", async () => {
-		await put("PRP=1,2,1257787,-1\n");
-		const work = start([]);
-		await until("it makes progress", () => /iteration \d/.test(work.stderr()));
-		work.child.kill("SIGUSR1");
-		await until("it pauses", () => work.stderr().includes("paused and saved"));
-		await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M1257787-prp.save")));
-		work.child.kill("SIGUSR1");
-		await until("it continues", () => work.stderr().includes("continuing"));
-		work.child.kill("SIGINT");
-		expect(await work.ended).toBe(130);
-	});
+	it(
+		"pauses on SIGUSR1, and continues on the next one",
+		skipIf(process.platform === "win32", "needs Unix"),
+		async () => {
+			await put("PRP=1,2,1257787,-1\n");
+			const work = start([]);
+			await until("it makes progress", () => /iteration \d/.test(work.stderr()));
+			work.child.kill("SIGUSR1");
+			await until("it pauses", () => work.stderr().includes("paused and saved"));
+			await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M1257787-prp.save")));
+			work.child.kill("SIGUSR1");
+			await until("it continues", () => work.stderr().includes("continuing"));
+			work.child.kill("SIGINT");
+			expect(await work.ended).toBe(130);
+		},
+	);
 
 	it("does not claim to have paused work that is not running, or saved what it could not", async () => {
 		await put("PRP=1,2,1257787,-1\n");
