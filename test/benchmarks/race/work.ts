@@ -61,13 +61,8 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 		case "workers":
 			return listWork("cores", options).filter(({ threads }) => threads === undefined);
 		case "p-1":
-			// As many residues fit into these sizes as into 4, 13, 16 and 64 GB at record size.
-			return [
-				pMinusOne(24, 1_000_000),
-				pMinusOne(85, 10_000_000),
-				pMinusOne(100, 3_000_000),
-				pMinusOne(400, 12_000_000),
-			];
+			// As many residues fit into these sizes as into 4, 16 and 64 GB at record size.
+			return [pMinusOne(24, 1_000_000), pMinusOne(100, 3_000_000), pMinusOne(400, 12_000_000)];
 		default:
 			throw new Error(`--only: ${kind} is not one of tf, prp, cores, workers and p-1`);
 	}
