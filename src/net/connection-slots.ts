@@ -7,7 +7,7 @@
 //   "silent" after that are evicted first.
 // - Some links are protected: the most recently useful, the fastest, and about half of the rest,
 //   preferring the oldest of each network.
-// - A source that was evicted cannot evict another at once (greylist.ts).
+// - A source that was evicted cannot evict another immediately (greylist.ts).
 // Visitors (browsers) come in crowds, which changes two rules:
 // - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to
 //   them, and they do not count towards those limits.

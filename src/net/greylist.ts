@@ -1,5 +1,5 @@
 // The sources whose links a full node has evicted. If each could evict another on its return, the
-// links would never come to rest. As in the greylisting of mail, only one that keeps trying gets
+// links would never settle. As in email greylisting, only one that keeps trying gets
 // through. A node with other peers asks rarely, and so waits for a free slot.
 import { dropOldest } from "../common/drop-oldest.ts";
 

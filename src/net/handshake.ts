@@ -41,7 +41,7 @@ export type Direction = "dialled" | "accepted";
 export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
 /**
  * What a node without a network key replies to a handshake. It is longer than a TLS record header
- * and invalid as one, so TLS fails at once.
+ * and invalid as one, so TLS fails immediately.
  */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 

@@ -111,14 +111,14 @@ export class Link implements Reader {
 		this.#discard();
 	}
 
-	/** Closes the connection at once. Queued lines are lost. */
+	/** Closes the connection immediately. Queued lines are lost. */
 	destroy(reason: string): void {
 		this.#stopReading(reason);
 		this.sendQueue.close();
 		this.#socket.destroy();
 	}
 
-	/** Closes the connection at once, to make room for another. */
+	/** Closes the connection immediately, to make room for another. */
 	evict(reason: string): void {
 		sayFull(this.#socket, this.info);
 		this.destroy(reason);

@@ -1,5 +1,5 @@
-// Resolves the host name of an address that is being dialled. A name may stand for several nodes, this
-// one among them, as that of a scaled service does. The resolver even puts a machine's own address first.
+// Resolves the host name of an address that is being dialled. A name such as a scaled service's may
+// resolve to several nodes, including this one, and the resolver puts this machine's address first.
 import { networkInterfaces } from "node:os";
 import { type Address, isAllowedFrom, isLoopback, isName, parseHost, type Reach } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";

@@ -1,6 +1,6 @@
 // Decides which link may read, and when. Without this, peers that flood the node would delay the
 // other peers and take the CPU from the search for primes. A link (link.ts) calls onReadable() when
-// bytes have arrived, and the scheduler calls the link's readLine(), at once or later. Three rules
+// bytes have arrived, and the scheduler calls the link's readLine(), immediately or later. Three rules
 // apply:
 //
 // 1. Priority. A "light" link, one that sends little, is read ahead of the "heavy" links, and even

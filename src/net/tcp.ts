@@ -163,7 +163,7 @@ export class Tcp {
 	 */
 	#onConnected(stream: Socket, direction: Direction, address: string, hostsOfName: readonly string[] = []): void {
 		const host = parseHost(stream.remoteAddress ?? "") ?? "";
-		// Those of the other family, IPv4 or IPv6, are most likely the same machines again.
+		// Addresses in the other family, IPv4 or IPv6, are most likely the same machines again.
 		const otherHosts = hostsOfName.filter((other) => other !== host && other.includes(":") === host.includes(":"));
 		const ownHost = parseHost(stream.localAddress ?? "");
 		const localHost = ownHost === host || isLoopback(host) ? undefined : ownHost;

@@ -49,7 +49,7 @@ const LINE_RATE: Rate = { burst: 100, perSecond: 1 / 60 };
 const WITHHELD_REPORT_MS = 60_000;
 /** Covers the time from a peer's greeting to its repetition with signatures. */
 const MAX_REMEMBERED_PRIMES = 256;
-/** The interval doubles: often for somebody who watches a start, and 1 MB a month afterwards. */
+/** The interval doubles, so summaries are frequent at startup but total only 1 MB a month. */
 const FIRST_SUMMARY_INTERVAL_MS = 15_000;
 const MAX_SUMMARY_INTERVAL_MS = 600_000;
 const MAX_LISTED_PEERS = 16;

@@ -1,7 +1,7 @@
 // Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all
 // messages, pause them and step through them, or cut the link between two nodes. All outgoing
 // messages of the node pass through here, and keep their order on each link; normally they are sent
-// at once. A pause also suspends the node's timer, so that it does not evict its silent peers
+// immediately. A pause also suspends the node's timer, so that it does not evict its silent peers
 // meanwhile.
 import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";

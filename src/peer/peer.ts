@@ -1,10 +1,10 @@
-// The peer: joins the protocol to TCP sockets, a clock and a log. Every message takes this way:
+// The peer: joins the protocol to TCP sockets, a clock and a log. Every message follows this path:
 //
 //   socket -> transport -> parseMessage() -> driver -> core.handle() -> driver -> transport -> sockets
 //
 // The core decides what to do, and has no I/O. It is either the protocol alone (protocol/node.ts),
 // or the protocol with the search for primes, which daemon/create-node.ts passes in. Nothing that
-// this file imports knows of the search, the arithmetic, the database or HTTP.
+// this file imports knows about the search, the arithmetic, the database or HTTP.
 import type { ConnectionInfo } from "../common/connection.ts";
 import { Transport, type TransportOptions } from "../net/transport.ts";
 import type { NodeInput } from "../protocol/events.ts";
@@ -27,7 +27,7 @@ export interface PeerDependencies<Input, Output extends AnyOutput> {
 	readonly core: StateMachine<Input | PeerInput, Output> & { status(): ProtocolStatus };
 	readonly clock: SystemClock;
 	readonly log: Log;
-	/** They perform the outputs that do not concern links, such as the test of a claimed prime. */
+	/** Handlers for the outputs that don't involve links, such as testing a claimed prime. */
 	readonly handlers: Partial<Handlers<Output>>;
 	/** Without storage, the peer forgets its primes when it stops. */
 	readonly storage?: Storage;
@@ -37,7 +37,7 @@ export interface PeerDependencies<Input, Output extends AnyOutput> {
 	readonly afterDial?: () => void;
 }
 
-/** For metrics and the web page. It never influences the peer. */
+/** For metrics and the dashboard. It never influences the peer. */
 interface Observer<Output> {
 	performed(output: Output, at: number): void;
 	onLinkClosed(): void;
@@ -65,7 +65,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 	let early: (Input | PeerInput)[] | null = [];
 	const feed = (input: Input | PeerInput): void => (early === null ? driver.feed(input) : void early.push(input));
 
-	// Inwards: what happens on a link becomes an input of the core.
+	// Inbound: each event on a link becomes an input to the core.
 	const onLine = (link: number, line: string): void => {
 		const received = parseMessage(line);
 		if (received.kind === "fault") {
@@ -92,7 +92,7 @@ export function createPeer<Input, Output extends AnyOutput>(
 		visitorRefused: (connection, reason) => observer?.onVisitorRefused(connection, reason),
 	});
 
-	// Outwards: messages pass through the conditioner, with which the user of a local cluster can
+	// Outbound: messages pass through the conditioner, which lets the user of a local cluster
 	// delay them or cut a link. Normally it hands them straight to the transport.
 	const conditioner = new LinkConditioner({
 		send: (to, message) => {

@@ -60,7 +60,7 @@ export class WriteQueue {
 	#queue: (Write | Send | Read)[] = [];
 	#currentWrite: Write | null = null;
 	#isWaitingForRetry = false;
-	/** Guards #workOffQueue() against storage that answers at once. */
+	/** Guards #workOffQueue() against storage that calls back synchronously. */
 	#isWorking = false;
 	#isFailing = false;
 	#droppedMessages = 0;

@@ -3,7 +3,7 @@
 // claim remembers who announced it, so that the finder is known once the prime is verified. A claim
 // of a listed prime below one that this node has tested is only remembered. For the others the list
 // of known Mersenne primes is consulted. It is complete up to KNOWN_LIST_COMPLETE_TO, as GIMPS has
-// verified that range, so a claim in that range is refuted at once unless it is on the list. The
+// verified that range, so a claim in that range is refuted immediately unless it is on the list. The
 // remaining claims are tested if that is quick. If it is not, they are accepted if they are on the
 // list, and otherwise stay "unverified".
 import { isKnownMersenne, KNOWN_LIST_COMPLETE_TO } from "../common/known-primes.ts";

@@ -9,7 +9,7 @@ import type { Routine as BaseRoutine } from "./base/routines.ts";
 import { unsigned } from "./messages/kinds.ts";
 
 /**
- * The first two have the names of the original exercise. Only the page's challenge calls `tick`.
+ * The first two have the names of the original exercise. Only the challenge on the exercise page calls `tick`.
  */
 export const ROUTINE_NAMES = ["send_pings_to_everyone", "evict_stale_peers", "tick"] as const;
 export type RoutineName = (typeof ROUTINE_NAMES)[number];

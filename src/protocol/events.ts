@@ -111,7 +111,7 @@ export type NodeInput =
 	| { readonly type: "bad-signature"; readonly link: number }
 	/**
 	 * A user starts a test broadcast: a PRIME of 2^2 - 1, which every node knows. The default ttl is
-	 * that of a real find.
+	 * the same as for a real find.
 	 */
 	| { readonly type: "rumour"; readonly ttl?: number }
 	/** Answers "check". */

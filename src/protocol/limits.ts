@@ -28,10 +28,10 @@ export const FIRST_MESSAGE_TIMEOUT_MS = 10_000;
  */
 export const CONTENDER_TIMEOUT_MS = 2_000;
 
-/** How many other peers a new peer is introduced to at once, at most. */
+/** The maximum number of introductions that a new peer receives. */
 export const MAX_INTRODUCTIONS = 16;
 
-/** How many of its peers a node lists when it tries a lost one. The PING then fits into a first line. */
+/** How many of its peers a node lists when it probes a lost one. The PING then fits into a first line. */
 export const MAX_LISTED_PEERS = 64;
 
 /** A peer with a key has normally proved it this long after its link opened. */
@@ -50,8 +50,8 @@ export const DIALLED_LINKS = 8;
 /** A node that has recently lost a peer, and needs it, dials it again at least this often. */
 export const MAX_REDIAL_DELAY_MS = 30_000;
 /**
- * So a node that starts meets such a peer within this time. The margin is for a dial that still has to
- * time out, and for the greeting.
+ * A restarted node therefore hears from its former peers within this time. The margin covers a dial
+ * timeout and the greeting.
  */
 export const FIRST_PEER_TIMEOUT_MS = MAX_REDIAL_DELAY_MS + 10_000;
 /**

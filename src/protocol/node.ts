@@ -2,12 +2,12 @@
 // handle(now, input) returns the outputs to perform, and events.ts describes both. It wraps the
 // base protocol (PING, PONG and PRIME) in layers, and this file routes between them:
 //
-//   links/       on the way in: binds each link (connection) to the id of its peer, and applies rate limits and penalties; also chooses whom to dial
-//   keys.ts      on the way in: has the signature of a PRIME verified
+//   links/       binds each link (connection) to a peer id, enforces rate limits, and chooses whom to dial
+//   keys.ts      verifies the signatures of incoming PRIMEs
 //   base/        the base protocol: the peer list, gossip, the largest prime and its finder
-//   claims.ts    on the way out: queues the "claims" that the base protocol wants checked, which are primes that peers announced
-//   finds.ts     on the way in: hands it the primes of the search
-//   outbox.ts    on the way out: sends each peer what it understands, and introduces peers to each other
+//   claims.ts    queues the primes that peers announce ("claims") for testing
+//   finds.ts     passes the primes that the search finds to the base protocol
+//   outbox.ts    adapts outgoing messages to each peer, and introduces peers to each other
 //
 // The messages by which nodes share the search (HAVE, LEASE and others) bypass the base protocol,
 // and leave as "shared-message" outputs for src/search.
@@ -247,7 +247,7 @@ export class Node {
 
 	/**
 	 * Peers greet without signatures, and repeat that once the keys are proved. Meanwhile the credit
-	 * for a prime stays, or it could move there and back.
+	 * for a prime stays, or it could flip back and forth.
 	 */
 	#awaitsSignedCopy(now: number, link: PeerLink, message: PrimeMessage): boolean {
 		const mayProveKey =
@@ -260,8 +260,7 @@ export class Node {
 	}
 
 	/**
-	 * The signature was either that of a PRIME, or (prime is null) the one by which the peer proves
-	 * its key.
+	 * The signature belongs to a PRIME or, if `prime` is null, to the peer's key proof.
 	 */
 	#onSignatureVerified(now: number, id: number, isValid: boolean): void {
 		const request = this.#keys.takePending(id);

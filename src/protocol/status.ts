@@ -1,5 +1,5 @@
 // What Node.status() returns: a snapshot of a node as plain data, which later inputs do not change.
-// Times are those of the `now` that the core is given.
+// Times use the same clock as the core's `now` argument.
 import type { BaseNode } from "./base/node.ts";
 import type { Claims } from "./claims.ts";
 import type { LinkOpened } from "./events.ts";

@@ -1,5 +1,5 @@
 // Calls a user's functions and validates what they return, for the daemon and for the exercise in
-// the page alike. Guarantees that only complete, well-formed actions (respond.ts) are performed, or
+// the exercise page alike. Guarantees that only complete, well-formed actions (respond.ts) are performed, or
 // none at all. The text of each error names the mistake to the author of the function.
 import { attempt } from "../common/attempt.ts";
 import { isCount } from "../common/json-values.ts";

@@ -92,8 +92,8 @@ function unrelatedHosts(count: number): string[] {
 	return Array.from({ length: count }, (_, index) => `198.${index}.0.1`);
 }
 
-describe("inbound links", () => {
-	it("are limited for each source and for each network", async () => {
+describe("inbound admission", () => {
+	it("limits links per source and per network", async () => {
 		const listener = await listen();
 		expect(listener.connectAll(Array<string>(20).fill("192.0.2.1"))).toHaveLength(4);
 		expect(listener.connect("192.0.2.1")).toBe("too many links of one address");
@@ -110,13 +110,13 @@ describe("inbound links", () => {
 		).toHaveLength(4);
 	});
 
-	it("of a full network are evicted for a source that has fewer links", async () => {
+	it("favours the source with fewer links", async () => {
 		const listener = await listen();
 		const links = listener.connectAll([...Array<string>(4).fill("192.0.2.1"), ...Array<string>(4).fill("192.0.2.2")]);
 		expect(listener.closedFor("192.0.2.3")).toEqual(links.slice(-1));
 	});
 
-	it("are evicted for a new source, even if many other sources together hold all slots", async () => {
+	it("makes room for a new source", async () => {
 		const listener = await listen();
 		const crowd = ["192.0.2", "198.51.100", "203.0.113"].flatMap((network) =>
 			Array.from({ length: 8 }, (_, host) => `${network}.${host}`),
@@ -131,7 +131,7 @@ describe("inbound links", () => {
 		expect(listener.open).toHaveLength(LIMIT);
 	});
 
-	it("stay if they are useful or fast, and so does the older half of the others", async () => {
+	it("protects useful, fast and old links", async () => {
 		const listener = await listen();
 		const links = listener.connectAll(unrelatedHosts(LIMIT));
 		listener.transport.noteQuality(links[15]!, { kind: "useful" });
@@ -151,19 +151,16 @@ describe("inbound links", () => {
 			"first",
 			[...Array<string>(4).fill("203.1.0.1"), ...Array<string>(4).fill("203.2.0.1"), ...unrelatedHosts(LIMIT - 9)],
 		],
-	])(
-		"stay while their first message is on its way, if other sources have more links and came %s",
-		async (_when, hosts) => {
-			const listener = await listen();
-			listener.connectAll(hosts);
-			const link = listener.connect("203.0.113.9", true);
-			const closed = listener.closedFor("192.0.2.1");
-			expect(closed).toHaveLength(1);
-			expect(closed).not.toEqual([link]);
-		},
-	);
+	])("protects a new link from busier sources that came %s", async (_when, hosts) => {
+		const listener = await listen();
+		listener.connectAll(hosts);
+		const link = listener.connect("203.0.113.9", true);
+		const closed = listener.closedFor("192.0.2.1");
+		expect(closed).toHaveLength(1);
+		expect(closed).not.toEqual([link]);
+	});
 
-	it("are evicted first if they had the time to send a message but did not", async () => {
+	it("evicts silent links first", async () => {
 		const listener = await listen();
 		listener.connectAll(unrelatedHosts(LIMIT - 1));
 		const link = listener.connect("203.0.113.9", true);
@@ -171,7 +168,7 @@ describe("inbound links", () => {
 		expect(listener.closedFor("192.0.2.1")).toEqual([link]);
 	});
 
-	it("stay while their first message is on its way, even if many others send one at once", async () => {
+	it("waits for a slow first message", async () => {
 		vi.mocked(Math.random).mockRestore();
 		const listener = await listen();
 		listener.connectAll(unrelatedHosts(LIMIT - 1));
@@ -181,7 +178,7 @@ describe("inbound links", () => {
 		expect(listener.open).toHaveLength(LIMIT);
 	});
 
-	it("that are silent are limited in number, and a lone one from another source stays", async () => {
+	it("caps silent links per source", async () => {
 		const listener = await listen({ silentLinkLimit: 4 });
 		const link = listener.connect("203.0.113.9", true) as number;
 		for (let index = 0; index < 20; index++) listener.connect(`192.0.${index % 3}.${index}`, true);
@@ -192,7 +189,7 @@ describe("inbound links", () => {
 		expect(listener.open).toContain(link);
 	});
 
-	it("stay for some time after their first message, even if new ones never stop arriving", async () => {
+	it("gives new links a grace period", async () => {
 		let seed = 1;
 		vi.mocked(Math.random).mockImplementation(() => (seed = (seed * 16_807) % 2_147_483_647) / 2_147_483_647);
 		const listener = await listen();
@@ -206,36 +203,33 @@ describe("inbound links", () => {
 		expect(arrivals / visits).toBeGreaterThan(3);
 	});
 
-	it("of a private network may take all slots", async () => {
+	it("lets a private network use all slots", async () => {
 		const listener = await listen();
 		listener.connectAll(Array.from({ length: LIMIT }, (_, host) => `192.168.0.${host}`));
 		expect(listener.open).toHaveLength(LIMIT);
 	});
 
-	it.for(["192.168.0", "192.0.2"])(
-		"of %s.0/24 are evicted for an evicted source only if it keeps trying",
-		async (network) => {
-			const listener = await listen({ linksPerNetwork: LIMIT });
-			listener.connectAll(Array.from({ length: LIMIT }, (_, host) => `${network}.${host + 1}`));
-			const [evicted] = listener.closedFor(`${network}.100`);
-			const host = `${network}.${evicted}`;
-			for (const pauseMs of [0, 10 * GREYLIST_MS, 10 * GREYLIST_MS, GREYLIST_MS / 2]) {
-				nowMs += pauseMs;
-				expect(listener.connect(host)).toBe("too many links");
-			}
-			nowMs += GREYLIST_MS / 2;
-			expect(listener.closedFor(host)).toHaveLength(1);
-		},
-	);
+	it.for(["192.168.0", "192.0.2"])("readmits an evicted source in %s.0/24 only if it persists", async (network) => {
+		const listener = await listen({ linksPerNetwork: LIMIT });
+		listener.connectAll(Array.from({ length: LIMIT }, (_, host) => `${network}.${host + 1}`));
+		const [evicted] = listener.closedFor(`${network}.100`);
+		const host = `${network}.${evicted}`;
+		for (const pauseMs of [0, 10 * GREYLIST_MS, 10 * GREYLIST_MS, GREYLIST_MS / 2]) {
+			nowMs += pauseMs;
+			expect(listener.connect(host)).toBe("too many links");
+		}
+		nowMs += GREYLIST_MS / 2;
+		expect(listener.closedFor(host)).toHaveLength(1);
+	});
 
-	it("of a private network are evicted from its busiest source", async () => {
+	it("evicts the busiest source of a private network", async () => {
 		const listener = await listen();
 		const busy = listener.connectAll(Array<string>(4).fill("192.168.0.200"));
 		listener.connectAll(Array.from({ length: LIMIT - 4 }, (_, host) => `192.168.0.${host}`));
 		expect(listener.closedFor("192.168.0.100")).toEqual(busy.slice(-1));
 	});
 
-	it("never exceed the link limit", async () => {
+	it("never exceeds the link limit", async () => {
 		const step = fc.record({ host: fc.nat(40), network: fc.nat(6), isSilent: fc.boolean(), linkToClose: fc.nat(100) });
 		await fc.assert(
 			fc.asyncProperty(fc.array(step, { maxLength: 200 }), async (steps) => {
@@ -251,7 +245,7 @@ describe("inbound links", () => {
 	});
 });
 
-describe("connections", () => {
+describe("the connection gate", () => {
 	const limits = {
 		linkLimit: UNLIMITED,
 		linksPerSource: UNLIMITED,
@@ -262,7 +256,7 @@ describe("connections", () => {
 	};
 	const times = (count: number, host: string): string[] => Array<string>(count).fill(host);
 
-	it("are accepted five times a second from one source, and five times more a second later", async () => {
+	it("allows five connections per second per source", async () => {
 		const listener = await listen(limits);
 		expect(listener.connectAll(times(20, "192.0.2.1"))).toHaveLength(5);
 		nowMs = 250;
@@ -273,14 +267,14 @@ describe("connections", () => {
 		expect(listener.connectAll(times(20, "192.0.2.2"))).toHaveLength(5);
 	});
 
-	it("from all addresses of a public IPv6 network count as those of one source, from a private one separately", async () => {
+	it("treats a public IPv6 network as one source", async () => {
 		const listener = await listen(limits);
 		expect(listener.connectAll([...times(3, "2001:db8:1:2::1"), ...times(10, "2001:db8:1:2:ffff::9")])).toHaveLength(5);
 		expect(listener.connectAll(times(10, "2001:db8:1:3::1"))).toHaveLength(5);
 		expect(listener.connectAll([...times(10, "fd00::1"), ...times(10, "fd00::2")])).toHaveLength(10);
 	});
 
-	it("from loopback are never refused, unless that is configured", async () => {
+	it("exempts loopback by default", async () => {
 		const exempting = await listen(limits);
 		exempting.transport.ban("127.0.0.1", 1_000);
 		for (const host of ["127.0.0.1", "127.9.9.9", "::1"]) {
@@ -292,7 +286,7 @@ describe("connections", () => {
 		expect(strict.connect("127.0.0.1")).toBe("banned");
 	});
 
-	it("are refused until a ban ends", async () => {
+	it("refuses a host until its ban ends", async () => {
 		const listener = await listen(limits);
 		listener.transport.ban("192.0.2.1", 1_000);
 		nowMs = 998;
@@ -300,14 +294,14 @@ describe("connections", () => {
 		expect(listener.connect("192.0.2.1")).toBeTypeOf("number");
 	});
 
-	it("are accepted again from the host whose ban is the oldest if there are too many bans", async () => {
+	it("drops the oldest ban when full", async () => {
 		const listener = await listen(limits);
 		for (const last of [1, 2, 3, 1, 4]) listener.transport.ban(`192.0.2.${last}`, 1_000);
 		expect([1, 2, 3, 4].filter((last) => listener.connect(`192.0.2.${last}`) === "banned")).toEqual([1, 3, 4]);
 	});
 });
 
-describe("visitors, with the default limits,", () => {
+describe("visitors", () => {
 	const onNetwork = (network: string, count: number): string[] =>
 		Array.from({ length: count }, (_, host) => `${network}.${host + 1}`);
 	const behindRouter = (address: string, count: number): string[] => Array<string>(count).fill(address);
@@ -318,25 +312,22 @@ describe("visitors, with the default limits,", () => {
 		["on one Wi-Fi", onNetwork("192.168.7", 120)],
 		["behind one router", behindRouter("10.9.0.2", 120)],
 		["on a Wi-Fi of two networks", onNetwork("10.0.0", 60).flatMap((host) => [host, host.replace("10.0.0", "10.0.1")])],
-	] as const)(
-		"%s fill all inbound slots at once, and the rest is refused without evicting anybody",
-		async ([, hosts]) => {
-			for (const isSilent of [false, true]) {
-				const listener = await open();
-				expect(listener.visit(hosts, isSilent)).toEqual(Array(8).fill("too many links"));
-				expect(listener.open).toHaveLength(112);
-			}
-		},
-	);
+	] as const)("%s can fill all slots without evicting anyone", async ([, hosts]) => {
+		for (const isSilent of [false, true]) {
+			const listener = await open();
+			expect(listener.visit(hosts, isSilent)).toEqual(Array(8).fill("too many links"));
+			expect(listener.open).toHaveLength(112);
+		}
+	});
 
-	it("leave room for a node of their own network and address", async () => {
+	it("leave room for a node at their address", async () => {
 		const listener = await open();
 		listener.visit([...onNetwork("192.168.7", 50), ...behindRouter("192.168.7.1", 50)]);
 		expect(listener.connect("192.168.7.1")).toBeTypeOf("number");
 		expect(listener.open).toHaveLength(101);
 	});
 
-	it("cannot keep others out by taking all slots from one address", async () => {
+	it("cannot monopolize the slots from one address", async () => {
 		const listener = await open();
 		listener.visit(behindRouter("192.168.7.200", 112));
 		expect(listener.visit([...onNetwork("192.168.7", 20), ...onNetwork("192.168.8", 10)])).toEqual([]);
@@ -344,14 +335,14 @@ describe("visitors, with the default limits,", () => {
 		expect(listener.visit(["192.168.7.200"])).toEqual(["too many links"]);
 	});
 
-	it("replace those that never sent a message", async () => {
+	it("replace silent visitors", async () => {
 		const listener = await open();
 		listener.visit(onNetwork("192.168.7", 112), true);
 		nowMs += FIRST_MESSAGE_GRACE_MS;
 		expect(listener.visit(["192.168.7.200"])).toEqual([]);
 	});
 
-	it("from the internet are limited like other peers, unless remote rooms are allowed", async () => {
+	it("from the internet get the usual limits by default", async () => {
 		const hosts = [...behindRouter("203.0.113.1", 50), ...onNetwork("198.51.100", 50)];
 		const strict = await open({ inboundPerSecond: UNLIMITED });
 		expect(new Set(strict.visit(hosts))).toEqual(
@@ -363,7 +354,7 @@ describe("visitors, with the default limits,", () => {
 		expect(generous.open).toHaveLength(100);
 	});
 
-	it("can be banned in a room, too", async () => {
+	it("can be banned in a room", async () => {
 		const listener = await open();
 		listener.transport.ban("192.168.7.1", 1_000);
 		expect(listener.visit(["192.168.7.1", "192.168.7.2"])).toEqual(["banned"]);

@@ -80,28 +80,25 @@ describe("a transport", () => {
 	it.each([
 		["", READ_SLICE_MS / LINES_BETWEEN_CLOCK_READS],
 		[", also if the process was suspended while it read the first", 30],
-	])(
-		"reads a message soon from a peer that sends little, however many others never stop%s",
-		async (_also, msPerLine) => {
-			const light = connect();
-			light.msPerLine = msPerLine;
+	])("reads a quiet peer promptly during a flood%s", async (_also, msPerLine) => {
+		const light = connect();
+		light.msPerLine = msPerLine;
+		light.stream.push(LINE);
+		while (light.lines === 0) await nextTurn();
+		advance(2 * LIGHT_WINDOW_MS);
+		const flooders = connectFlooders(100);
+		while (flooders.some(({ lines }) => lines === 0)) await nextTurn();
+		for (let message = 1; message <= 20; message++) {
+			const before = timeOf(flooders);
 			light.stream.push(LINE);
-			while (light.lines === 0) await nextTurn();
-			advance(2 * LIGHT_WINDOW_MS);
-			const flooders = connectFlooders(100);
-			while (flooders.some(({ lines }) => lines === 0)) await nextTurn();
-			for (let message = 1; message <= 20; message++) {
-				const before = timeOf(flooders);
-				light.stream.push(LINE);
-				while (light.lines <= message) await nextTurn();
-				// It waits for at most two turns, not for a round of all hundred links.
-				expect(timeOf(flooders) - before).toBeLessThanOrEqual(2 * READ_TURN_MS);
-				await nextTurn();
-			}
-		},
-	);
+			while (light.lines <= message) await nextTurn();
+			// It waits for at most two turns, not for a round of all hundred links.
+			expect(timeOf(flooders) - before).toBeLessThanOrEqual(2 * READ_TURN_MS);
+			await nextTurn();
+		}
+	});
 
-	it("does not treat an endless stream of single bytes as little data", async () => {
+	it("counts a stream of single bytes as a flood", async () => {
 		const trickler = connect();
 		advance(2 * LIGHT_WINDOW_MS);
 		connectFlooders(100);
@@ -115,14 +112,14 @@ describe("a transport", () => {
 		expect(readAtOnce).toBeLessThan(LIGHT_WINDOW_MS / 5);
 	});
 
-	it("gives equal time to all peers that never stop", async () => {
+	it("shares time equally among flooding peers", async () => {
 		const flooders = connectFlooders(8);
 		while (timeOf(flooders) < 800) await nextTurn();
 		const lines = flooders.map((flooder) => flooder.lines);
 		expect(Math.max(...lines) - Math.min(...lines)).toBeLessThanOrEqual(2 * LINES_BETWEEN_CLOCK_READS);
 	});
 
-	it("leaves most of the time to other tasks, and nearly all of it after five seconds", async () => {
+	it("yields most of its time to other tasks", async () => {
 		const flooders = connectFlooders(8);
 		const shareOver = async (readMs: number): Promise<number> => {
 			const [startMs, before] = [nowMs, timeOf(flooders)];
@@ -136,7 +133,7 @@ describe("a transport", () => {
 		expect(await shareOver(READ_BURST_MS / 10)).toBeCloseTo(1 / (1 + FLOOD_PAUSE_FACTOR), 1);
 	});
 
-	it("also counts the processor time that other threads need for the messages", async () => {
+	it("accounts for CPU time on other threads", async () => {
 		const flooders = connectFlooders(8);
 		vi.spyOn(process, "cpuUsage").mockImplementation(() => ({ user: 3_000 * timeOf(flooders), system: 0 }));
 		while (timeOf(flooders) < 2 * READ_BURST_MS) await nextTurn();

@@ -29,7 +29,7 @@ async function flood(socket: Socket, bytes: Buffer, times: number): Promise<numb
 }
 
 describe("a hostile peer", () => {
-	it("that sends a line without an end is disconnected at the limit", async () => {
+	it("is disconnected for an endless line", async () => {
 		const endpoint = await endpoints.listening();
 		const bytesWritten = await flood(await plainSocket(endpoint.port), Buffer.alloc(64 * 1024, "x"), 512);
 		await endpoint.until(() => endpoint.closed.length === 1);
@@ -38,7 +38,7 @@ describe("a hostile peer", () => {
 		expect(bytesWritten).toBeLessThan(32 * 1024 * 1024);
 	});
 
-	it("may send long lines only once it is trusted", async () => {
+	it("cannot send long lines until trusted", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.trust(link);
 		const [trusted, untrusted] = [await plainSocket(endpoint.port), await plainSocket(endpoint.port)];
@@ -67,7 +67,7 @@ describe("a hostile peer", () => {
 		socket.destroy();
 	});
 
-	it("that sends random bytes causes protocol violations, but no exception", async () => {
+	it("cannot crash the transport with random bytes", async () => {
 		const endpoint = await endpoints.listening();
 		const noise = seededBytes(256 * 1024);
 		// The random bytes must not start like the handshake of a private network.
@@ -79,7 +79,7 @@ describe("a hostile peer", () => {
 		expect(endpoint.lines.filter(({ link }) => link === 2).map(({ line }) => line)).toEqual(Array(1_000).fill("\0"));
 	});
 
-	it("that does not read is disconnected when its queue is full, and the others receive everything", async () => {
+	it("is disconnected when its queue fills up", async () => {
 		const cap = 100_000;
 		const endpoint = await endpoints.listening({ linkQueueLimitBytes: cap });
 		const nonReader = await plainSocket(endpoint.port);
@@ -97,7 +97,7 @@ describe("a hostile peer", () => {
 		nonReader.destroy();
 	});
 
-	it("that does not read is disconnected after some time, even if its queue is short", async () => {
+	it("is disconnected if it stops reading", async () => {
 		const endpoint = await endpoints.listening({ drainTimeoutMs: 5, linkQueueLimitBytes: 64 * 1024 * 1024 });
 		const nonReader = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
@@ -107,7 +107,7 @@ describe("a hostile peer", () => {
 		nonReader.destroy();
 	});
 
-	it("among many that do not read is disconnected first if its queue is the longest", async () => {
+	it("is disconnected first if its queue is longest", async () => {
 		const endpoint = await endpoints.listening({ linkQueueLimitBytes: 20_000_000, totalQueueLimitBytes: 25_000_000 });
 		const nonReader = [
 			await plainSocket(endpoint.port),
@@ -129,7 +129,7 @@ describe("a hostile peer", () => {
 		for (const socket of nonReader) socket.destroy();
 	});
 
-	it("that does not read does not keep the transport from stopping", async () => {
+	it("cannot block shutdown", async () => {
 		const endpoint = await endpoints.listening({ flushTimeoutMs: 5, linkQueueLimitBytes: 64 * 1024 * 1024 });
 		const nonReader = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
@@ -139,7 +139,7 @@ describe("a hostile peer", () => {
 		nonReader.destroy();
 	});
 
-	it("that keeps sending while its link is being closed is not read any more", async () => {
+	it("is ignored while its link closes", async () => {
 		const endpoint = await endpoints.listening({ flushTimeoutMs: 60_000 });
 		const socket = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
@@ -149,7 +149,7 @@ describe("a hostile peer", () => {
 		expect(endpoint.transport.stats().bytesReceived).toBeLessThan(1e6);
 	});
 
-	it("that sends very many lines does not block others", async () => {
+	it("cannot starve others with a flood", async () => {
 		const endpoint = await endpoints.listening();
 		let floodLines = 0;
 		endpoint.onLine = (link, line) => {
@@ -174,7 +174,7 @@ describe("a hostile peer", () => {
 });
 
 describe("connections", () => {
-	it("beyond the limit replace silent ones, and some are reserved for outgoing connections", async () => {
+	it("replace silent ones at the limit", async () => {
 		const other = await endpoints.listening();
 		const endpoint = await endpoints.listening({ linkLimit: 4, reservedOutboundLinks: 1 });
 		const sockets = [];
@@ -189,7 +189,7 @@ describe("connections", () => {
 		for (const socket of sockets) socket.destroy();
 	});
 
-	it("that are silent are closed in favour of active ones", async () => {
+	it("are closed if silent while others wait", async () => {
 		const endpoint = await endpoints.listening({ loopbackExempt: false, silentLinkLimit: 2, inboundPerSecond: 1_000 });
 		endpoint.onLine = (link) => endpoint.transport.trust(link);
 		const active = await plainSocket(endpoint.port);
@@ -205,7 +205,7 @@ describe("connections", () => {
 		for (const socket of [active, ...silent]) socket.destroy();
 	});
 
-	it("from one address are limited", async () => {
+	it("are limited per address", async () => {
 		const endpoint = await endpoints.listening({ loopbackExempt: false, linksPerSource: 2, inboundPerSecond: 1_000 });
 		const sockets = [
 			await plainSocket(endpoint.port),
@@ -217,7 +217,7 @@ describe("connections", () => {
 		for (const socket of sockets) socket.destroy();
 	});
 
-	it("are refused if there are too many per second, or if the host is banned", async () => {
+	it("are refused when too frequent or banned", async () => {
 		const endpoint = await endpoints.listening({ loopbackExempt: false, inboundPerSecond: 0.001 });
 		const first = await plainSocket(endpoint.port);
 		await endpoint.until(() => endpoint.refused.length === 1);
@@ -228,7 +228,7 @@ describe("connections", () => {
 		for (const socket of [first, second]) await ended(socket.resume());
 	});
 
-	it("that are opened and closed very fast leave nothing behind", async () => {
+	it("leak nothing under rapid churn", async () => {
 		const endpoint = await endpoints.listening();
 		const sockets = await Promise.all(Array.from({ length: 100 }, () => plainSocket(endpoint.port)));
 		for (const [index, socket] of sockets.entries()) {

@@ -11,7 +11,7 @@ import { READ_SLICE_MS, READ_TURN_MS } from "../../src/net/read-scheduler.ts";
 /** The size of a message without its data. */
 const ENVELOPE_BYTES = 512;
 
-it("bytes: the limits ascend from an untrusted line to a trusted line, the queue of a link, and all queues together", () => {
+it("line limits are below queue limits", () => {
 	expect(limits.DEFAULT_LIMITS.untrustedLineLimitBytes).toBeLessThan(limits.DEFAULT_LIMITS.lineLimitBytes);
 	expect(limits.DEFAULT_LIMITS.lineLimitBytes + limits.QUEUED_LINE_OVERHEAD_BYTES).toBeLessThan(
 		limits.DEFAULT_LIMITS.linkQueueLimitBytes,
@@ -24,24 +24,19 @@ it("bytes: the limits ascend from an untrusted line to a trusted line, the queue
 	);
 });
 
-it("bytes: a message with two batches fits into a line", () => {
+it("two batches fit in a line", () => {
 	expect(2 * MAX_BATCH_BYTES + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
 });
 
-it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])(
-	"bytes: a message with the most leases fits into a line, with exponents up to %i",
-	(last) => {
-		const cells = Array.from({ length: MAX_BLOCKS_PER_LEASE }, (_, index) => last - MAX_BLOCKS_PER_LEASE + index + 1);
-		const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
-		const read = readLeases(Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease));
-		expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
-		expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(
-			limits.DEFAULT_LIMITS.lineLimitBytes,
-		);
-	},
-);
+it.for([LARGEST_EXPONENT, Number.MAX_SAFE_INTEGER])("a full LEASE fits in a line, up to exponent %i", (last) => {
+	const cells = Array.from({ length: MAX_BLOCKS_PER_LEASE }, (_, index) => last - MAX_BLOCKS_PER_LEASE + index + 1);
+	const lease = { key: "k".repeat(43), number: Number.MAX_SAFE_INTEGER, cells, seconds: 3_600, sig: "s".repeat(86) };
+	const read = readLeases(Array.from({ length: MAX_LEASES_PER_MESSAGE }, () => lease));
+	expect(read !== undefined).toBe(last === LARGEST_EXPONENT);
+	expect(JSON.stringify(read ?? []).length + ENVELOPE_BYTES).toBeLessThanOrEqual(limits.DEFAULT_LIMITS.lineLimitBytes);
+});
 
-it("links: incoming and outgoing connections leave room for each other", () => {
+it("inbound and outbound links both have room", () => {
 	expect(limits.DEFAULT_LIMITS.reservedOutboundLinks).toBeLessThanOrEqual(limits.MAX_LINKS / 2);
 	expect(limits.DEFAULT_LIMITS.silentLinkLimit).toBeLessThan(
 		limits.MAX_LINKS - limits.DEFAULT_LIMITS.reservedOutboundLinks,
@@ -57,7 +52,7 @@ it("links: incoming and outgoing connections leave room for each other", () => {
 	expect(limits.MAX_RATE_LIMITED_SOURCES).toBeGreaterThan(limits.MAX_LINKS);
 });
 
-it("times: closing a link takes less than the timeout for stalled links, and a slice is shorter than a turn", () => {
+it("timeouts are consistently ordered", () => {
 	expect(limits.DEFAULT_LIMITS.flushTimeoutMs).toBeLessThan(limits.DEFAULT_LIMITS.drainTimeoutMs);
 	expect(READ_SLICE_MS).toBeLessThan(READ_TURN_MS);
 });

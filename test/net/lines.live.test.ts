@@ -70,18 +70,15 @@ const streams = fc
 	.map((parts) => Buffer.concat(parts));
 
 describe("a transport", () => {
-	it.each([1, 8, 30])(
-		"returns the same lines and errors, however the bytes are divided into chunks, with lines of up to %i bytes",
-		async (limit) => {
-			const endpoint = await endpoints.listening({ lineLimitBytes: limit });
-			await fc.assert(
-				fc.asyncProperty(streams, fc.array(fc.nat(), { maxLength: 20 }), async (bytes, cuts) => {
-					expect(await split(endpoint, cutAt(bytes, cuts))).toEqual(referenceSplit(bytes, limit));
-				}),
-				{ numRuns: 300 },
-			);
-		},
-	);
+	it.each([1, 8, 30])("frames lines of up to %i bytes regardless of chunking", async (limit) => {
+		const endpoint = await endpoints.listening({ lineLimitBytes: limit });
+		await fc.assert(
+			fc.asyncProperty(streams, fc.array(fc.nat(), { maxLength: 20 }), async (bytes, cuts) => {
+				expect(await split(endpoint, cutAt(bytes, cuts))).toEqual(referenceSplit(bytes, limit));
+			}),
+			{ numRuns: 300 },
+		);
+	});
 
 	it.each<[string, string, Event[]]>([
 		["one line", "a\n", ["a"]],
@@ -106,7 +103,7 @@ describe("a transport", () => {
 		).toEqual(events);
 	});
 
-	it("refuses invalid UTF-8, and continues with the next line", async () => {
+	it("skips a line with invalid UTF-8", async () => {
 		const endpoint = await endpoints.listening();
 		for (const bad of [[0xff], [0xc0, 0x80], [0xed, 0xa0, 0x80], [0xf4, 0x90, 0x80, 0x80], [0xe7, 0xb4]]) {
 			const bytes = Buffer.concat([Buffer.from("a\n"), Buffer.from(bad), Buffer.from("\nb\n")]);

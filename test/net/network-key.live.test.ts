@@ -54,7 +54,7 @@ class TcpProxy {
 	}
 }
 
-test("the text of a key file is parsed, and any other text is refused", () => {
+test("parses only valid key files", () => {
 	expect(parseNetworkKey(formatNetworkKey(KEY))).toEqual(KEY);
 	for (const text of [
 		"",
@@ -67,7 +67,7 @@ test("the text of a key file is parsed, and any other text is refused", () => {
 	}
 });
 
-test("two nodes with the same key exchange lines, which a proxy between them cannot read", async () => {
+test("encrypts traffic between members", async () => {
 	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, KEY)];
 	const proxy = new TcpProxy(one.port);
 	two.transport.dial(await proxy.listen());
@@ -85,7 +85,7 @@ test("two nodes with the same key exchange lines, which a proxy between them can
 	await proxy.close();
 });
 
-test("a changed byte ends the link before a line is read", async () => {
+test("closes a tampered link", async () => {
 	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, KEY)];
 	const proxy = new TcpProxy(one.port);
 	two.transport.dial(await proxy.listen());
@@ -98,7 +98,7 @@ test("a changed byte ends the link before a line is read", async () => {
 	await proxy.close();
 });
 
-test("with different keys there is no link, and both nodes report the reason", async () => {
+test("reports a key mismatch at both ends", async () => {
 	const [one, two] = [await endpoints.listening({}, KEY), await endpoints.listening({}, randomBytes(32))];
 	two.transport.dial(one.address);
 	await two.until(() => two.dialsFailed.length === 1);
@@ -108,7 +108,7 @@ test("with different keys there is no link, and both nodes report the reason", a
 	expect([...one.opened, ...two.opened]).toEqual([]);
 });
 
-test("a different key is also reported if the other node runs on an older version of Node", async () => {
+test("reports a key mismatch with an older Node", async () => {
 	const endpoint = await endpoints.listening({}, KEY);
 	const illegalParameter = Buffer.from([21, 3, 3, 0, 2, 2, 47]);
 	const old = createServer((socket) => socket.on("error", () => {}).once("data", () => socket.end(illegalParameter)));
@@ -119,7 +119,7 @@ test("a different key is also reported if the other node runs on an older versio
 	expect(endpoint.dialsFailed[0]?.reason).toBe("another network key");
 });
 
-test("if only one node has a key, no line is read, and both nodes report the reason", async () => {
+test("reports a missing key at both ends", async () => {
 	const [open, closed] = [await endpoints.listening(), await endpoints.listening({}, KEY)];
 	closed.transport.dial(open.address);
 	await closed.until(() => closed.dialsFailed.length === 1);
@@ -137,7 +137,7 @@ test("if only one node has a key, no line is read, and both nodes report the rea
 	expect([...open.lines, ...closed.lines, ...closed.opened]).toEqual([]);
 });
 
-test("a peer that stops during the handshake is not reported as having another key", async () => {
+test("distinguishes a disconnect from a wrong key", async () => {
 	const one = await endpoints.listening({}, KEY);
 	for (const socket of [await plainSocket(one.port), await plainSocket(one.port)]) socket.resetAndDestroy();
 	(await plainSocket(one.port)).destroy();
@@ -151,7 +151,7 @@ test("a peer that stops during the handshake is not reported as having another k
 	stopping.close();
 });
 
-test("a connection that is silent during the handshake is closed soon, or earlier if others need its slot", async () => {
+test("closes a stalled handshake", async () => {
 	// With real timers, the first connections could time out on a busy machine before the others
 	// arrive.
 	vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
@@ -173,7 +173,7 @@ test("a connection that is silent during the handshake is closed soon, or earlie
 	expect(one.closed).toEqual([]);
 });
 
-test("a single peer with a slow handshake is not displaced by many connections of others", async () => {
+test("protects a slow handshake from a flood", async () => {
 	const one = await endpoints.listening({ silentLinkLimit: 3, loopbackExempt: false, inboundPerSecond: 1_000 }, KEY);
 	const slow = await plainSocket(one.port, "127.0.0.2");
 	const crowd = await Promise.all(Array.from({ length: 20 }, () => plainSocket(one.port)));
@@ -182,7 +182,7 @@ test("a single peer with a slow handshake is not displaced by many connections o
 	for (const socket of [slow, ...crowd]) socket.destroy();
 });
 
-test("128 members on one host connect at once, and all stay", async () => {
+test("admits 128 members from one host", async () => {
 	const keeper = await endpoints.listening({ loopbackExempt: false, dialTimeoutMs: 60_000 }, KEY);
 	const host = await endpoints.listening({ dialTimeoutMs: 60_000 }, KEY);
 	for (let job = 0; job < 128; job++) host.transport.dial(keeper.address);
@@ -192,7 +192,7 @@ test("128 members on one host connect at once, and all stay", async () => {
 	expect(keeper.opened.every(({ isMember }) => isMember)).toBe(true);
 });
 
-test("1,000 members of one subnet all get a link", async () => {
+test("admits 1,000 members from one subnet", async () => {
 	const keeper = await endpoints.listening({}, KEY);
 	for (let job = 0; job < 1_000; job++) {
 		keeper.connected(`10.77.0.${1 + (job % 8)}`);
@@ -203,7 +203,7 @@ test("1,000 members of one subnet all get a link", async () => {
 	expect(keeper.closed).toEqual([]);
 });
 
-test("a host without the key gets only a stranger's rate of attempts", async () => {
+test("rate-limits a host without the key", async () => {
 	const keeper = await endpoints.listening({ loopbackExempt: false, inboundPerSecond: 1 }, KEY);
 	const outsider = await endpoints.listening({}, randomBytes(32));
 	for (let attempt = 1; attempt <= 20; attempt++) {

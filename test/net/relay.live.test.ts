@@ -83,52 +83,42 @@ async function pair(node: HyperDHT, clients: readonly [SecretStream, SecretStrea
 	return Promise.all(ends) as Promise<[RawStream, RawStream]>;
 }
 
-test(
-	"if pairs send too much, the busiest one is disconnected and new ones are refused, while others stay",
-	skipIf(Dht === null, "hyperdht is not installed"),
-	async () => {
-		const { relay, node, key } = await openRelay();
-		const clients = [
-			await connectClient(node, key),
-			await connectClient(node, key),
-			await connectClient(node, key),
-			await connectClient(node, key),
-		] as const;
-		const quiet = await pair(node, [clients[0], clients[1]]);
-		const busy = await pair(node, [clients[2], clients[3]]);
-		let received = "";
-		quiet[1].on("data", (chunk: Buffer) => (received += String(chunk)));
-		const send = async (text: string): Promise<void> => {
-			quiet[0].write(Buffer.from(text));
-			await until(`"${text}" arrives`, () => received.includes(text));
-		};
-		await send("before");
-		await until("the busiest client is disconnected", () => {
-			busy[0].write(Buffer.alloc(50_000));
-			return clients[2].destroyed;
-		});
-		await send("after");
-		const late = await connectClient(node, key);
-		await until("the new client is refused", () => late.destroyed);
-		expect(relay.stats.pairs).toBe(2);
-		expect(relay.stats.bytes).toBeGreaterThan(LIMITS.burstBytes);
-	},
-);
+test("disconnects the busiest pair when overloaded", skipIf(Dht === null, "hyperdht is not installed"), async () => {
+	const { relay, node, key } = await openRelay();
+	const clients = [
+		await connectClient(node, key),
+		await connectClient(node, key),
+		await connectClient(node, key),
+		await connectClient(node, key),
+	] as const;
+	const quiet = await pair(node, [clients[0], clients[1]]);
+	const busy = await pair(node, [clients[2], clients[3]]);
+	let received = "";
+	quiet[1].on("data", (chunk: Buffer) => (received += String(chunk)));
+	const send = async (text: string): Promise<void> => {
+		quiet[0].write(Buffer.from(text));
+		await until(`"${text}" arrives`, () => received.includes(text));
+	};
+	await send("before");
+	await until("the busiest client is disconnected", () => {
+		busy[0].write(Buffer.alloc(50_000));
+		return clients[2].destroyed;
+	});
+	await send("after");
+	const late = await connectClient(node, key);
+	await until("the new client is refused", () => late.destroyed);
+	expect(relay.stats.pairs).toBe(2);
+	expect(relay.stats.bytes).toBeGreaterThan(LIMITS.burstBytes);
+});
 
-test(
-	"the clients from one address are limited, and a client that sends more than a pairing request is disconnected",
-	skipIf(Dht === null, "hyperdht is not installed"),
-	async () => {
-		const { node, key } = await openRelay();
-		const crowd = await Promise.all(
-			Array.from({ length: LIMITS.clientsPerSource + 2 }, () => connectClient(node, key)),
-		);
-		await until(
-			"only the allowed number of clients is left",
-			() => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource,
-		);
-		const busy = crowd.find(({ destroyed }) => !destroyed)!;
-		busy.write(Buffer.alloc(300));
-		await until("the client is disconnected", () => busy.destroyed);
-	},
-);
+test("limits clients and their requests", skipIf(Dht === null, "hyperdht is not installed"), async () => {
+	const { node, key } = await openRelay();
+	const crowd = await Promise.all(Array.from({ length: LIMITS.clientsPerSource + 2 }, () => connectClient(node, key)));
+	await until(
+		"only the allowed number of clients is left",
+		() => crowd.filter(({ destroyed }) => !destroyed).length === LIMITS.clientsPerSource,
+	);
+	const busy = crowd.find(({ destroyed }) => !destroyed)!;
+	busy.write(Buffer.alloc(300));
+	await until("the client is disconnected", () => busy.destroyed);
+});

@@ -18,9 +18,7 @@ import { until } from "../helpers/until.ts";
 const Dht = await loadDht().catch(() => null);
 const noop = (): undefined => undefined;
 
-test("a peer that connects while the last links are closing is disconnected at once, before it proves a key", async ({
-	skip,
-}) => {
+test("rejects new peers during shutdown", async ({ skip }) => {
 	skip(Dht === null, "hyperdht is not installed");
 	const [host, port, networkKey] = ["127.0.0.1", await freePorts(4), randomBytes(32)];
 	const bootstrap = [{ host, port }];
@@ -58,7 +56,7 @@ test("a peer that connects while the last links are closing is disconnected at o
 	await closeDht();
 });
 
-test("a node that only a relay can reach is dialled through one again after its link has ended, but not after the relay has failed", async () => {
+test("redials through a relay until the relay fails", async () => {
 	const key = randomBytes(32);
 	const address = addressOfKey(key.toString("base64url"));
 	const dials: ("direct" | "relayed")[] = [];

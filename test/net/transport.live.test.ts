@@ -19,7 +19,7 @@ beforeEach(() => endpoints.begin());
 afterEach(() => endpoints.end());
 
 describe("a transport", () => {
-	it("exchanges lines with a simple ndjson peer in both directions", async () => {
+	it("exchanges lines with a plain ndjson peer", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.send([link], PONG);
 		const peer = await PlainPeer.connected(endpoint.port);
@@ -44,7 +44,7 @@ describe("a transport", () => {
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "closed by the peer" }]);
 	});
 
-	it("connects to another transport, and both use this link", async () => {
+	it("connects to another transport", async () => {
 		const [dialler, other] = [await endpoints.listening(), await endpoints.listening()];
 		dialler.onOpened = ({ link }) => dialler.transport.send([link], PING);
 		other.onLine = (link) => other.transport.send([link], PONG);
@@ -57,7 +57,7 @@ describe("a transport", () => {
 		expect(dialler.dialsFailed).toEqual([]);
 	});
 
-	it("sends one message to many links and none to those that are gone", async () => {
+	it("broadcasts to open links only", async () => {
 		const endpoint = await endpoints.listening();
 		const peers = [await PlainPeer.connected(endpoint.port), await PlainPeer.connected(endpoint.port)];
 		await endpoint.until(() => endpoint.opened.length === 2);
@@ -69,7 +69,7 @@ describe("a transport", () => {
 		expect(peers.map((peer) => peer.received)).toEqual([[{ text: "素数 🜂" }], [{ text: "素数 🜂" }]]);
 	});
 
-	it("reports when a link has sent everything in its queue", async () => {
+	it("reports a drained queue", async () => {
 		const endpoint = await endpoints.listening();
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
@@ -89,7 +89,7 @@ describe("a transport", () => {
 		expect(peer.received.slice(1)).toEqual([{ last: "words" }]);
 	});
 
-	it("delivers only complete lines, and drops an incomplete one at the end", async () => {
+	it("drops an incomplete final line", async () => {
 		const endpoint = await endpoints.listening();
 		const socket = await plainSocket(endpoint.port);
 		socket.end('{"a":1}\r\n\n{"b"');
@@ -98,7 +98,7 @@ describe("a transport", () => {
 		expect(endpoint.faults).toEqual([]);
 	});
 
-	it("reports the bytes of a peer that never completes a line, for example because it sends binary data", async () => {
+	it("reports data that has no newline", async () => {
 		const reported: string[] = [];
 		const closed = Promise.withResolvers<void>();
 		const events = {
@@ -115,7 +115,7 @@ describe("a transport", () => {
 		expect(reported).toEqual([`\0\0\0\ufffd${message}`]);
 	});
 
-	it("does not raise the high-water mark of a stream, so that single bytes do not wake the process each time", async () => {
+	it("leaves the high-water mark unchanged", async () => {
 		const endpoint = await endpoints.listening();
 		const stream = new Duplex({
 			readableHighWaterMark: READ_AHEAD_BYTES,
@@ -128,7 +128,7 @@ describe("a transport", () => {
 		expect(stream.readableHighWaterMark).toBe(READ_AHEAD_BYTES);
 	});
 
-	it("answers a peer that has closed its sending side", async () => {
+	it("answers on a half-closed connection", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => endpoint.transport.send([link], PONG);
 		const peer = await PlainPeer.connected(endpoint.port);
@@ -137,7 +137,7 @@ describe("a transport", () => {
 		await ended(peer.socket);
 	});
 
-	it("closes a link after sending its queue, and reads nothing more from it", async () => {
+	it("flushes its queue before closing", async () => {
 		const endpoint = await endpoints.listening();
 		endpoint.onLine = (link) => {
 			for (let id = 0; id < 100; id++) endpoint.transport.send([link], { id });
@@ -154,7 +154,7 @@ describe("a transport", () => {
 		expect(endpoint.closed).toEqual([{ link: 1, reason: "enough" }]);
 	});
 
-	it("reports once why a connection failed", async () => {
+	it("reports a failed dial once", async () => {
 		const endpoint = await endpoints.listening();
 		const server = createServer();
 		const port = await new Promise<number>((resolve) =>
@@ -176,14 +176,14 @@ describe("a transport", () => {
 		);
 	});
 
-	it("rejects with the system's error if it cannot listen", async () => {
+	it("rejects if it cannot listen", async () => {
 		const endpoint = await endpoints.listening();
 		const second = new Transport({ host: "127.0.0.1", port: endpoint.port }, noopEvents());
 		await expect(second.listen()).rejects.toMatchObject({ code: "EADDRINUSE" });
 		await second.stop();
 	});
 
-	it("can be stopped repeatedly, and at any time", async () => {
+	it("can be stopped at any time", async () => {
 		const [endpoint, other] = [await endpoints.listening(), await endpoints.listening()];
 		const peer = await PlainPeer.connected(endpoint.port);
 		await endpoint.until(() => endpoint.opened.length === 1);
@@ -206,7 +206,7 @@ describe("a transport", () => {
 		await stoppedEarly.stop();
 	});
 
-	it("leaves no socket and no timer in a process", async () => {
+	it("leaks no sockets or timers", async () => {
 		const { stdout } = await promisify(execFile)(process.execPath, [
 			fileURLToPath(new URL("leak-check.ts", import.meta.url)),
 		]);

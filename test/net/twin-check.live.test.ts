@@ -4,7 +4,7 @@ import { loadDht, openDht } from "../../src/net/swarm/dht.ts";
 import { TwinCheck } from "../../src/net/swarm/twin-check.ts";
 import { freePorts } from "../helpers/ports.ts";
 
-test("of the processes with one key, all but the last find a twin, so a restart finds none", async ({ skip }) => {
+test("detects a duplicate key, but not a restart", async ({ skip }) => {
 	const Dht = await loadDht().catch((error: Error) => skip(error.message));
 	const address = { host: "127.0.0.1", port: await freePorts(4) };
 	onTestFinished(await openDht({ package: Dht, ...address }));

@@ -59,7 +59,7 @@ async function ask(
 	return answer;
 }
 
-test("a browser is a peer: each message of its WebSocket is a message of the protocol", async () => {
+test("accepts a browser as a peer", async () => {
 	expect(await ask([JSON.stringify(PING)], "PONG")).toMatchObject({ msg_type: "PONG", msg_forwarder: port });
 	const network: unknown = await (await fetch(`http://127.0.0.1:${visitorsPort}/network`)).json();
 	expect(network).toMatchObject({
@@ -72,7 +72,7 @@ test("a browser is a peer: each message of its WebSocket is a message of the pro
 	});
 });
 
-test("another website cannot connect, and a message that is too long ends the connection", async () => {
+test("rejects foreign origins and oversized messages", async () => {
 	expect(await ask([JSON.stringify(PING)], "PONG", { origin: "http://evil.example" })).toContain("403");
 	expect(await ask([JSON.stringify(PING)], "PONG", { host: "evil.example", origin: "http://evil.example" })).toContain(
 		"403",
@@ -81,7 +81,7 @@ test("another website cannot connect, and a message that is too long ends the co
 	expect(await ask(["x".repeat(100_000)], "PONG")).toBe("closed");
 });
 
-test("visitors have no control over the node", async () => {
+test("denies visitors control of the node", async () => {
 	for (const path of ["state", "sleep", `${port}/sleep`, "cluster/kill/1", "../package.json"]) {
 		expect(
 			(await fetch(`http://127.0.0.1:${visitorsPort}/${path}`, { method: path === "state" ? "GET" : "POST" })).status,
@@ -89,7 +89,7 @@ test("visitors have no control over the node", async () => {
 	}
 });
 
-test("a private network has no visitors, since a browser cannot have its key", async () => {
+test("refuses visitors in a private network", async () => {
 	const key = join(folder, "club.key");
 	await new DaemonProcess(["key", key]).ended;
 	const refused = new DaemonProcess(["--port", String(port), "--visitors", String(visitorsPort), "--network-key", key]);

@@ -12,9 +12,7 @@ afterEach(() => bed.close());
 
 const hasJq = process.platform !== "win32" && spawnSync("jq", ["--version"]).status === 0;
 
-test("the command of docs/running/monitoring.md follows a PRIME through three nodes, as shown there", async ({
-	skip,
-}) => {
+test("the documented jq command traces a PRIME", async ({ skip }) => {
 	skip(!hasJq, "needs jq and a POSIX shell");
 	const section = readFileSync(`${ROOT}docs/running/monitoring.md`, "utf8").split("## Follow a PRIME")[1]!;
 	const [, command, , shown] = section.split(/```(?:sh)?\n/);
@@ -37,7 +35,7 @@ test("the command of docs/running/monitoring.md follows a PRIME through three no
 	expect(execFileSync("sh", ["-c", command!], { cwd: folder, encoding: "utf8" })).toBe(shown);
 });
 
-test("a node that starts again logs the largest prime that it continues from", async () => {
+test("logs the largest prime after a restart", async () => {
 	const args = ["--port", String(await freePorts()), "--data-dir", bed.folder()];
 	const node = await bed.node(args);
 	(await bed.peer(node, 100_001)).send("PRIME", { data: 127 });

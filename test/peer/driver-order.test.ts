@@ -54,7 +54,7 @@ function startDriver({ hasStorage = true } = {}) {
 	};
 }
 
-it("writes run one at a time; reads and messages that depend on them wait, and nothing else does", () => {
+it("delays only outputs that depend on a write", () => {
 	const { emit, endWrite, observed } = startDriver();
 	const outputs = [
 		{ type: "record" },
@@ -71,13 +71,13 @@ it("writes run one at a time; reads and messages that depend on them wait, and n
 	expect(observed).toEqual(["record", "store", "read-batches", "send", "ban", "test", "send"]);
 });
 
-it("without storage nothing waits", () => {
+it("delays nothing without storage", () => {
 	const { driver, emit } = startDriver({ hasStorage: false });
 	expect(emit(store("a"), READ, send("HAVE"))).toEqual(["HAVE"]);
 	expect(driver.checkpoint()()).toBe(true);
 });
 
-it("a checkpoint is reached when the writes before it have succeeded, whatever follows", () => {
+it("reaches a checkpoint after the preceding writes", () => {
 	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b"));
 	const isReached = driver.checkpoint();
@@ -90,7 +90,7 @@ it("a checkpoint is reached when the writes before it have succeeded, whatever f
 	expect(reached).toEqual([false, false, true]);
 });
 
-it("of the finders of a prime that wait to be stored only the latest is written, and no other prime is lost", () => {
+it("coalesces pending writes for one prime", () => {
 	const written: unknown[] = [];
 	const { driver, emit, storage } = startDriver();
 	const record = (exponent: number, finder: number): object => ({ type: "record", exponent, finder });
@@ -100,7 +100,7 @@ it("of the finders of a prime that wait to be stored only the latest is written,
 	expect(written).toEqual([{ rejectedKey: "b" }, { primes: [record(13, 1)] }, { primes: [record(17, 3)] }]);
 });
 
-it("a long queue does not overflow the stack if the storage answers at once", () => {
+it("drains a long queue without recursion", () => {
 	const { driver, emit, endWrite, storage } = startDriver();
 	emit(...times(10_000, () => store("a")));
 	storage.write = (_records, _isDurable, done) => done(null);
@@ -108,13 +108,13 @@ it("a long queue does not overflow the stack if the storage answers at once", ()
 	expect(driver.checkpoint()()).toBe(true);
 });
 
-it("a node that is stopped while it performs an output sends nothing after that", () => {
+it("sends nothing after a stop", () => {
 	const { driver, emit, storage } = startDriver();
 	storage["read-batches"] = () => driver.stop();
 	expect(emit(send("PING"), READ, send("PONG"))).toEqual(["PING"]);
 });
 
-it("a failed write is repeated every 5 s and reported once; meanwhile reads are served", () => {
+it("retries a failed write every 5 s", () => {
 	const { emit, endWrite, clock } = startDriver();
 	for (let round = 0; round < 2; round++) {
 		emit(store("a", true), READ, store("b"));
@@ -130,7 +130,7 @@ it("a failed write is repeated every 5 s and reported once; meanwhile reads are 
 	}
 });
 
-it("at most 10,000 messages wait, and the others are counted for each failure", () => {
+it("holds at most 10,000 messages", () => {
 	const { emit, endWrite, clock } = startDriver();
 	for (const count of [10_002, 0]) {
 		emit(store("a"), ...times(count, () => send("HAVE")));
@@ -144,7 +144,7 @@ it.for([
 	["is running", ["b, durably"]],
 	["has failed", ["a", "b, durably"]],
 	["is running again", ["b, durably"]],
-] as const)("a node that stops while a write %s hands over %j, and then does nothing", ([state, handed]) => {
+] as const)("when stopped while a write %s, flushes %j", ([state, handed]) => {
 	const { driver, emit, endWrite, clock } = startDriver();
 	emit(store("a"), send("HAVE"), store("b", true));
 	if (state !== "is running") endWrite("full");

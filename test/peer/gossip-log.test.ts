@@ -57,7 +57,7 @@ function startNode(storage?: Storage) {
 	return { time, driver, receive, linesOf: (event: string) => lines.filter((line) => line["event"] === event) };
 }
 
-test("a new PRIME has one line, its duplicate has none, and the summary counts that", () => {
+test("logs a PRIME once and counts duplicates", () => {
 	const { time, receive, linesOf } = startNode();
 	for (const peer of [2, 3]) receive(peer, { msg_type: "PRIME", msg_originator: 9, msg_id: 77, ttl: 1, data: 61 });
 	receive(2, { msg_type: "PONG" });
@@ -71,13 +71,13 @@ test("a new PRIME has one line, its duplicate has none, and the summary counts t
 	]);
 });
 
-test("the node's own PRIME has a line without a forwarder", () => {
+test("logs its own PRIME without a forwarder", () => {
 	const { driver, linesOf } = startNode();
 	driver.feed({ type: "rumour" });
 	expect(linesOf("gossip")).toMatchObject([{ originator: 1, forwarder: null, ttl: 2, sent_to: [2, 3] }]);
 });
 
-test("a PRIME that waits for the disk is not logged as sent before it is", () => {
+test("logs a PRIME only after it is sent", () => {
 	const writes: Done[] = [];
 	const { receive, linesOf } = startNode({ write: (_, __, done) => void writes.push(done), "read-batches": ignore });
 	for (const data of [61, 89]) receive(2, { msg_type: "PRIME", ttl: 2, data });
@@ -86,7 +86,7 @@ test("a PRIME that waits for the disk is not logged as sent before it is", () =>
 	expect(linesOf("gossip")).toMatchObject([{ exponent: 61 }, { exponent: 89, sent_to: [3] }]);
 });
 
-test("an hour of flood writes a few hundred lines, accounts for the rest, and hides no larger prime", () => {
+test("bounds the log during a flood", () => {
 	const { time, receive, linesOf } = startNode();
 	for (let second = 0; second < 3_600; second++) {
 		for (let each = 0; each < 2; each++) receive(2, { msg_type: "PRIME", ttl: 2, data: 61 });
@@ -100,7 +100,7 @@ test("an hour of flood writes a few hundred lines, accounts for the rest, and hi
 	expect(written.filter(({ exponent }) => exponent === 127)).toHaveLength(1);
 });
 
-test("a month has a summary every ten minutes", () => {
+test("logs a summary every ten minutes", () => {
 	const { time, linesOf } = startNode();
 	time.runUntil(time.now + 30 * DAY_MS);
 	expect(linesOf("summary").length / (30 * 24 * 6)).toBeCloseTo(1, 2);

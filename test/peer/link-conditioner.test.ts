@@ -43,7 +43,7 @@ function setConditions(fields: Partial<LinkConditions>): void {
 	conditioner.handleCommand({ type: "conditions", conditions: { ...NORMAL, ...fields } });
 }
 
-test("messages are sent at once by default", () => {
+test("sends immediately by default", () => {
 	send(1, 2, 3);
 	expect(events).toEqual(["1 to 2,3 at 0"]);
 });
@@ -51,7 +51,7 @@ test("messages are sent at once by default", () => {
 describe("a delay", () => {
 	beforeEach(() => setConditions({ delayMs: 500 }));
 
-	test("holds back each message for this time, and keeps the order", () => {
+	test("preserves message order", () => {
 		send(1, 2);
 		clock.runUntil(200);
 		send(2, 2);
@@ -59,7 +59,7 @@ describe("a delay", () => {
 		expect(events).toEqual(["1 to 2 at 500", "2 to 2 at 700"]);
 	});
 
-	test("that ends releases the messages that it held back, before later ones", () => {
+	test("releases held messages first when it ends", () => {
 		send(1, 2);
 		setConditions({});
 		send(2, 2);
@@ -67,7 +67,7 @@ describe("a delay", () => {
 		expect(events).toEqual(["1 to 2 at 0", "2 to 2 at 0"]);
 	});
 
-	test("also applies to the end of a link, which follows its last message", () => {
+	test("also postpones closing the link", () => {
 		send(1, 2, 3);
 		conditioner.hangUp(2, "second link");
 		clock.runUntil(1_000);
@@ -78,7 +78,7 @@ describe("a delay", () => {
 describe("a pause", () => {
 	beforeEach(() => setConditions({ isPaused: true }));
 
-	test("holds back messages and stops the node's timers until it ends", () => {
+	test("holds messages and timers", () => {
 		send(1, 2);
 		clock.runUntil(60_000);
 		expect(events).toEqual([]);
@@ -88,7 +88,7 @@ describe("a pause", () => {
 		expect(held).toEqual([true, false]);
 	});
 
-	test("holds back ten thousand messages to 16 peers each, and then releases the oldest", () => {
+	test("releases the oldest of 10,000 held messages", () => {
 		const peers = Array.from({ length: 16 }, (_, index) => index + 2);
 		for (let id = 0; id < 10_000; id++) send(id, ...peers);
 		expect(events).toEqual([]);
@@ -96,7 +96,7 @@ describe("a pause", () => {
 		expect(events).toEqual(peers.map((peer) => `0 to ${peer} at 0`));
 	});
 
-	test("can be stepped through: a step delivers the messages that were sent before it", () => {
+	test("delivers one round of messages per step", () => {
 		send(1, 2);
 		clock.runUntil(1_000);
 		send(2, 3);
@@ -107,7 +107,7 @@ describe("a pause", () => {
 	});
 });
 
-test("during a pause the node reports how many messages are held back, and a step runs its timers", () => {
+test("reports held messages and runs timers on a step", () => {
 	const reported: number[] = [];
 	conditioner.onHeld = (count) => reported.push(count);
 	conditioner.handleCommand({ type: "turn" });
@@ -124,7 +124,7 @@ test("during a pause the node reports how many messages are held back, and a ste
 	expect(reported).toEqual([3, 0]);
 });
 
-test("no message crosses a cut link until it is restored", () => {
+test("blocks messages on a cut link", () => {
 	const from = (peer: number) => conditioner.admits({ kind: "message", message: ping(1, peer) });
 	setConditions({ cut: [2] });
 	send(1, 2, 3);

@@ -34,14 +34,14 @@ beforeAll(async () => {
 		.map((file) => relative(ROOT, file).replaceAll("\\", "/"));
 });
 
-test("it loads code from these folders only", () => {
+test("loads code only from the expected folders", () => {
 	const folders = sources.filter((file) => file.startsWith("src/")).map((file) => dirname(file).slice("src/".length));
 	expect([...new Set(folders)].toSorted().join(" ")).toMatchInlineSnapshot(
 		`"cli cli/service cli/terminal common daemon daemon/compute daemon/compute/proofs daemon/config daemon/control daemon/control/handlers daemon/http daemon/logging daemon/state daemon/state/collect daemon/state/describe engine engine/host engine/integers engine/kernel engine/process engine/saves engine/sequence gimps gimps/known net peer platform protocol protocol/base protocol/links protocol/messages search search/core search/journals search/knowledge search/shared search/shared/checks search/shared/credit search/shared/proofs search/shared/work storage"`,
 	);
 });
 
-test("it loads no service installer, and none of the built-in modules for HTTP and UDP", () => {
+test("loads no service, HTTP or UDP code", () => {
 	expect(sources.filter((file) => /^src\/cli\/service\/(install|systemd|launchd|task-scheduler)/.test(file))).toEqual(
 		[],
 	);
@@ -50,6 +50,6 @@ test("it loads no service installer, and none of the built-in modules for HTTP a
 	expect(urls.filter((url) => /^node:(https?|dgram)$/.test(url))).toEqual([]);
 });
 
-test("it loads all packages from the bundles, which is faster", () => {
+test("loads packages from the bundles", () => {
 	expect(urls.filter((url) => url.includes("/node_modules/"))).toEqual([]);
 });

@@ -40,7 +40,7 @@ async function connect(port: number, id: number): Promise<PlainPeer> {
 	return peer;
 }
 
-test("two peers link, relay a PRIME from socket to socket, accept it and log it", async () => {
+test("relays a PRIME between two peers", async () => {
 	const first = await startPeer(100_001, []);
 	const second = await startPeer(100_002, [`127.0.0.1:${first.port}`]);
 	await until("they are linked", () => [first, second].every(({ core }) => core.status().links.length === 1));

@@ -3,7 +3,7 @@ import { expect, test } from "vitest";
 import { NO_WORK, ScriptedNode } from "../search/core/scripted-node.ts";
 import { keyOf } from "../simulation/simulated-crypto.ts";
 
-test("a prime believed with another sender is not passed on with a wrong signature", () => {
+test("drops the signature when the sender is changed", () => {
 	const node = new ScriptedNode({
 		...NO_WORK,
 		secondsPerTest: 100,

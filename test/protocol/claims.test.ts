@@ -41,14 +41,14 @@ function createClaims({ testedUpTo = 2, verified = 2, secondsOf = secondsPerChec
 }
 
 describe("announced primes", () => {
-	it("remember the finder to credit, and the node that claimed them first", () => {
+	it("record the finder and the first claimant", () => {
 		const claims = createClaims();
 		for (const originator of [5, 7, 3, 9]) claims.add(prime(31, originator));
 		expect(claims.decide(31)).toMatchObject({ message: { msg_originator: 3 }, first: { msg_originator: 5 } });
 		expect(claims.decide(31)).toBeUndefined();
 	});
 
-	it("are tested one at a time, the smallest first", () => {
+	it("are tested in ascending order", () => {
 		const claims = createClaims();
 		for (const exponent of [521, 31, 127]) claims.add(prime(exponent, 5));
 		const tested: number[] = [];
@@ -61,7 +61,7 @@ describe("announced primes", () => {
 		expect(tested).toEqual([31, 127, 521]);
 	});
 
-	it("wait for a running test, although the search has decided its exponent or the estimate has changed", () => {
+	it("wait for a running test", () => {
 		let seconds = 1;
 		const claims = createClaims({ secondsOf: () => seconds });
 		claims.add(prime(31, 5));
@@ -77,7 +77,7 @@ describe("announced primes", () => {
 		expect(claims.unverified).toEqual([]);
 	});
 
-	it("are queued only above the largest tested prime, and only if they are not verified", () => {
+	it("are queued only if larger and unverified", () => {
 		const claims = createClaims({ testedUpTo: 31, verified: 127 });
 		expect(claims.add(prime(19, 5))).toBe(false);
 		expect(claims.add(prime(31, 5))).toBe(false);
@@ -85,7 +85,7 @@ describe("announced primes", () => {
 		expect(claims.add(prime(127, 5))).toBe(false);
 	});
 
-	it("count as unverified if they are unlisted and will not be tested; the oldest of them is forgotten", () => {
+	it("stay unverified if unlisted and untested", () => {
 		const claims = createClaims({ testedUpTo: 136_279_841 });
 		const exponents = [80_000_000, 82_589_933, 140_000_000];
 		for (const exponent of exponents) claims.add(prime(exponent, 5));
@@ -103,7 +103,7 @@ describe("announced primes", () => {
 		expect(claims.knowsPrimeAbove(17)).toBe(false);
 	});
 
-	it("are refuted without a test where the list of known primes is complete, even while another claim is being tested", () => {
+	it("are refuted by the list of known primes", () => {
 		const claims = createClaims();
 		claims.add(prime(216_091, 5));
 		expect(claims.next()).toEqual({ exponent: 216_091, verdict: null });
@@ -118,7 +118,7 @@ describe("announced primes", () => {
 		expect(claims.decide(216_091)).toBeDefined();
 	});
 
-	it("are looked up if a test would take too long; the latest undecided ones are shown", () => {
+	it("are looked up if too slow to test", () => {
 		const claims = createClaims();
 		claims.add(prime(136_279_841, 5));
 		expect(claims.next()).toEqual({ exponent: 136_279_841, verdict: "known" });

@@ -22,7 +22,7 @@ it.each(globSync("*", { cwd: folder }).filter((name) => !BEYOND_THE_BASE_PROTOCO
 	expect(runConversation(text, respond)).toBe(text);
 });
 
-it("a function that does nothing makes a node that neither answers nor learns anything, and that loses its peers", () => {
+it("an empty function loses all peers", () => {
 	const text = [
 		"node 5001 idle",
 		"0 start",
@@ -38,7 +38,7 @@ it("a function that does nothing makes a node that neither answers nor learns an
 	expect(result).toContain("largest 2 by 5001");
 });
 
-it("a function that does not detect duplicates may forward the node's own PRIME, but the node does not become its own peer", () => {
+it("a node never becomes its own peer", () => {
 	const forgetful: Respond = (state, message) => respond({ ...state, hasSeen: () => false }, message);
 	const text = [
 		"node 5001 idle",
@@ -54,7 +54,7 @@ it("a function that does not detect duplicates may forward the node's own PRIME,
 	expect(result.match(/peer \d+ heard/g)).toEqual(["peer 5002 heard", "peer 5003 heard"]);
 });
 
-it("each message that a function creates gets a new msg_id, also in answer to the node's own PRIME", () => {
+it("each new message gets a new msg_id", () => {
 	const answering: Respond = ({ id, msg_id }, { msg_forwarder }) => [
 		{ do: "hear", peer: msg_forwarder },
 		{
@@ -105,7 +105,7 @@ function afterSilence(routines: NonNullable<UserRespond["routines"]>, ...later: 
 	return runConversation([...start, ...later].join("\n"), withRoutines(routines));
 }
 
-it("routines that follow the protocol act like the node's own, also after it has slept", () => {
+it("correct routines match the built-in ones", () => {
 	const later = ["6000 sleep", "60000 wake-up", "63000 passes", "state", "80000 passes"];
 	const expected = afterSilence({}, ...later);
 	expect(expected).toMatch(/PING #\d+ by 5001[^]*peer 5002 heard[^]*peer evicted peer=5002/);
@@ -123,13 +123,13 @@ it("each routine replaces only its own default", () => {
 	expect(withoutEviction).not.toMatch(/peer evicted|close-link/);
 });
 
-it.each([3, 30])("a routine that evicts after %i s closes the link then", (seconds) => {
+it.each([3, 30])("a routine can evict after %i s", (seconds) => {
 	const result = afterSilence({ evict_stale_peers: evictAfter(seconds) }, "60000 passes");
 	expect(result).toContain(`peer evicted peer=5002 silent_seconds=${seconds}.`);
 	expect(result).toContain("close-link link=1 reason=stale");
 });
 
-it("a new version brings its own routines and an empty memory", () => {
+it("a reload replaces routines and clears memory", () => {
 	const counting: Respond = ({ memory }) => {
 		memory["calls"] = Number(memory["calls"] ?? 0) + 1;
 		return [{ do: "hear", peer: memory["calls"] as number }];
@@ -144,7 +144,7 @@ it("a new version brings its own routines and an empty memory", () => {
 	expect([...counts, latest(state, message)].flat()).toEqual([1, 2, 1].map((peer) => ({ do: "hear", peer })));
 });
 
-it("an honest peer is not banned for a wrong exponent that the user's function believes", () => {
+it("a peer is not banned for the function's mistake", () => {
 	const node = new ScriptedNode({
 		...NO_WORK,
 		respond: (_state, { msg_type, data, msg_originator: sender }) =>
@@ -155,7 +155,7 @@ it("an honest peer is not banned for a wrong exponent that the user's function b
 	expect(node.of("ban")).toEqual([]);
 });
 
-it("a function may believe a prime with another finder, and go on with the message after that", () => {
+it("a function can credit a different finder", () => {
 	const node = new ScriptedNode({
 		...NO_WORK,
 		secondsPerTest: 100,

@@ -10,13 +10,13 @@ function signed(data: number, id: number): SignedPrimeMessage {
 	return { msg_type: "PRIME", ...envelope, data, msg_originator_key: `key ${id}`, msg_originator_sig: "valid" };
 }
 
-it("the candidates for the credit are each key's highest PRIME, unless it is below the largest prime", () => {
+it("keeps each key's highest PRIME as a candidate", () => {
 	const keys = createKeys();
 	for (const message of [signed(17, 1), signed(13, 1), signed(13, 2), signed(7, 3)]) keys.rememberSigned(message, 13);
 	expect([7, 13, 17].map((exponent) => keys.signedPrimesFor(exponent))).toEqual([[], [signed(13, 2)], [signed(17, 1)]]);
 });
 
-it("only the latest 1,024 candidates and valid signatures are remembered", () => {
+it("remembers at most 1,024 candidates and signatures", () => {
 	const keys = createKeys();
 	for (let id = 0; id <= 1_024; id++) keys.rememberSigned(signed(13, id), 13);
 	const signatures = [0, 1].map((id) => "msg_originator_sig" in keys.withoutDoubtfulSignature(signed(13, id)));

@@ -15,7 +15,7 @@ function expectAscending(...values: readonly number[]): void {
 	expect(new Set(values).size).toBe(values.length);
 }
 
-it("a peer that answers PINGs is never considered stale", () => {
+it("a responsive peer never goes stale", () => {
 	expectAscending(
 		protocol.SUSPENDED_MS,
 		protocol.EVICT_INTERVAL_MS,
@@ -29,17 +29,17 @@ it("a peer that answers PINGs is never considered stale", () => {
 	expectAscending(protocol.START_JITTER_MS, protocol.PING_INTERVAL_MS);
 });
 
-it("the peer list has room for all indirect peers and all learned addresses", () => {
+it("the peer list fits all learned addresses", () => {
 	expectAscending(protocol.MAX_INDIRECT_PEERS, protocol.MAX_PEERS);
 	expectAscending(protocol.DIALLED_LINKS, protocol.MAX_LEARNED_ADDRESSES, protocol.MAX_PEERS);
 });
 
-it("there is always room for the peers that connect, and for the links that this node dials", () => {
+it("inbound and dialled peers always fit", () => {
 	expect(protocol.MAX_PEERS - protocol.MAX_INDIRECT_PEERS).toBeGreaterThanOrEqual(transport.MAX_LINKS);
 	expect(protocol.DIALLED_LINKS).toBeLessThanOrEqual(transport.DEFAULT_LIMITS.reservedOutboundLinks);
 });
 
-it("the limits for redials and bans are consistent with each other", () => {
+it("redial and ban limits are consistent", () => {
 	expectAscending(protocol.REDIAL_CAP.minMs, protocol.REDIAL_CAP.maxMs, protocol.RECENT_MS);
 	expectAscending(0, protocol.REDIAL_CAP.fractionOfAbsence, 1);
 	// A dial ends before the next one to the same address is due.
@@ -47,14 +47,14 @@ it("the limits for redials and bans are consistent with each other", () => {
 	expectAscending(protocol.PENALTY_HALF_LIFE_MS, protocol.BAN_MS);
 });
 
-it("a node never exceeds the rates that it accepts from others", () => {
+it("send rates stay below receive limits", () => {
 	expectAscending(protocol.MAX_INTRODUCTIONS, protocol.PRIME_RATE.burst);
 	expectAscending(protocol.FORWARD_RATE.burst, protocol.PRIME_RATE.burst);
 	expectAscending(protocol.FORWARD_RATE.perSecond, protocol.PRIME_RATE.perSecond);
 	expect(protocol.PRIME_TTL).toBeLessThanOrEqual(protocol.MAX_FORWARDED_TTL);
 });
 
-it("the longest first message fits into the line limit for unidentified peers", () => {
+it("a first message fits the untrusted line limit", () => {
 	const max = Number.MAX_SAFE_INTEGER;
 	const longest = {
 		msg_type: "PRIME",

@@ -49,7 +49,7 @@ function prime(id: number, originator: number, data: number, forwarder = 5_002):
 }
 
 describe("a node", () => {
-	it("forwards a real prime once even if false claims have used up the rate for forwarding", () => {
+	it("forwards a real prime despite a flood", () => {
 		const flooded = createNode();
 		for (const link of [1, 2, 3]) {
 			open(flooded, 0, link);
@@ -69,7 +69,7 @@ describe("a node", () => {
 		expect(isForwarded(2, 2_002, 521)).toBe(true);
 	});
 
-	it("limits the rate of PRIMEs on each link, and does not penalize a peer that may only have forwarded them", () => {
+	it("rate-limits PRIMEs without a penalty", () => {
 		const flooded = createNode();
 		open(flooded, 0, 1);
 		let id = 0;
@@ -86,7 +86,7 @@ describe("a node", () => {
 		expect([...flooded.links]).toHaveLength(1);
 	});
 
-	it("announces every prime that the shared search finds, even a second one directly after the first", () => {
+	it("announces consecutive finds", () => {
 		const finder = createNode();
 		const announced = [4_423, 4_253, 4_253, 9_689].flatMap((exponent) =>
 			finder
@@ -97,7 +97,7 @@ describe("a node", () => {
 		expect(finder.base.primes.largest.exponent).toBe(9_689);
 	});
 
-	it("stores no find below its largest prime from a search that has stopped or has moved past it", () => {
+	it("does not store outdated finds", () => {
 		const node = createNode();
 		const isStored = (exponent: number): boolean =>
 			node.handle(1, { type: "found", exponent }).some(({ type }) => type === "record");
@@ -111,7 +111,7 @@ describe("a node", () => {
 		expect(isStored(9_689)).toBe(true);
 	});
 
-	it("needs no timer while it is asleep, and a reset drops the finds that it has postponed", () => {
+	it("drops postponed finds on reset", () => {
 		const node = createNode();
 		node.handle(0, { type: "addresses-found", addresses: [`dht:${"A".repeat(43)}`], isBack: false });
 		node.handle(0, { type: "sleep" });
@@ -121,7 +121,7 @@ describe("a node", () => {
 		expect(node.base.primes.largest.exponent).toBe(2);
 	});
 
-	it("credits the finder with the most evidence, whoever else signs the same claim, and otherwise the lowest id", () => {
+	it("credits the finder with the most evidence", () => {
 		const finder = "f".repeat(43);
 		const signed = (id: number, originator: number, key: string): AnyMessage => ({
 			...(prime(id, originator, 31) as MessageOf<"PRIME">),
@@ -158,7 +158,7 @@ describe("a node", () => {
 		}
 	});
 
-	it("forwards no more PRIMEs than a receiver accepts, however many links a flood arrives on", () => {
+	it("forwards within the receiver's rate limit", () => {
 		const forwarder = createNode();
 		const receiver = 100;
 		open(forwarder, 0, receiver);
@@ -184,7 +184,7 @@ describe("a node", () => {
 		expect(forwarded).toBeLessThan(PRIME_RATE.burst + 60 * PRIME_RATE.perSecond);
 	});
 
-	it("accepts directly connected peers even after a flood of indirect ones, and keeps its peer list bounded", () => {
+	it("admits direct peers after a flood of indirect ones", () => {
 		const crowded = createNode();
 		open(crowded, 0, 1);
 		for (let index = 0; index < PRIME_RATE.burst; index++) receive(crowded, 0, 1, prime(index, 100_000 + index, 2));
@@ -203,7 +203,7 @@ describe("a node", () => {
 	it.for<[string, Respond | undefined]>([
 		["the built-in routine", undefined],
 		["a user's function", (_state, { msg_originator: peer }) => [{ do: "hear", peer }]],
-	])("with 896 peers and %s neither lists nor dials the originator of a PRIME", ([, respond]) => {
+	])("ignores new originators with 896 peers and %s", ([, respond]) => {
 		const node = createNode(undefined, respond);
 		for (let id = 0; id < 894; id++) node.base.peers.markSeen(0, id, false);
 		open(node, 0, 1);
@@ -216,7 +216,7 @@ describe("a node", () => {
 		expect(dials).toMatchObject([{ address: "10.0.0.2:7001" }]);
 	});
 
-	it("with 1,024 peers evicts the newest one without a link for a new link", () => {
+	it("evicts an unlinked peer when the list is full", () => {
 		const node = createNode();
 		for (let id = 1; id <= 1_023; id++) node.base.peers.markSeen(0, id, true);
 		const evicted = [70_000, 1, 80_000].map((id, link) => {
@@ -231,7 +231,7 @@ describe("a node", () => {
 		expect(node.base.peers.has(80_000)).toBe(true);
 	});
 
-	it("answers every PING of a flood, and prints the average time per PING", () => {
+	it("answers every PING in a flood", () => {
 		const flooded = createNode();
 		open(flooded, 0, 1);
 		let answers = 0;

@@ -29,14 +29,14 @@ describe("a claim", () => {
 		[openFrom(77_232_000, 1)[0]!, "claim-refuted"],
 		[openFrom(77_232_918, 1)[0]!, "claim-unverified"],
 		[82_589_933, "largest-prime"],
-	] as const)("of %i, which is too large to test, ends with %s", ([exponent, event]) => {
+	] as const)("for the untestable exponent %i ends with %s", ([exponent, event]) => {
 		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
 		node.connect().send("PRIME", exponent);
 		expect(node.events(event)).toHaveLength(1);
 		expect(node.of("check")).toEqual([]);
 	});
 
-	it("that is false is a violation only of its originator; one with the prime as its data gets a hint", () => {
+	it("penalizes only its originator if false", () => {
 		const node = new ScriptedNode(PLAIN);
 		const [ann, bob] = [node.connect(), node.connect()];
 		ann.send("PRIME", OPEN[0], { msg_originator: bob.id });
@@ -44,7 +44,7 @@ describe("a claim", () => {
 		expect(node.of("fault")).toMatchObject([{ link: ann.link, fault: { hint: expect.stringContaining("send 13") } }]);
 	});
 
-	it("below a tested prime is not queued, and is credited if the search confirms it", () => {
+	it("is not queued below a tested prime", () => {
 		const { node, ann } = knowing13({ ...NO_WORK });
 		ann.send("PRIME", 21_701);
 		verdict(node, 21_701);
@@ -57,7 +57,7 @@ describe("a claim", () => {
 		expect(node.events("prime-confirmed")).toEqual([{ exponent: 9_689, finder: 7001 }]);
 	});
 
-	it("is one of 1,024 that are remembered; one that is being tested is never dropped", () => {
+	it("is never dropped during its test", () => {
 		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
 		const peers = times(2, () => node.connect());
 		const huge = openFrom(80_000_000, 1_024);
@@ -73,7 +73,7 @@ describe("a claim", () => {
 		expect(node.core.status().unverified).toHaveLength(64);
 	});
 
-	it("that waits is tested when the test before it has ended, but not while the node is asleep", () => {
+	it("waits until the node is awake and idle", () => {
 		const node = new ScriptedNode(PLAIN);
 		const ann = node.connect();
 		for (const exponent of [13, 17, 19]) ann.send("PRIME", exponent);
@@ -101,7 +101,7 @@ describe("the credit", () => {
 		expect(node.of("record").findLast((record) => record.exponent === exponent)!.finder).toBe(finder);
 	});
 
-	it("goes to a signed copy of a PRIME, which is a duplicate from then on, with or without its signature", () => {
+	it("goes to a signed copy", () => {
 		const { node, ann } = knowing13({ workers: 0 });
 		const bob = node.connect();
 		const {
@@ -114,7 +114,7 @@ describe("the credit", () => {
 		expect(primesAt(bob).filter(([, id]) => id === 7001)).toHaveLength(1);
 	});
 
-	it("or the largest prime changes with a duplicate, which is not forwarded", () => {
+	it("can change with a duplicate", () => {
 		const { node, ann, message } = knowing13();
 		const bob = node.connect();
 		node.clear();
@@ -128,7 +128,7 @@ describe("the credit", () => {
 		expect(primesAt(bob)).toEqual([]);
 	});
 
-	it("goes to a lower id that reuses a msg_id, but a duplicate below the largest prime is not tested", () => {
+	it("goes to a lower id that reuses a msg_id", () => {
 		const node = new ScriptedNode({ ...PLAIN, secondsPerTest });
 		const ann = node.connect();
 		ann.send("PRIME", 216_091, { msg_originator: 7000 });
@@ -137,14 +137,14 @@ describe("the credit", () => {
 		expect(node.of("check")).toEqual([]);
 	});
 
-	it("is not checked again for each copy of a signed PRIME", () => {
+	it("is checked once per signed PRIME", () => {
 		const { node, ann } = knowing13({ workers: 0 });
 		ann.sendLine(JSON.stringify(ann.sendSigned(13, ANN)));
 		expect(largest(node)).toEqual([13, ann.id]);
 		expect(node.of("verify")).toHaveLength(1);
 	});
 
-	it("that returns to the node itself after a restart is not reported as a new find", () => {
+	it("is not reported as a new find after a restart", () => {
 		const node = new ScriptedNode({ from: 216_091, to: 216_091, secondsPerTest: 10 });
 		node.pass(0);
 		node.finish(216_091);
@@ -156,7 +156,7 @@ describe("the credit", () => {
 		expect(node.events("prime-found")).toEqual([]);
 	});
 
-	it("is not given for a PRIME whose signature was being verified during a reset", () => {
+	it("ignores a verification interrupted by a reset", () => {
 		const { node, ann } = knowing13({ workers: 0 });
 		node.delayed.add("verify");
 		ann.sendSigned(13, ANN);
@@ -179,7 +179,7 @@ describe("the credit", () => {
 		expect(node.msUntil(() => largest(node)[1] === bob.id)).toBe(waits ? 2 * SECOND : 0);
 	});
 
-	it("does not wait on an older link, for a signed PRIME, or for more than 32 messages", () => {
+	it("waits only for unsigned PRIMEs on new links", () => {
 		const { node, ann } = knowing13({ workers: 0 });
 		const bob = node.connect();
 		node.clear();
@@ -194,7 +194,7 @@ describe("the credit", () => {
 		expect(largest(node)).toEqual([13, 8000]);
 	});
 
-	it("for the largest prime follows the witnesses within 30 s, whatever smaller primes the key has signed since", () => {
+	it("follows the witnesses within 30 s", () => {
 		const node = new ScriptedNode({ searches: false, secondsPerTest });
 		node.carrier.sendSigned(216_091, ANN, { msg_originator: 7000 });
 		node.carrier.sendSigned(216_091, BOB, { msg_originator: 7001 });
@@ -211,14 +211,14 @@ describe("the credit", () => {
 	});
 });
 
-describe("the search of a single node", () => {
+describe("a solo search", () => {
 	function searching(options: Options): ScriptedNode {
 		const node = new ScriptedNode({ search: "alone", from: 2, secondsPerTest, ...options });
 		node.pass(0);
 		return node;
 	}
 
-	it("continues after a restart above the largest prime that it has tested, unless it has a range", () => {
+	it("resumes above the largest tested prime", () => {
 		const node = searching({});
 		times(3, () => node.finish());
 		node.connect().send("PRIME", 216_091);
@@ -231,7 +231,7 @@ describe("the search of a single node", () => {
 		expect(after({ to: 100 })).toEqual([[216_091, 6001], [3], []]);
 	});
 
-	it("is not moved by a prime beyond its range", () => {
+	it("ignores primes beyond its range", () => {
 		const node = searching({ to: 13 });
 		node.connect().send("PRIME", 17);
 		verdict(node, 17);
@@ -243,20 +243,17 @@ describe("the search of a single node", () => {
 		[3_217, 5_000, 1],
 		[4_253, null, 1],
 		[110_503, null, 1],
-	] as const)(
-		"does not announce %i below a larger prime; with a range up to %s it stores it %i times",
-		([from, to, count]) => {
-			const node = searching({ from, to });
-			const ann = node.connect();
-			ann.send("PRIME", 216_091);
-			node.clear();
-			node.finish(from);
-			expect(primesAt(ann)).toEqual([]);
-			expect(node.of("record").length).toEqual(count);
-			expect(node.events("prime-found").length).toEqual(count);
-			expect(node.core.status().searchedAbove).toBe(from);
-		},
-	);
+	] as const)("does not announce an outdated %i (range up to %s, stored %i times)", ([from, to, count]) => {
+		const node = searching({ from, to });
+		const ann = node.connect();
+		ann.send("PRIME", 216_091);
+		node.clear();
+		node.finish(from);
+		expect(primesAt(ann)).toEqual([]);
+		expect(node.of("record").length).toEqual(count);
+		expect(node.events("prime-found").length).toEqual(count);
+		expect(node.core.status().searchedAbove).toBe(from);
+	});
 
 	it.for([
 		[17, []],
@@ -271,7 +268,7 @@ describe("the search of a single node", () => {
 	});
 });
 
-it("a shared search without pauses goes on after a prime, and announces one below the largest", () => {
+it("a shared search continues after a prime", () => {
 	const node = new ScriptedNode({
 		from: 110_503,
 		to: 110_600,
@@ -286,7 +283,7 @@ it("a shared search without pauses goes on after a prime, and announces one belo
 	expect(node.tests).toHaveLength(1);
 });
 
-it("a shared search announces a prime from 4,096 up below a signed neighbour that it has tested", () => {
+it("a shared search announces out-of-order primes", () => {
 	const node = new ScriptedNode({ from: 4_253, to: 4_253 });
 	node.pass(0);
 	node.carrier.sendSigned(4_423, ANN);
@@ -296,7 +293,7 @@ it("a shared search announces a prime from 4,096 up below a signed neighbour tha
 	expect(primesAt(node.carrier)).toEqual([[4_253, 5000]]);
 });
 
-it("a prime below the largest that a check has confirmed needs no test, and no second report, when its PRIME arrives", () => {
+it("a confirmed prime is not tested again", () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
 	node.carrier.send("PRIME", 216_091);
 	node.author("ann").publish(ll(9_689));
@@ -315,19 +312,19 @@ it("a tested prime stays tested when its finder changes", () => {
 	expect(node.of("record").map(({ isTested }) => isTested)).toEqual([true, true, true]);
 });
 
-describe("a node passes on", () => {
+describe("gossip", () => {
 	it.for([
 		[2, 9, 2],
 		[5, 9, 4],
 		[5, 3, 2],
-	] as const)("with its own ttl of %i a PRIME of ttl %i as one of ttl %i", ([primeTtl, ttl, forwarded]) => {
+	] as const)("with --prime-ttl %i, forwards ttl %i as %i", ([primeTtl, ttl, forwarded]) => {
 		const node = new ScriptedNode({ ...PLAIN, primeTtl });
 		const bob = node.connect();
 		node.connect().send("PRIME", 2, { ttl });
 		expect(bob.got("PRIME").at(-1).ttl).toBe(forwarded);
 	});
 
-	it("its largest prime every 30 s to a linked peer that has not sent it with the same finder", () => {
+	it("resends the largest prime every 30 s", () => {
 		const { node, ann } = knowing13();
 		const bob = node.connect();
 		ann.send("PRIME", 2);
@@ -340,7 +337,7 @@ describe("a node passes on", () => {
 		expect(primesAt(bob).filter(([data]) => data === 13)).toEqual([[13, 7000]]);
 	});
 
-	it("the smallest PRIME of up to 16 peers to a new one, and nothing twice", () => {
+	it("introduces up to 16 peers to a new one", () => {
 		const node = new ScriptedNode(PLAIN);
 		const peers = times(18, () => node.connect());
 		peers[0]!.send("PRIME", 13);
@@ -357,7 +354,7 @@ describe("a node passes on", () => {
 		expect(introduced).toEqual(new Set(["13,6001", ...peers.slice(1).map(({ id }) => `2,${id}`)]));
 	});
 
-	it("the latest hello of a peer, and its largest prime once although that introduces a peer too", () => {
+	it("sends the latest hello and the largest prime once", () => {
 		const { node, ann } = knowing13();
 		ann.send("PRIME", 13);
 		const bob = node.connect();
@@ -373,7 +370,7 @@ describe("a node passes on", () => {
 		["is intact", { data: 13 }, 41],
 		["names another exponent", { data: 17 }, 13],
 		["is missing", null, 13],
-	] as const)("its stored prime after a restart; if the stored PRIME %s", ([, fields, msg_id]) => {
+	] as const)("handles a restart when the stored PRIME %s", ([, fields, msg_id]) => {
 		const node = new ScriptedNode(PLAIN);
 		const envelope = { msg_type: "PRIME", msg_id: 41, msg_forwarder: 7000, msg_originator: 7000, ttl: 2 } as const;
 		const primes = [{ exponent: 13, finder: 7000, message: fields && { ...envelope, ...fields }, isTested: true }];
@@ -381,7 +378,7 @@ describe("a node passes on", () => {
 		expect(node.connect().got("PRIME")[0]).toMatchObject({ data: 13, msg_originator: 7000, msg_id });
 	});
 
-	it("no introduction to the peer that it came from, or that has just sent it", () => {
+	it("never echoes an introduction", () => {
 		const node = new ScriptedNode(PLAIN);
 		const [ann, bob, dan] = times(3, () => node.connect()) as [Peer, Peer, Peer];
 		const hello = ann.send("PRIME", 2);
@@ -399,7 +396,7 @@ describe("a node passes on", () => {
 		]);
 	});
 
-	it("only signed PRIMEs again once the peer has proved its key", () => {
+	it("resends signed PRIMEs after a key proof", () => {
 		const node = new ScriptedNode({ workers: 0, secondsPerTest });
 		const [ann, bob] = [node.connect(), node.connect()];
 		ann.send("PRIME", 216_091);
@@ -416,7 +413,7 @@ describe("a node passes on", () => {
 	it.for([
 		[59_999, 1],
 		[60_000, 0],
-	] as const)("introductions between a peer that connected %i ms ago and a new one %i times", ([ms, count]) => {
+	] as const)("introduces a peer from %i ms ago to a new one %i times", ([ms, count]) => {
 		const node = new ScriptedNode(PLAIN);
 		node.pass(61 * SECOND - ms);
 		const ann = node.connect();
@@ -430,7 +427,7 @@ describe("a node passes on", () => {
 		expect(primesAt(bob).length).toEqual(count);
 	});
 
-	it.for(["evicted", "forgotten in a reset"])("no introduction of a peer that was %s", (fate) => {
+	it.for(["evicted", "forgotten in a reset"])("does not introduce a peer that was %s", (fate) => {
 		const node = new ScriptedNode(PLAIN);
 		const ann = node.connect();
 		ann.send("PRIME", 2);
@@ -442,7 +439,7 @@ describe("a node passes on", () => {
 	});
 });
 
-it("a prime that the search has passed over counts as tested when a peer announces it after a reset", () => {
+it("a searched prime stays tested after a reset", () => {
 	const node = new ScriptedNode({ search: "alone", from: 13, secondsPerTest });
 	node.pass(0);
 	node.connect().send("PRIME", 216_091);
@@ -453,7 +450,7 @@ it("a prime that the search has passed over counts as tested when a peer announc
 	expect(largest(node)).toEqual([13, 6002]);
 });
 
-it("the copies of one false claim are refuted once", () => {
+it("refutes a false claim once", () => {
 	const node = new ScriptedNode(NO_WORK);
 	const [exponent] = openFrom(10_000, 1);
 	for (const peer of times(8, () => node.connect())) peer.send("PRIME", exponent, { msg_originator: 7_000, msg_id: 1 });

@@ -16,7 +16,7 @@ it.for([
 	["PIECE", 100, 50, { hash: KEY, at: 0, bytes: "" }, null],
 	["KEY", 2, 0.1, { key: KEY, challenge: KEY }, null],
 	["PROOF", 2, 0.1, { sig: SIG }, null],
-] as const)("a link may carry %s in a burst of %i, and then %f a second", ([type, burst, perSecond, data, effect]) => {
+] as const)("allows %s in bursts of %i, then %f per second", ([type, burst, perSecond, data, effect]) => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
 	node.delayed.add("verify-leases");
@@ -30,7 +30,7 @@ it.for([
 	}
 });
 
-it.for(["PING", "PONG"] as const)("a rate for %s needs only its row in KINDS", (type, { onTestFinished }) => {
+it.for(["PING", "PONG"] as const)("reads the rate for %s from KINDS", (type, { onTestFinished }) => {
 	const row = { ...KINDS[type] };
 	onTestFinished(() => void Object.assign(KINDS[type], row));
 	const node = new ScriptedNode({ workers: 0 });
@@ -40,7 +40,7 @@ it.for(["PING", "PONG"] as const)("a rate for %s needs only its row in KINDS", (
 	expect(node.of("dropped")).toEqual([{ type: "dropped", link: peer.link, msg_type: type }]);
 });
 
-it("duplicates of a PRIME do not count towards the rate", () => {
+it("exempts duplicates from the rate limit", () => {
 	const node = new ScriptedNode({ search: "alone", searches: false });
 	const peer = node.connect();
 	const line = JSON.stringify(peer.send("PRIME", 2));
@@ -48,7 +48,7 @@ it("duplicates of a PRIME do not count towards the rate", () => {
 	expect(node.of("dropped")).toEqual([]);
 });
 
-it("at most 256 signed PRIMEs wait for their verification", () => {
+it("queues at most 256 signature checks", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.connect();
 	const send = (): object => peer.send("PRIME", 2, { msg_originator_key: KEY, msg_originator_sig: SIG });
@@ -61,7 +61,7 @@ it("at most 256 signed PRIMEs wait for their verification", () => {
 	expect(node.of("verify")).toHaveLength(257);
 });
 
-it("users can start 4 test broadcasts at once, and then 2 a second", () => {
+it("rate-limits test broadcasts", () => {
 	const node = new ScriptedNode({ search: "alone", searches: false });
 	times(5, () => node.feed({ type: "rumour" }));
 	node.now += SECOND;
@@ -69,7 +69,7 @@ it("users can start 4 test broadcasts at once, and then 2 a second", () => {
 	expect(node.events("rumour-started")).toHaveLength(6);
 });
 
-it("a peer of a later version may send messages of the search that cannot be read, within their rates", () => {
+it("tolerates unreadable messages from newer peers", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	const peer = node.partner({ version: 3 });
 	times(101, () => peer.send("WANT", "new"));
@@ -81,7 +81,7 @@ it("a peer of a later version may send messages of the search that cannot be rea
 	expect(node.of("fault").map(({ fault }) => fault.code)).toEqual(["bad-field", "bad-field"]);
 });
 
-it("only a HAVE says which version a peer speaks", () => {
+it("takes the peer's version from HAVE", () => {
 	const node = new ScriptedNode();
 	node.pass(0);
 	const peer = node.connect();

@@ -15,14 +15,14 @@ function copiesSent(ttl: number, options: Options = {}): Record<string, number> 
 	return Object.fromEntries(Object.entries(peers).map(([name, peer]) => [name, peer.got("PRIME").length]));
 }
 
-it("only a peer with a key that may lack the prime gets it, and once", () => {
+it("sends a missing prime once to peers with keys", () => {
 	expect(copiesSent(0)).toEqual({ sender: 0, withKey: 1, plain: 0 });
 });
 
-it("a prime that was forwarded is not repeated", () => {
+it("does not repeat a forwarded prime", () => {
 	expect(copiesSent(1)).toEqual({ sender: 0, withKey: 1, plain: 1 });
 });
 
-it("with a lowered ttl the prime stays where its flood has ended", () => {
+it("respects a lowered ttl", () => {
 	expect(copiesSent(0, { primeTtl: 1 })).toEqual({ sender: 0, withKey: 0, plain: 0 });
 });

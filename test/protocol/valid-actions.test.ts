@@ -22,7 +22,7 @@ it.for<[Message | null, object[]]>([
 	[PRIME, [{ do: "hear", peer: 2 }, { do: "hear", peer: 3 }, { do: "remember" }, believe(), send()]],
 	[PING, [{ do: "hear", peer: 2 }]],
 	[null, [send(), { do: "evict", peer: 2 }]],
-])("valid actions for %j are passed on", ([message, actions]) => expect(call(actions, message)).toEqual(actions));
+])("accepts valid actions for %j", ([message, actions]) => expect(call(actions, message)).toEqual(actions));
 
 it.for<[string, Message | null, ...unknown[]]>([
 	["is not an action", PRIME, null, 1, {}],
@@ -38,17 +38,17 @@ it.for<[string, Message | null, ...unknown[]]>([
 	["is not a PING, PONG or PRIME", null, send({ message: { ...PING, msg_type: "HAVE", data: { version: 9 } } })],
 	["the actions of a routine", null, { do: "hear", peer: 2 }],
 	["must be a node id", null, { do: "evict", peer: "2" }],
-])("an invalid action is explained: %s", ([text, message, ...actions]) => {
+])("explains an invalid action: %s", ([text, message, ...actions]) => {
 	for (const action of actions) expect(() => call([action], message)).toThrow(text);
 });
 
-it("a function must return a list, and not a promise", () => {
+it("rejects a promise", () => {
 	expect(() => call(undefined, PING)).toThrow("not a list of actions");
 	// If this rejection went unhandled, it would fail the run.
 	expect(() => call(Promise.reject(new Error("a mistake")), PING)).toThrow("must not be async");
 });
 
-it("a file must export respond, and has only the routines that it exports as functions", () => {
+it("requires an exported respond function", () => {
 	expect(() => functionsOf({ respond: 1 })).toThrow("exports no function");
 	const functions = functionsOf({ default: () => [], tick: 1 });
 	expect(functions.routines).toEqual({});
@@ -58,7 +58,7 @@ it("a file must export respond, and has only the routines that it exports as fun
 const nodeWith = (respond: UserRespond): ScriptedNode =>
 	new ScriptedNode({ search: "alone", searches: false, respond });
 
-it("a function alone decides whether a duplicate counts, and sees a false claim only if it is one", () => {
+it("leaves duplicate handling to the function", () => {
 	const seen: unknown[] = [];
 	const node = nodeWith((_state, { data }) => [seen.push(data), [{ do: "remember" }]][1] as Action[]);
 	const ann = node.connect();
@@ -70,12 +70,12 @@ it("a function alone decides whether a duplicate counts, and sees a false claim 
 	expect(node.of("fault")).toHaveLength(1);
 });
 
-it("a message in another node's name keeps its msg_id, and a peer without a link is skipped", () => {
+it("keeps forwarded msg_ids and skips unlinked peers", () => {
 	const node = nodeWith(() => [{ do: "send", to: [9, 6001], message: PING }]);
 	expect(node.connect({ answersPings: false }).got("PING")).toEqual([PING]);
 });
 
-it("the memory of a function is emptied by a reset", () => {
+it("clears the function's memory on reset", () => {
 	const counts: unknown[] = [];
 	const respond: Respond = ({ memory }) => {
 		counts.push((memory["count"] = Number(memory["count"] ?? 0) + 1));
@@ -88,7 +88,7 @@ it("the memory of a function is emptied by a reset", () => {
 	expect(counts).toEqual([1, 2, 1]);
 });
 
-it("a routine that evicts nobody keeps silent peers, but not links on which nobody has spoken", () => {
+it("closes unidentified links even without evictions", () => {
 	const routines = { evict_stale_peers: () => [{ do: "evict", peer: 9 } as const] };
 	const node = nodeWith(Object.assign(() => [], { routines }));
 	const peers = [node.connect(), node.open()];

@@ -69,11 +69,11 @@ function penaltiesIn(outputs: readonly NodeOutput[]): NodeOutput[] {
 	return outputs.filter(({ type }) => type === "fault" || type === "close-link" || type === "ban");
 }
 
-describe.each(globSync("*", { cwd: RELEASES }))("a node of %s", (release) => {
+describe.each(globSync("*", { cwd: RELEASES }))("a peer running %s", (release) => {
 	const all = linesOf(release);
 	const senders = [...Map.groupBy(all, (line) => line["msg_forwarder"]).values()];
 
-	it("is read without losing a field", () => {
+	it("has all its fields parsed", () => {
 		// Lines of version 1 are converted.
 		for (const line of all.filter(
 			({ msg_type, data }) => Array.isArray(data) || !/LEASE|WANT/.test(String(msg_type)),
@@ -138,11 +138,11 @@ function shapeOf(value: unknown): unknown {
 	return typeof value === "object" && value !== null ? Object.keys(value).toSorted() : typeof value;
 }
 
-describe("a node of a later version", () => {
+describe("a peer running a newer version", () => {
 	const envelope = { msg_forwarder: 6_000, msg_originator: 6_000, ttl: 0 };
 	const have = { ...envelope, msg_type: "HAVE", msg_id: 1, data: { journals: "otherwise", version: 3 } };
 
-	it("is not penalized for messages that cannot be read", () => {
+	it("is not penalized for unreadable messages", () => {
 		const node = new CurrentNode();
 		expect(node.receive(have)).toContainEqual(expect.objectContaining({ type: "shared-message" }));
 		for (const [id, msg_type] of ["LEASE", "WANT", "RESULT", "PIECE", "HAVE"].entries()) {
@@ -159,7 +159,7 @@ describe("a node of a later version", () => {
 		expect(outputs.flat().filter(({ type }) => type === "dropped")).toHaveLength(LEASE_RATE.burst);
 	});
 
-	it("is penalized for invalid messages if it announces the current version", () => {
+	it("is penalized if it claims the current version", () => {
 		const node = new CurrentNode();
 		node.receive({ ...have, data: { heads: [], forks: [], version: 2 } });
 		expect(penaltiesIn(node.receive({ ...envelope, msg_type: "LEASE", msg_id: 2, data: { new: [1] } }))).not.toEqual(

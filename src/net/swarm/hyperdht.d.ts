@@ -36,7 +36,7 @@ declare module "hyperdht" {
 
 	export interface DhtServer extends EventEmitter {
 		readonly relayAddresses: readonly DhtAddress[];
-		/** keyPair: default is that of the node. */
+		/** keyPair defaults to the node's own. */
 		listen(keyPair?: KeyPair): Promise<DhtServer>;
 		/** Announces its address to the DHT again soon. */
 		refresh(): void;

@@ -124,7 +124,7 @@ export type Input =
 	/** The search has ended. The next run of the generate routine starts it again. */
 	| { readonly type: "search-ended" }
 	/**
-	 * Considers a claim without forwarding it: it is accepted at once if the exponent is already
+	 * Considers a claim without forwarding it: it is accepted immediately if the exponent is already
 	 * verified, and checked otherwise.
 	 */
 	| { readonly type: "claim"; readonly claim: Prime }
@@ -173,7 +173,7 @@ export type Output =
 /** Returned for every input that has no outputs, to avoid allocating an array. Never modify it. */
 export const NO_OUTPUTS: never[] = [];
 
-/** Events for the log and the page, with their data. */
+/** Events for the log and the dashboard, with their data. */
 export interface Events {
 	readonly "peer-joined": { readonly peer: number; readonly peers: number };
 	readonly "peer-evicted": { readonly peer: number; readonly silent_seconds: number };

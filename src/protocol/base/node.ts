@@ -213,7 +213,7 @@ export class BaseNode {
 	}
 
 	/**
-	 * Accepts a PRIME at once if its exponent is already verified, and otherwise asks for a check.
+	 * Accepts a PRIME immediately if its exponent is already verified, and otherwise asks for a check.
 	 * Returns false if the quick check refutes it.
 	 */
 	#checkClaim(now: number, message: Prime): boolean {
@@ -247,7 +247,7 @@ export class BaseNode {
 
 	/**
 	 * Stores the prime and announces it to the connected peers, unless the find is outdated. If
-	 * generateEveryMs is 0, the next search starts at once.
+	 * generateEveryMs is 0, the next search starts immediately.
 	 */
 	#onFound(now: number, exponent: number): void {
 		if (this.primes.onFound(exponent)) {

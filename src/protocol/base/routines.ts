@@ -10,7 +10,7 @@ import {
 } from "./limits.ts";
 
 export const TIMING = {
-	/** 0: search for the next prime at once after a find. */
+	/** 0: search for the next prime immediately after a find. */
 	generateEveryMs: GENERATE_INTERVAL_MS,
 	pingEveryMs: PING_INTERVAL_MS,
 	evictEveryMs: EVICT_INTERVAL_MS,

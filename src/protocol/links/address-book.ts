@@ -4,7 +4,7 @@
 // dht-addresses.ts for nodes that were found in the distributed hash table (DHT).
 //
 // After a partition each part of a network may have enough links of its own. So, as in serf
-// (https://github.com/hashicorp/serf), a node tries one of the peers that it has lost at a steady
+// (https://github.com/hashicorp/serf), a node probes one of the peers that it has lost at a steady
 // rate, however many links it has. links.ts keeps the new link only if it may join two parts.
 import {
 	formatAddress,
@@ -27,9 +27,9 @@ import { byLastDial, MAX_LEARNED_ADDRESSES, TcpAddresses } from "./tcp-addresses
 /** Whether there is a link to the node with this id, or to the DHT node with this address. */
 type IsLinked = (id: number | null, address: string) => boolean;
 
-/** With links to this many peers, a node leaves those alone that are full. */
+/** With links to this many peers, a node stops redialling peers that are full. */
 const ENOUGH_PEERS = 3;
-/** The pause after an unanswered try of a lost peer. Such a try costs about as much as one PING. */
+/** The pause after an unanswered probe of a lost peer. A probe costs about as much as one PING. */
 export const TRY_INTERVAL_MS = 10_000;
 /**
  * A node that has lost a peer dials at least this many. If each dialled only one, the former
@@ -47,8 +47,8 @@ export class AddressBook {
 	/** Stored peers that this run does not dial. A later run with other options may need them. */
 	readonly #unused: StoredPeer[] = [];
 	readonly #clockLagMs: () => number;
-	#tries = 0;
-	#lastTry: { readonly address: string; readonly at: number } | null = null;
+	#probes = 0;
+	#lastProbe: { readonly address: string; readonly at: number } | null = null;
 
 	constructor(
 		options: Pick<NodeOptions, "links" | "dhtLinks" | "join">,
@@ -81,21 +81,21 @@ export class AddressBook {
 	}
 
 	/**
-	 * If a try is due, chooses the lost address that was dialled longest ago. Anybody can supply
-	 * addresses, so those at which a node has answered come first in every other try.
+	 * If a probe is due, chooses the lost address that was dialled longest ago. Anybody can supply
+	 * addresses, so those at which a node has answered come first in every other probe.
 	 */
 	#takeLost(now: number, isLinked: IsLinked): string[] {
-		if (this.#lastTry !== null && now < this.#lastTry.at + TRY_INTERVAL_MS) return [];
+		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
 		if (this.#targetTcpLinks === 0) return [];
 		// With all links configured, surplus() would drop the new link again.
 		const overTcp = this.tcp.hasConfiguredLinks(this.#targetTcpLinks) ? [] : this.tcp.lost(now);
 		const lost = [...overTcp, ...this.dht.lost(now)].sort(byLastDial);
-		const proven = this.#tries % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
+		const proven = this.#probes % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
 		for (const { address } of [...proven, ...lost]) {
 			const list = this.#listOf(address);
 			if (isLinked(this.tcp.entries.get(address)?.id ?? null, address) || !list.take(now, address)) continue;
-			this.#tries++;
-			this.#lastTry = { address, at: now };
+			this.#probes++;
+			this.#lastProbe = { address, at: now };
 			return [address];
 		}
 		return [];
@@ -110,7 +110,7 @@ export class AddressBook {
 		return keyOfAddress(address) === undefined ? this.tcp : this.dht;
 	}
 
-	/** Whether the dial under way tries a lost peer although this node has enough links. */
+	/** Whether the dial in progress probes a lost peer although this node has enough links. */
 	isExtraDial(address: string): boolean {
 		return this.#listOf(address).isExtraDial(address);
 	}
@@ -131,12 +131,12 @@ export class AddressBook {
 		this.#listOf(address).onDropped(address);
 	}
 
-	/** Lost peers tend to return together, so an answered try is followed by the next without a pause. */
+	/** Lost peers tend to return together, so an answered probe is followed by the next without a pause. */
 	#onReached(now: number, address: string): void {
 		this.#listOf(address)
 			.entries.get(address)
 			?.history.onSeen(now + this.#clockLagMs());
-		if (address === this.#lastTry?.address) this.#lastTry = null;
+		if (address === this.#lastProbe?.address) this.#lastProbe = null;
 	}
 
 	/**
@@ -258,7 +258,7 @@ export class AddressBook {
 			const isTcp = "kind" in entry;
 			const source =
 				isTcp && entry.kind === "configured" ? "configured" : history.isRemembered ? "remembered" : "learned";
-			// While a dial is retried, the id at a failed address may be that of its duplicate.
+			// With a duplicate id, the open link leads to the other node.
 			if (isLinked(id, address) && history.failure?.cause !== "duplicate-id") {
 				return { address, id, source, state: "connected", lastSeenAt: now + this.#clockLagMs(), failure: null };
 			}
@@ -293,7 +293,7 @@ export class AddressBook {
 		return [...peers, ...unused.slice(0, MAX_LEARNED_ADDRESSES)];
 	}
 
-	/** A node with --links 0 dials no remembered peer, and none is dialled in another network of the DHT. */
+	/** Skips remembered TCP peers with --links 0, and DHT peers that belong to a different network. */
 	restore(now: number, peers: readonly StoredPeer[]): void {
 		for (const peer of peers) {
 			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);

@@ -17,7 +17,7 @@ import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 export const MAX_DHT_CANDIDATES = 64;
 /**
  * Connecting through routers (hole punching) is slow and fills their port tables, so only a few
- * dials run at once.
+ * dials run concurrently.
  */
 export const MAX_PARALLEL_DHT_DIALS = 3;
 /** Rare enough to cost little, and frequent enough that no closed group of nodes lasts a day. */
@@ -74,7 +74,7 @@ export class DhtAddresses {
 
 	/**
 	 * Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was
-	 * offline, so all candidates become due at once.
+	 * offline, so all candidates become due immediately.
 	 */
 	onFound(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		if (this.#rotationAt === Infinity) this.#scheduleRotation(now);
@@ -179,7 +179,7 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * When another dial may start. While links are missing, a few may run at once. With enough links,
+	 * When another dial may start. While links are missing, a few may run concurrently. With enough links,
 	 * one starts at each rotation.
 	 */
 	#mayDialAt(): number {

@@ -2,8 +2,8 @@
 // network, and each valid message before anything else sees it. The life of a link, in the order of
 // this file:
 // 1. This node dials an address that address-book.ts has chosen, or accepts a connection. The end
-//    that dialled sends a PING. If it only tries a lost peer, the PING lists its other peers, and
-//    the link ends at once if the two nodes turn out to be in the same network.
+//    that dialled sends a PING. If it is only probing a lost peer, the PING lists its other peers, and
+//    the link ends immediately if the two nodes turn out to be in the same network.
 // 2. The first valid message "binds" the link to the sender's id. Later messages must carry the
 //    same id.
 // 3. The peer may prove that it has a key (key-proof.ts). While that link is open, no other link
@@ -60,7 +60,7 @@ const HARMLESS_REASONS: ReadonlySet<string> = new Set([
 
 export class Links extends Map<number, PeerLink> {
 	readonly addressBook: AddressBook;
-	/** Whether a node with a lower id has proved that it has this node's key. That one keeps the key. */
+	/** Whether a node with a lower id has proved that it has this node's key. The lower id keeps it. */
 	hasTwin = false;
 	readonly #options: NodeOptions;
 	readonly #prover: Prover;
@@ -183,7 +183,7 @@ export class Links extends Map<number, PeerLink> {
 		if (sender !== link.peer) return false;
 		link.markSeen(now);
 		link.lastMessageAt = now;
-		// If this node has two links to the peer, the other node with its id is this one.
+		// With two links to the peer, the conflict is with this node's own other link.
 		if (message?.msg_type === "PONG" && message.msg_id_taken === true && this.allTo(sender).length === 1) {
 			this.#conflicts.onRejected(link);
 		}
@@ -261,8 +261,8 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	/**
-	 * Whether the sender of a PING needs no link to this node: the two have a peer in common, or have
-	 * parted because one had too many. itsPeers is undefined if the sender wants a link in any case.
+	 * Whether the sender of a PING needs no link to this node: the two have a peer in common, or one
+	 * of them dropped their link as surplus. itsPeers is undefined if the sender needs the link regardless.
 	 */
 	#isRedundant(id: number, itsPeers: readonly number[] | undefined): boolean {
 		if (itsPeers === undefined) return false;
@@ -274,7 +274,7 @@ export class Links extends Map<number, PeerLink> {
 		const { peers } = this.#base;
 		if (!peers.hasRoomFor(id, /* isDirect */ true)) {
 			// Anybody can keep nodes on the list by naming them in PRIMEs, so the newest without a link
-			// gives way.
+			// is evicted.
 			const peer = [...peers.keys()].findLast((other) => this.linkTo(other) === undefined);
 			if (peer === undefined) return this.close(now, link, "no room");
 			this.#toBase(now, { type: "evict", peer });

@@ -42,11 +42,11 @@ export const NOT_A_NODE_PAUSE_MS = 600_000;
 const MISCONFIGURED_PAUSE_MS = 2_500;
 /** A configured link replaces a learned one only after this time, because the peer may still reject it. */
 const PROBATION_MS = 3_000;
-/** The pause before each rotation. There are only five, so that the links of a network come to rest. */
+/** The pause before each rotation. There are only five, so that the topology settles. */
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** A rotation that has found no address to dial within this time after the first one is omitted. */
 const ROTATION_PERIOD_MS = 45_000;
-/** A node with fewer learned links drops none for a peer that returns: each may hold the network together. */
+/** With fewer learned links, none is dropped for a returning peer, since any of them may be a bridge. */
 const MIN_LINKS_TO_DROP_ONE = 4;
 
 type State =
@@ -78,7 +78,7 @@ type Contact =
 	/** A node has answered a dial here, and `id` is what it sent. */
 	| "answered";
 
-/** When the list is full, addresses with the lowest rank give way. */
+/** When the list is full, addresses with the lowest rank are evicted first. */
 const CONTACT_RANK: Readonly<Record<Contact, number>> = { none: 0, indirect: 1, outdated: 2, answered: 2 };
 
 /** What a peer or a guess says about an address. wasLinked: its node is connected to this one. */
@@ -210,9 +210,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The addresses that have an id, those of the latest peers first. Nodes that were only heard of
-	 * are needed when the only peer has gone. Host names from internet peers are left out, because they
-	 * may soon point elsewhere.
+	 * Returns the addresses with a known id, most recently seen first. It includes nodes known only from
+	 * gossip, in case the sole peer disappears. It omits host names from internet peers, which may soon
+	 * point elsewhere.
 	 */
 	toStore(): StoredPeer[] {
 		const isDoubtfulName = ({ kind, learnedFrom, address }: Entry): boolean =>
@@ -371,7 +371,7 @@ export class TcpAddresses {
 		return [...this.entries.values()].some(({ state }) => state === "lost" || state === "redialling");
 	}
 
-	/** Whether the dial under way is one to a lost address that this node does not need for its own links. */
+	/** Whether the dial in progress probes a lost address although this node has enough links. */
 	isExtraDial(address: string): boolean {
 		const entry = this.entries.get(address);
 		return entry?.kind === "learned" && entry.state === "redialling" && this.#missingLinks <= 0;
@@ -411,8 +411,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Nodes that were never linked count as lost only in case no former peer leads back to them. An
-	 * answer from one shows that this part of the network can be reached again.
+	 * Nodes known only from gossip are probed as a fallback, in case no former peer leads back to them.
+	 * Once one of them answers, that part of the network is reachable, so the others need no probe.
 	 */
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);

@@ -11,14 +11,14 @@ function searching(): BaseNode {
 	return node;
 }
 
-it("a wake-up changes nothing while the node is awake, and a timer nothing while it is asleep", () => {
+it("ignores wake-ups while awake and timers while asleep", () => {
 	const node = searching();
 	expect(node.handle(0, { type: "wake-up" })).toEqual([]);
 	node.handle(0, { type: "sleep" });
 	expect(node.handle(60_000, { type: "timer" })).toEqual([]);
 });
 
-it("a find that the search has moved past neither counts nor ends the search", () => {
+it("ignores an outdated find", () => {
 	const node = searching();
 	node.handle(0, { type: "overtaken", exponent: 5 });
 	expect([3, 5].flatMap((exponent) => node.handle(0, { type: "found", exponent }))).toEqual([]);

@@ -4,7 +4,7 @@ import { MAX_PEERS, MAX_INDIRECT_PEERS } from "../../../src/protocol/base/limits
 import { Peers } from "../../../src/protocol/base/peers.ts";
 
 describe("the peer list", () => {
-	it("returns exactly the peers that have been silent for too long", async () => {
+	it("returns only stale peers", async () => {
 		const step = fc.record({
 			id: fc.nat(8),
 			elapsedMs: fc.nat(4_000),
@@ -32,7 +32,7 @@ describe("the peer list", () => {
 		);
 	});
 
-	it("does not count time in which the node itself was suspended", () => {
+	it("discounts time spent suspended", () => {
 		const peers = new Peers();
 		peers.markSeen(0, 1, false);
 		peers.markSeen(9_000, 2, false);
@@ -44,7 +44,7 @@ describe("the peer list", () => {
 		expect(peers.stale(32_002, 10_000).map((peer) => peer.id)).toEqual([1, 2]);
 	});
 
-	it("has room for directly connected peers, even after a flood of indirect ones", () => {
+	it("reserves room for direct peers", () => {
 		const peers = new Peers();
 		for (let id = 0; id < MAX_PEERS + 5; id++) {
 			expect(peers.markSeen(0, id, false) === undefined).toBe(id >= MAX_INDIRECT_PEERS);
@@ -56,7 +56,7 @@ describe("the peer list", () => {
 		expect([...peers]).toEqual([]);
 	});
 
-	it("lists the connected peers, without the excluded ones", () => {
+	it("lists connected peers with exclusions", () => {
 		const peers = new Peers();
 		for (const id of [1, 2, 3]) peers.markSeen(0, id, true)!.isLinked = true;
 		peers.markSeen(0, 4, false);

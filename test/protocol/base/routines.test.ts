@@ -7,7 +7,7 @@ import { Routines, TIMING } from "../../../src/protocol/base/routines.ts";
 const NAMES = ["evict", "ping", "generate", "catchUp"] as const;
 
 describe("the routines", () => {
-	it("begin at a random time within 2 s after the start", async () => {
+	it("start within 2 s", async () => {
 		await fc.assert(
 			fc.property(fc.double({ min: 0, max: 0.999_999, noNaN: true }), (random) => {
 				const routines = new Routines(TIMING, () => random);
@@ -19,13 +19,13 @@ describe("the routines", () => {
 		);
 	});
 
-	it("start the search immediately if the node does not pause between searches", () => {
+	it("search immediately if there is no pause", () => {
 		const routines = new Routines({ ...TIMING, generateEveryMs: 0 }, () => 0.5);
 		routines.start(1_000);
 		expect(routines.due(1_000)).toEqual(["generate"]);
 	});
 
-	it("are due once in each period, even if they are called late", async () => {
+	it("run once per period, even when late", async () => {
 		await fc.assert(
 			fc.property(fc.array(fc.double({ min: 0, max: 70_000, noNaN: true }), { maxLength: 50 }), (delays) => {
 				const routines = new Routines(TIMING, () => 0.25);

@@ -9,7 +9,7 @@ const step = fc.record({
 	forgets: fc.integer({ min: 0, max: 99 }).map((n) => n === 0),
 });
 
-it("recognises exactly the latest messages of each originator", async () => {
+it("recognizes recent messages per originator", async () => {
 	await fc.assert(
 		fc.property(fc.array(step, { minLength: 1_000, maxLength: 2_000 }), (steps) => {
 			const seen = new SeenMessages();
@@ -27,7 +27,7 @@ it("recognises exactly the latest messages of each originator", async () => {
 	);
 });
 
-it("a flood from one originator does not displace the messages of others", () => {
+it("isolates a flooding originator", () => {
 	const seen = new SeenMessages();
 	seen.remember(1, 1);
 	for (let id = 0; id < 100_000; id++) seen.remember(2, id);
@@ -36,7 +36,7 @@ it("a flood from one originator does not displace the messages of others", () =>
 	expect(seen.has(2, 0)).toBe(false);
 });
 
-it("forgets the oldest originators when there are too many", () => {
+it("evicts the oldest originators", () => {
 	const seen = new SeenMessages();
 	for (let originator = 0; originator <= MAX_ORIGINATORS; originator++) seen.remember(originator, 1);
 	expect(seen.has(0, 1)).toBe(false);
@@ -44,7 +44,7 @@ it("forgets the oldest originators when there are too many", () => {
 	expect(seen.has(MAX_ORIGINATORS, 1)).toBe(true);
 });
 
-it("remembers the latest 256 messages of an originator", () => {
+it("remembers 256 messages per originator", () => {
 	const seen = new SeenMessages();
 	for (let id = 0; id <= 256; id++) seen.remember(1, id);
 	expect(seen.has(1, 0)).toBe(false);

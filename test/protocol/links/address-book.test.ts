@@ -38,14 +38,14 @@ function failUntil(book: AddressBook, address: string, from: number, until: numb
 }
 
 describe("the address book", () => {
-	it("keeps the addresses of an earlier run while no node answers, so that a start without a network does not lose them", () => {
+	it("keeps stored addresses while offline", () => {
 		const book = createBook();
 		book.restore(0, [{ address: "a:1", id: 7 }]);
 		failUntil(book, "a:1", 0, 60 * MINUTE_MS);
 		expect(book.addressesToStore(0)).toEqual([{ address: "a:1", id: 7, isLost: true, lastSeenAt: 0 }]);
 	});
 
-	it("dials a configured address forever, at least every 30 s", () => {
+	it("retries a configured address at least every 30 s", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
 		book.tcp.addConfigured(5, "a:1");
@@ -56,7 +56,7 @@ describe("the address book", () => {
 		}
 	});
 
-	it("rotates its learned links only in its first minute, and never replaces a configured one", () => {
+	it("rotates learned links only in the first minute", () => {
 		const book = createBook(0.5, 2);
 		const linked = new Set<string>();
 		const rotations: number[] = [];
@@ -81,7 +81,7 @@ describe("the address book", () => {
 		expect(rotations.at(-1)).toBeLessThan(60_000);
 	});
 
-	it("dials an address at which nobody has answered at most every 30 s, however often a peer supplies it", () => {
+	it("dials an unproven address at most every 30 s", () => {
 		const book = createBook();
 		const dials: number[] = [];
 		for (let now = 0; now <= 2 * MINUTE_MS; now += 1_000) {
@@ -93,7 +93,7 @@ describe("the address book", () => {
 		expect(dials).toEqual([0, 30_000, 60_000, 90_000, 120_000]);
 	});
 
-	it("redials lost peers quickly for ten minutes, and then one at a time and in turn, for days", () => {
+	it("slows its redials after ten minutes", () => {
 		const book = createBook();
 		const addresses = Array.from({ length: 6 }, (_, id) => `a:${id + 1}`);
 		book.restore(
@@ -117,7 +117,7 @@ describe("the address book", () => {
 		}
 	});
 
-	it("gives a former peer every other try, however many addresses strangers have supplied", () => {
+	it("reserves every other probe for former peers", () => {
 		const book = createBook();
 		const supplied = Array.from({ length: 100 }, (_, id) => ({
 			address: `bad:${id + 1}`,
@@ -129,13 +129,13 @@ describe("the address book", () => {
 		expect(failUntil(book, "good:1", RECENT_MS, RECENT_MS + 5 * MINUTE_MS).length).toBeGreaterThanOrEqual(7);
 	});
 
-	it("dials no remembered peer with a target of 0 links", () => {
+	it("ignores remembered peers with --links 0", () => {
 		const book = createBook(0.5, 0);
 		book.restore(0, [{ address: "a:1", id: 7, isLost: true }]);
 		expect(book.takeDueAddresses(0, noneLinked)).toEqual([]);
 	});
 
-	it("counts the absence of a node from the end of a stable link", () => {
+	it("resets the backoff after a stable link", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
 		book.takeDueAddresses(0, noneLinked);
@@ -147,7 +147,7 @@ describe("the address book", () => {
 		expect(book.nextDueAt).toBeLessThanOrEqual(1_002_001);
 	});
 
-	it("counts the absence of a node from the latest link, whichever end dialled it", () => {
+	it("resets the backoff after an inbound link", () => {
 		const book = createBook();
 		book.tcp.addLearned(0, "a:1", { id: 7, wasLinked: true, learnedFrom: "public" });
 		for (let now = 0; now <= 3_600_000; now += 1_000) expect(book.takeDueAddresses(now, (id) => id === 7)).toEqual([]);
@@ -156,7 +156,7 @@ describe("the address book", () => {
 		expect(book.nextDueAt).toBeLessThanOrEqual(3_602_000);
 	});
 
-	it("dials a configured address whatever peers say about it", () => {
+	it("dials configured addresses regardless of gossip", () => {
 		const book = createBook();
 		const learned = { wasLinked: true, learnedFrom: "loopback" } as const;
 		book.tcp.addLearned(0, "elsewhere:7", { ...learned, id: 5_002 });
@@ -167,7 +167,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(1, (id) => id === 9_000)).toEqual(["a:5002", "b:5003"]);
 	});
 
-	it("dials one address of a node at a time", () => {
+	it("dials one address per node at a time", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
 		book.tcp.addConfigured(0, "b:1");
@@ -180,7 +180,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(3_000, noneLinked)).toEqual([]);
 	});
 
-	it("limits how many unknown addresses it dials per minute, and always dials configured ones first", () => {
+	it("rate-limits dials to unknown addresses", () => {
 		const crowded = createBook();
 		for (let port = 1; port <= 100; port++) {
 			crowded.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
@@ -206,7 +206,7 @@ describe("the address book", () => {
 		expect(unknown.takeDueAddresses(60_000, noneLinked).length).toBeGreaterThan(0);
 	});
 
-	it("keeps the requested number of links to learned addresses", () => {
+	it("maintains the target number of links", () => {
 		const book = createBook(0.999, 2);
 		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
@@ -218,7 +218,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(6_000, noneLinked)).toHaveLength(1);
 	});
 
-	it("dials learned addresses while the configured one fails", () => {
+	it("falls back to learned addresses", () => {
 		const book = new AddressBook({ links: 1 }, { random: () => 0 });
 		book.tcp.addConfigured(0, "127.0.0.1:1");
 		expect(book.takeDueAddresses(0, () => false)).toEqual(["127.0.0.1:1"]);
@@ -228,7 +228,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(2_000, () => false)).toEqual(["127.0.0.1:1", "127.0.0.1:2"]);
 	});
 
-	it("dials a learned address even with a target of 0 links, if the node has no link at all", () => {
+	it("dials one peer with --links 0 if isolated", () => {
 		const book = createBook(0.999, 0);
 		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
@@ -237,7 +237,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(1_000, noneLinked)).toHaveLength(1);
 	});
 
-	it("keeps addresses that have answered when it is full, and accepts no new ones while all are in use", () => {
+	it("keeps proven addresses when full", () => {
 		const book = createBook();
 		book.tcp.addLearned(0, "good:1", { id: 1, wasLinked: false, learnedFrom: "public" });
 		book.takeDueAddresses(0, noneLinked);
@@ -258,7 +258,7 @@ describe("the address book", () => {
 		expect(busy.tcp.entries.has("late:1")).toBe(false);
 	});
 
-	it("believes the id with which a node answered, not the id that another node reports for its address", () => {
+	it("prefers a node's own id to gossip", () => {
 		const book = createBook();
 		book.tcp.addConfigured(0, "a:1");
 		book.tcp.addLearned(0, "a:1", { id: 9, wasLinked: false, learnedFrom: "public" });
@@ -267,7 +267,7 @@ describe("the address book", () => {
 		expect(book.takeDueAddresses(0, (id) => id === 7)).toEqual([]);
 	});
 
-	it("ignores unknown addresses, and can forget known ones", () => {
+	it("ignores unknown addresses and forgets known ones", () => {
 		const book = createBook();
 		book.tcp.onAnswered("a:1", 7);
 		book.onLost(0, "a:1");
@@ -284,7 +284,7 @@ describe("the address book", () => {
 		expect(book.tcp.entries.size).toBe(0);
 	});
 
-	it("never returns a due time that has already passed", async () => {
+	it("never schedules a dial in the past", async () => {
 		const step = fc.record({
 			port: fc.nat(5),
 			kind: fc.constantFrom("learn", "full", "answered", "lost", "found", "linked", "due"),
@@ -343,8 +343,8 @@ function linkUntil(book: AddressBook, end: number): { readonly links: Set<string
 	return { links, closedAt };
 }
 
-describe("the address book of a node on the DHT", () => {
-	it("dials a few nodes at a time until there are enough links, besides those over TCP", () => {
+describe("the DHT address book", () => {
+	it("limits concurrent dials", () => {
 		const book = createBook(0.5, 2);
 		for (let port = 1; port <= 5; port++) {
 			book.tcp.addLearned(0, `a:${port}`, { id: port, wasLinked: false, learnedFrom: "public" });
@@ -366,7 +366,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(closedAt.length).toBeLessThan(110);
 	});
 
-	it("accepts a new link in place of another one, but never in place of one that this node chose", () => {
+	it("never replaces a dialled link with an inbound one", () => {
 		const book = createBook();
 		const chosen = dhtAddresses(DHT_LINKS.min);
 		book.addDhtNodes(0, chosen, true);
@@ -382,7 +382,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(replaced.filter((address) => chosen.includes(address))).toEqual([]);
 	});
 
-	it("dials unreachable nodes less and less often, and all again once the network is back", () => {
+	it("backs off until the network returns", () => {
 		const book = new AddressBook({}, { random: new SeededRandom(7).next });
 		const unreachable = dhtAddresses(20);
 		book.addDhtNodes(0, unreachable, true);
@@ -406,7 +406,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(book.nextDueAt).toBe(now);
 	});
 
-	it("dials a node that was found long ago again soon if the first dial fails", () => {
+	it("retries quickly after a first failure", () => {
 		const book = createBook(0.5);
 		const nodes = dhtAddresses(DHT_LINKS.min + 1);
 		book.addDhtNodes(0, nodes, true);
@@ -425,7 +425,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(dialled.filter((address) => address === unused).length).toBeGreaterThan(1);
 	});
 
-	it("dials a node that had connected to this one only if a DHT lookup has found it", () => {
+	it("redials an inbound peer only after a lookup", () => {
 		const book = createBook();
 		const [found, hidden] = dhtAddresses(2) as [string, string];
 		book.onDhtLinkOpened(0, found);
@@ -435,7 +435,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(book.takeDueAddresses(2 * MINUTE_MS, noneLinked)).toEqual([found]);
 	});
 
-	it("stores where a peer was last seen, and dials it after a restart into the same network only", () => {
+	it("restores peers only for the same network", () => {
 		const joining = (join: string | null) => new AddressBook({ join }, { random: () => 0.5 });
 		const book = joining("club");
 		book.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
@@ -449,7 +449,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(dialled).toEqual([[dhtAddress(1)], [], []]);
 	});
 
-	it("keeps the stored peers that it does not dial, with --links 0 or outside their network", () => {
+	it("keeps stored peers that it does not dial", () => {
 		const earlier = new AddressBook({ join: "club" }, { random: () => 0.5 });
 		earlier.onDhtLinkOpened(0, dhtAddress(1), "10.0.0.2:49741");
 		const stored = [{ address: "10.0.0.3:5001", id: 7 }, ...earlier.addressesToStore(0)];
@@ -462,7 +462,7 @@ describe("the address book of a node on the DHT", () => {
 	it.for([
 		["10.0.0.2:49741", 1],
 		["203.0.113.2:49741", 0],
-	] as const)("with enough links, tries a peer that was lost at %s %i times", ([udpAddress, tries]) => {
+	] as const)("probes a peer lost at %s %i times", ([udpAddress, tries]) => {
 		const book = createBook();
 		const [lost, ...others] = dhtAddresses(DHT_LINKS.min + 1) as [string, ...string[]];
 		book.addDhtNodes(0, [lost], false);
@@ -472,7 +472,7 @@ describe("the address book of a node on the DHT", () => {
 		expect(book.isExtraDial(lost)).toBe(tries > 0);
 	});
 
-	it("remembers only the nodes that were found last", () => {
+	it("keeps the most recently found nodes", () => {
 		const book = createBook();
 		for (let node = 0; node < 1_000; node++) book.addDhtNodes(0, [dhtAddress(node)], false);
 		expect(book.dht.entries.size).toBe(MAX_DHT_CANDIDATES);

@@ -30,13 +30,13 @@ const tell = (peer: Peer, id: number, address?: string): unknown =>
 const answer = (node: ScriptedNode, address: string, id: number): Peer =>
 	node.open({ direction: "dialled", address, id });
 
-describe("a node guesses", () => {
+describe("address guessing", () => {
 	it.for([
 		[0, []],
 		[1, ["198.51.100.1:1"]],
 		[65_535, ["198.51.100.1:65535"]],
 		[65_536, []],
-	] as const)("that a peer with the id %i that has left listens at %j", ([id, addresses]) => {
+	] as const)("maps the id %i to %j", ([id, addresses]) => {
 		const node = plain();
 		node.connect({ id, host: "198.51.100.1" }).close();
 		expect(dials(node)).toEqual(addresses);
@@ -46,7 +46,7 @@ describe("a node guesses", () => {
 		expect(dials(node)).toEqual(addresses);
 	});
 
-	it("both loopback addresses for a node on this machine, one at a time", () => {
+	it("tries both loopback addresses in turn", () => {
 		const node = plain();
 		node.random = () => 0;
 		tell(informer(node, { host: "::1", loopback: true }), 7000);
@@ -60,7 +60,7 @@ describe("a node guesses", () => {
 		expect(tried.toSorted()).toEqual(["127.0.0.1:7000", "[::1]:7000"]);
 	});
 
-	it("no longer once the peer itself has advertised an address, whatever others say", () => {
+	it("stops once the peer advertises an address", () => {
 		for (const isItself of [true, false]) {
 			const node = plain();
 			const [ann, bob] = [node.connect({ id: 7001 }), node.connect({ id: 7002 })];
@@ -71,8 +71,8 @@ describe("a node guesses", () => {
 	});
 });
 
-describe("a node stores the addresses that it knows", () => {
-	it("except names from the internet, and dials them after a restart", () => {
+describe("stored addresses", () => {
+	it("exclude host names from internet peers", () => {
 		const node = plain({ peers: ["configured.example:1"] });
 		const addresses = ["configured.example:1", "198.51.100.1:1", "learned.example:1", "198.51.100.2:1"];
 		const peer = informer(node);
@@ -92,7 +92,7 @@ describe("a node stores the addresses that it knows", () => {
 		expect(next.core.addressesToStore(next.now)).toEqual([peers[1], peers[0], peers[2]]);
 	});
 
-	it("also if one node has answered at several", () => {
+	it("include every address that answered", () => {
 		const node = plain({
 			peers: ["a.example:1", "b.example:1"],
 			restoredPeers: [{ address: "198.51.100.1:1", id: 7000 }],
@@ -104,14 +104,14 @@ describe("a node stores the addresses that it knows", () => {
 		expect(node.core.addressesToStore(node.now)).toHaveLength(3);
 	});
 
-	it("but never one without an id", () => {
+	it("always have an id", () => {
 		const address = "a.example:1";
 		const node = plain({ peers: [address], restoredPeers: [{ address, id: 7000 }] });
 		expect(node.core.addressesToStore(node.now)).not.toContainEqual({ address, id: null });
 	});
 });
 
-it("a node with enough links closes the oldest when a new one has answered", () => {
+it("replaces the oldest link when full", () => {
 	const node = plain({ links: 2 });
 	const peer = informer(node);
 	const links = times(3, (index) => {
@@ -122,7 +122,7 @@ it("a node with enough links closes the oldest when a new one has answered", () 
 	expect(node.of("close-link")).toEqual([{ type: "close-link", link: links[0]!.link, reason: "moved on" }]);
 });
 
-it("a learned address that leads to the node itself is dropped", () => {
+it("drops a learned address that is its own", () => {
 	const node = plain();
 	tell(informer(node), 7000, "198.51.100.1:1");
 	answer(node, dials(node)[0]!, 5000);
@@ -130,7 +130,7 @@ it("a learned address that leads to the node itself is dropped", () => {
 	expect(dials(node)).toEqual([]);
 });
 
-it("a node dials as soon as it wakes up, and a reset forgets all learned addresses", () => {
+it("dials on wake-up and forgets addresses on reset", () => {
 	const node = plain({ peers: ["a.example:1"] });
 	node.feed({ type: "sleep" });
 	node.feed({ type: "dial-failed", address: "a.example:1", reason: "refused" });
@@ -150,7 +150,7 @@ it("a node dials as soon as it wakes up, and a reset forgets all learned address
 	expect(dials(node)).toEqual([]);
 });
 
-it("a node does not dial a key in the DHT that a peer has proved over TCP", () => {
+it("skips DHT peers already connected over TCP", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	informer(node).proveKey(keyOf("ann"));
 	node.feed({
@@ -161,7 +161,7 @@ it("a node does not dial a key in the DHT that a peer has proved over TCP", () =
 	expect(dials(node)).toEqual([addressOfKey(keyOf("bob"))]);
 });
 
-it("a node with a link over the DHT needs none over TCP, and exchanges a link at its maximum", () => {
+it("counts and replaces DHT links", () => {
 	const node = plain({ links: 0, dhtLinks: { min: 1, max: 1 } });
 	const [ann] = ["ann", "bob"].map((name) => node.connect({ swarmKey: keyOf(name), id: idOfKey(keyOf(name)) }));
 	expect(node.of("close-link")).toEqual([{ type: "close-link", link: ann!.link, reason: "exchanged for another" }]);
@@ -206,21 +206,21 @@ describe("the list of TCP addresses", () => {
 	it.for([
 		[14_999, 30 * SECOND],
 		[15_000, SECOND],
-	] as const)("after a link of %i ms to a node that was long absent, pauses %i ms", ([ms, pause]) => {
+	] as const)("after a link of %i ms, waits %i ms to redial", ([ms, pause]) => {
 		const list = listOf("1");
 		link(list, take(list, 5 * MINUTE)[0]!);
 		list.onLost(5 * MINUTE + ms, "1");
 		expect(list.nextDueAt - 5 * MINUTE - ms).toBe(pause);
 	});
 
-	it("does not count a node as absent while it has another link", () => {
+	it("treats a node with another link as present", () => {
 		const list = listOf();
 		list.addConfigured(0, "1");
 		list.takeDue(5 * MINUTE, 5 * MINUTE, 8, () => true);
 		expect(pauseAfterFailure(list)).toBe(SECOND);
 	});
 
-	it("never puts a dial off because the address is supplied again", () => {
+	it("never postpones a dial for repeated gossip", () => {
 		const list = listOf("1");
 		list.addLearned(0, "1", { ...LEARNED, wasLinked: true });
 		pauseAfterFailure(list);
@@ -228,7 +228,7 @@ describe("the list of TCP addresses", () => {
 		expect(list.nextDueAt).toBe(SECOND);
 	});
 
-	it("remembers the nearest source of an address, and the latest id until a node has answered", () => {
+	it("keeps the nearest source and the latest id", () => {
 		const list = listOf("1", "2");
 		list.onAnswered("2", 2);
 		for (const address of ["1", "2"]) {
@@ -241,7 +241,7 @@ describe("the list of TCP addresses", () => {
 		expect(list.entries.get("2")!.id).toBe(9);
 	});
 
-	it("drops only idle guesses for that id when an address is advertised", () => {
+	it("drops idle guesses when an address is advertised", () => {
 		const list = listOf();
 		list.addConfigured(0, "configured:7");
 		for (const address of ["dialling", "configured:7"]) list.addLearned(0, address, { ...LEARNED, id: 7 });
@@ -254,7 +254,7 @@ describe("the list of TCP addresses", () => {
 		expect([...list.entries.keys()]).toEqual(["configured:7", "dialling", "answered", "advertised", "other"]);
 	});
 
-	it("has 256 learned addresses, and removes an unused one: first one that was only heard of, then the longest absent", () => {
+	it("evicts the least useful of 256 addresses", () => {
 		const list = listOf();
 		for (let id = 0; id < 257; id++) list.addRestored(id, { address: String(id), id });
 		link(list, "0");
@@ -266,13 +266,13 @@ describe("the list of TCP addresses", () => {
 		expect(list.entries.size).toBe(256);
 	});
 
-	it("dials where a node has once answered without a limit", () => {
+	it("exempts proven addresses from the rate limit", () => {
 		const list = listOf(...times(30, String));
 		list.addRestored(0, { address: "30", id: 30 });
 		expect(take(list, 0, 40)).toEqual([...times(20, String), "30"]);
 	});
 
-	it("redials a configured address although a peer names a linked node there, or its node is dialled elsewhere", () => {
+	it("redials a configured address despite conflicting gossip", () => {
 		const list = listOf();
 		list.addConfigured(0, "configured:7");
 		pauseAfterFailure(list);
@@ -282,7 +282,7 @@ describe("the list of TCP addresses", () => {
 		expect(dialled).toEqual([["elsewhere"], ["configured:7"]]);
 	});
 
-	it("drops the oldest learned link for a peer that returns, but keeps three", () => {
+	it("keeps three learned links when a peer returns", () => {
 		const list = listOf();
 		for (const id of [1, 2, 3, 4]) list.addRestored(0, { address: String(id), id, isLost: true });
 		take(list, 0, 0);
@@ -290,7 +290,7 @@ describe("the list of TCP addresses", () => {
 		expect(dropped).toEqual([null, null, null, "1"]);
 	});
 
-	it("neither rotates nor closes a link for a configured address, and loses no rotation to it", () => {
+	it("excludes configured addresses from rotation", () => {
 		const list = new TcpAddresses(() => 0);
 		list.addLearned(0, "1", LEARNED);
 		link(list, take(list, 0, 1)[0]!);
@@ -300,7 +300,7 @@ describe("the list of TCP addresses", () => {
 		expect(take(list, 1, 2)).toEqual(["3"]);
 	});
 
-	it("rotates only with exactly enough links: at once, then after 2 s and 4 s, and afresh after a reset", () => {
+	it("rotates at doubling intervals", () => {
 		const list = new TcpAddresses(() => 0);
 		for (let round = 0; round < 2; round++, list.clear()) {
 			const start = round * 7_000;
@@ -347,7 +347,7 @@ describe("the list of nodes in the DHT", () => {
 		expect(list.onLinked(0, "29")).toBeNull();
 	});
 
-	it("pauses as long as a node has been absent, from 5 s to 10 minutes, but only 5 s once it is found again", () => {
+	it("backs off from 5 s to 10 minutes", () => {
 		const list = listOf(DHT_LINKS, "a");
 		const pauses = [0, MINUTE, 60 * MINUTE].map((now) => [take(list, now), pauseAfterLoss(list, now)][1]);
 		expect(pauses).toEqual([5 * SECOND, MINUTE, 10 * MINUTE]);
@@ -362,19 +362,16 @@ describe("the list of nodes in the DHT", () => {
 		[14_999, true, 74_999],
 		[15_000, true, 5_000],
 		[15_000, false, 5_000],
-	] as const)(
-		"after a link of %i ms (dialled: %s) to a node that was absent, pauses %i ms",
-		([ms, isDialled, pause]) => {
-			const list = listOf(DHT_LINKS, "a");
-			take(list, 0);
-			list.onLost(0, "a");
-			if (isDialled) take(list, MINUTE);
-			list.onLinked(MINUTE, "a");
-			expect(pauseAfterLoss(list, MINUTE + ms)).toBe(pause);
-		},
-	);
+	] as const)("after a link of %i ms (dialled: %s), waits %i ms to redial", ([ms, isDialled, pause]) => {
+		const list = listOf(DHT_LINKS, "a");
+		take(list, 0);
+		list.onLost(0, "a");
+		if (isDialled) take(list, MINUTE);
+		list.onLinked(MINUTE, "a");
+		expect(pauseAfterLoss(list, MINUTE + ms)).toBe(pause);
+	});
 
-	it("rotates on time whatever is found or connects meanwhile, and only if it has enough links", () => {
+	it("rotates on schedule", () => {
 		const list = listOf({ min: 1, max: 9 }, "a");
 		list.onLinked(0, take(list, 0)[0]!);
 		list.onFound(MINUTE, ["b"], false);
@@ -387,7 +384,7 @@ describe("the list of nodes in the DHT", () => {
 		expect(take(alone, 20 * MINUTE).map((address) => alone.onLinked(20 * MINUTE, address))).toEqual([null]);
 	});
 
-	it("closes no link when a dial succeeds before a rotation is due, and no dialled one for an inbound one", () => {
+	it("keeps dialled links between rotations", () => {
 		const list = new DhtAddresses({ min: 1, max: 2 }, () => 0);
 		list.onFound(0, ["dialled"], false);
 		take(list, 0);
@@ -398,7 +395,7 @@ describe("the list of nodes in the DHT", () => {
 		]);
 	});
 
-	it("takes 64 nodes from a search, and keeps those that were found again", () => {
+	it("keeps at most 64 search results", () => {
 		const list = listOf(DHT_LINKS, ...times(65, String));
 		list.onFound(0, ["0", "new"], false);
 		expect(list.entries.has("0")).toBe(true);
@@ -409,7 +406,7 @@ describe("the list of nodes in the DHT", () => {
 	});
 });
 
-it("a configured address is not dialled while the node whose id is its port, as a peer has said, is linked", () => {
+it("skips a configured peer that is already connected", () => {
 	const node = plain({ peers: ["198.51.100.1:7000"] });
 	tell(informer(node), 7000, "198.51.100.1:7000");
 	node.connect({ id: 7000 });
@@ -419,7 +416,7 @@ it("a configured address is not dialled while the node whose id is its port, as 
 	expect(dials(node)).toEqual([]);
 });
 
-it("a configured address is dialled although the node that was there now answers at another", () => {
+it("redials a configured address after its node moves", () => {
 	const [a, b] = ["203.0.113.1:5001", "203.0.113.2:5001"];
 	const node = new ScriptedNode({ ...NO_WORK, peers: [a, b] });
 	const connect = (address: string, id: number) => node.connect({ direction: "dialled", address, id });
@@ -434,7 +431,7 @@ it("a configured address is dialled although the node that was there now answers
 	expect(dialledSoFar(node)).toContain(b);
 });
 
-it("a node has no more than its 8 dialled links after an outage of its network", () => {
+it("keeps at most 8 dialled links after an outage", () => {
 	const restoredPeers = times(24, (index) => ({ address: `203.0.113.${index}:5001`, id: 7_000 + index }));
 	const node = new ScriptedNode({ ...NO_WORK, restoredPeers });
 	// Each dial times out after 5 s, until the network is back and those that are under way succeed.
@@ -454,7 +451,7 @@ it("a node has no more than its 8 dialled links after an outage of its network",
 	expect(node.core.status().links.length).toBeLessThanOrEqual(8);
 });
 
-it("a configured peer that is connected is not reported as missed", () => {
+it("does not report a connected peer as unreachable", () => {
 	const address = "peer.example:7000";
 	const node = new ScriptedNode({ ...NO_WORK, peers: [address] });
 	node.connect({ id: 7_000 }).proveKey();
@@ -466,7 +463,7 @@ it("a configured peer that is connected is not reported as missed", () => {
 	expect(node.events("peer-missed")).toEqual([]);
 });
 
-it("a configured address stays bound to its node when another node answers elsewhere", () => {
+it("keeps a configured address bound to its node", () => {
 	const [a, b] = ["203.0.113.1:5001", "203.0.113.2:5001"];
 	const node = new ScriptedNode({ ...NO_WORK, peers: [a, b] });
 	const first = node.connect({ direction: "dialled", address: a, id: 7_001 });
@@ -493,14 +490,14 @@ describe("a node with enough links", () => {
 		return { node, lost: node.open({ direction: "dialled", address: LOST, id: 7_000, answersPings: false }) };
 	}
 
-	it("tries a lost peer with a PING that lists its peers, and keeps the link after an ordinary answer", () => {
+	it("lists its peers when probing a lost one", () => {
 		const { node, lost } = tryingNode();
 		expect(node.of("send")).toMatchObject([{ message: { msg_type: "PING", msg_peers: [FRIEND, FRIEND + 1] } }]);
 		lost.send("PONG", null);
 		expect(node.core.status().links).toHaveLength(3);
 	});
 
-	it("changes nothing, and stops trying, if the lost peer is in the same network", () => {
+	it("stops probing a peer in the same network", () => {
 		const { node, lost } = tryingNode();
 		lost.send("PONG", null, { msg_redundant: true });
 		node.pass(5 * MINUTE);
@@ -513,7 +510,7 @@ describe("a node with enough links", () => {
 		[[1, FRIEND], 1],
 		[[1, 2], 2],
 		[[FRIEND, "invalid"], 2],
-	] as const)("answers a try that lists the peers %j so that it has %i links", ([msg_peers, links]) => {
+	] as const)("after a probe that lists %j, has %i links", ([msg_peers, links]) => {
 		const node = plain();
 		node.connect({ id: FRIEND });
 		node.open({ id: 70_009 }).send("PING", null, { msg_peers });
@@ -533,7 +530,7 @@ describe("a configured peer that is full", () => {
 		return { node, others };
 	}
 
-	it("is dialled again only after a long pause", () => {
+	it("is retried after a long pause", () => {
 		const { node } = evictedNode();
 		node.pass(FULL_PAUSE_MS);
 		expect(dials(node)).toEqual([]);
@@ -541,7 +538,7 @@ describe("a configured peer that is full", () => {
 		expect(dials(node)).toEqual([SEED]);
 	});
 
-	it("is dialled as soon as other peers are missing", () => {
+	it("is retried sooner if other peers leave", () => {
 		const { node, others } = evictedNode();
 		others[0]!.close();
 		node.pass(2 * SECOND);

@@ -70,7 +70,7 @@ class Party {
 it.for([
 	[5_001, 5_002],
 	[5_002, 5_001],
-])("an attacker that forwards the proofs of %i and %i does not get their link", ([dialler, listener]) => {
+])("rejects proofs relayed between %i and %i", ([dialler, listener]) => {
 	const inFlight: (() => void)[] = [];
 	const parties: Party[] = [];
 	// Both links forward every message unchanged.
@@ -101,7 +101,7 @@ it.for([
 	expect(other.linkTo(one.id)).toEqual(DIRECT_LINK);
 });
 
-it("derives the same id from a key as released nodes do, including their rounding", () => {
+it("derives the same ids as earlier releases", () => {
 	// Bits 53 and 54 are set in both keys, and bit 1 only in the second.
 	expect(idOfKey("AAAAAAAAD".padEnd(43, "A"))).toBe(2 ** 52);
 	expect(idOfKey("gAAAAAAAD".padEnd(43, "A"))).toBe(2 ** 52 + 2 ** 51 + 1);

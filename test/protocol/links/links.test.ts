@@ -14,8 +14,8 @@ const reasons = (node: ScriptedNode): unknown[] => node.of("close-link").map(({ 
 /** Each such line costs 20 points. */
 const offend = (peer: Peer, count: number): unknown => times(count, () => peer.sendLine("?"));
 
-describe("100 penalty points", () => {
-	it("close the link and ban the host for an hour; points are halved every 10 minutes", () => {
+describe("reaching 100 penalty points", () => {
+	it("bans the host for an hour", () => {
 		const node = new ScriptedNode(PLAIN);
 		const [first, second] = times(2, () => node.connect({ host: HOST })) as [Peer, Peer];
 		offend(first, 4);
@@ -33,7 +33,7 @@ describe("100 penalty points", () => {
 		["the router of a room", { isInRoom: true }, false],
 		["a host of a private network", { isMember: true }, false],
 		["any other host", {}, true],
-	] as const)("of one of two nodes behind %s lead to a ban: %j %s", ([, opened, isBanned]) => {
+	] as const)("behind %s, with two nodes (%j), bans the host: %s", ([, opened, isBanned]) => {
 		const node = new ScriptedNode(PLAIN);
 		const [, eve] = times(2, () => node.connect({ host: HOST, ...opened })) as [Peer, Peer];
 		offend(eve, 4);
@@ -43,7 +43,7 @@ describe("100 penalty points", () => {
 		expect(node.of("ban").length).toEqual(Number(isBanned));
 	});
 
-	it("of a visitor who is alone at an address in a room lead to a ban", () => {
+	it("bans a lone visitor in a room", () => {
 		const node = new ScriptedNode(PLAIN);
 		node.connect({ isInRoom: true });
 		offend(node.connect({ isInRoom: true }), 5);
@@ -54,7 +54,7 @@ describe("100 penalty points", () => {
 		["configured", "dialled", 1],
 		["learned", "dialled", 0],
 		["learned", "accepted", 1],
-	] as const)("at an address that is %s and %s lead to %i bans", ([source, direction, bans]) => {
+	] as const)("at an address that is %s and %s causes %i bans", ([source, direction, bans]) => {
 		const address = `${HOST}:7000`;
 		const node = new ScriptedNode({ ...PLAIN, peers: source === "configured" ? [address] : [] });
 		node.connect().send("PRIME", 2, { msg_originator: 7000, msg_originator_addr: address });
@@ -64,7 +64,7 @@ describe("100 penalty points", () => {
 	});
 });
 
-it("an invalid first line ends a dialled link over TCP, with its hint, but not one over the DHT", () => {
+it("an invalid first line closes only TCP links", () => {
 	const node = new ScriptedNode(PLAIN);
 	const fault = { code: "not-json", hint: "it speaks HTTP" } as const;
 	for (const swarmKey of [undefined, ANN]) {
@@ -74,7 +74,7 @@ it("an invalid first line ends a dialled link over TCP, with its hint, but not o
 	expect(reasons(node)).toEqual([[1, "no node there: it speaks HTTP"]]);
 });
 
-it("the quality of a link rises with each faster answer to a PING, and with news of the largest prime", () => {
+it("faster PONGs and new primes raise link quality", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.open({ direction: "dialled" });
 	const qualities = (): unknown[] => node.of("link-quality").map(({ link, quality }) => ({ link, ...quality }));
@@ -97,7 +97,7 @@ it("the quality of a link rises with each faster answer to a PING, and with news
 	expect(qualities()).toEqual([bob, ann].map(({ link }) => ({ link, kind: "useful" })));
 });
 
-it("an answer that is no faster, or that answers no PING, earns nothing", () => {
+it("slow or unsolicited PONGs don't raise link quality", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.connect();
 	ann.send("PONG");
@@ -106,7 +106,7 @@ it("an answer that is no faster, or that answers no PING, earns nothing", () => 
 	expect(node.of("link-quality")).toHaveLength(1);
 });
 
-it("a peer is evicted after more than 10 s of silence, and its link is closed", () => {
+it("evicts a peer after 10 s of silence", () => {
 	const node = new ScriptedNode(PLAIN);
 	node.pass(500);
 	const ann = node.connect();
@@ -118,7 +118,7 @@ it("a peer is evicted after more than 10 s of silence, and its link is closed", 
 it.for([
 	[500, false],
 	[501, true],
-] as const)("a delay of %i ms of the node itself is added to that time: %s", ([lateMs, isAdded]) => {
+] as const)("a local stall of %i ms extends the timeout: %s", ([lateMs, isAdded]) => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.connect();
 	ann.answersPings = false;
@@ -128,7 +128,7 @@ it.for([
 	expect(ann.isOpen).toBe(isAdded);
 });
 
-it("time asleep does not count as silence, but the time before and after it does", () => {
+it("time asleep does not count as silence", () => {
 	const node = new ScriptedNode(PLAIN);
 	const ann = node.connect();
 	ann.answersPings = false;
@@ -139,14 +139,14 @@ it("time asleep does not count as silence, but the time before and after it does
 	expect(node.msUntil(() => !ann.isOpen)).toBe(4_500);
 });
 
-it("a connection from the port of a configured peer says nothing about that peer", () => {
+it("a source port does not identify a peer", () => {
 	const node = new ScriptedNode({ ...PLAIN, peers: ["127.0.0.1:40000"] });
 	const ann = node.connect();
 	expect(node.core.status().peers.map(({ id }) => id)).toEqual([40_000, ann.id]);
 });
 
 describe("a second link to a peer", () => {
-	it("is reported as closed with the note that the peer is still linked", () => {
+	it("is logged as still_linked when it closes", () => {
 		const node = new ScriptedNode(PLAIN);
 		const first = node.connect();
 		node.connect({ id: first.id });
@@ -157,7 +157,7 @@ describe("a second link to a peer", () => {
 		]);
 	});
 
-	it("gets the answers to its own messages, and replaces the first one after 2 s of silence", () => {
+	it("takes over after 2 s of silence", () => {
 		const node = new ScriptedNode(PLAIN);
 		const first = node.connect();
 		first.send("PRIME", 13, { msg_originator: 7000 });
@@ -171,7 +171,7 @@ describe("a second link to a peer", () => {
 		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
 	});
 
-	it("that proves a key takes the place of one that has not, and keeps it", () => {
+	it("takes over if it proves a key", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const first = node.connect({ id: 1, answersPings: false });
 		node.pass(3_500);
@@ -198,7 +198,7 @@ describe("a second link to a peer", () => {
 		expect(third.isOpen).toBe(true);
 	});
 
-	it("is not closed because a PRIME that the first one sent earlier has stopped waiting for its signed copy", () => {
+	it("survives a delayed PRIME on the first link", () => {
 		const node = new ScriptedNode({ workers: 0, secondsPerTest: 100 });
 		node.connect().send("PRIME", 216_091, { msg_originator: 7000 });
 		const first = node.connect({ answersPings: false });
@@ -210,7 +210,7 @@ describe("a second link to a peer", () => {
 		expect(reasons(node)).toEqual([[first.link, "gave way"]]);
 	});
 
-	it("over the DHT needs no KEY, and its end does not make the node dial another one", () => {
+	it("needs no KEY over the DHT", () => {
 		const node = new ScriptedNode({ workers: 0, dhtLinks: { min: 1, max: 2 } });
 		const [first, second] = times(2, () => node.connect({ swarmKey: ANN, id: idOfKey(ANN) })) as [Peer, Peer];
 		second.have();
@@ -222,7 +222,7 @@ describe("a second link to a peer", () => {
 		expect(node.of("dial")).toEqual([]);
 	});
 
-	it("over the DHT keeps the node from dialling that key while either link is open", () => {
+	it("prevents further DHT dials while open", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const opened = { swarmKey: ANN, id: idOfKey(ANN), address: "udp:a:1" };
 		node.feed({ type: "addresses-found", addresses: [addressOfKey(ANN)], isBack: false });
@@ -237,7 +237,7 @@ describe("a second link to a peer", () => {
 	});
 });
 
-describe("while another link has proved its id, a link", () => {
+describe("a link that claims a taken id", () => {
 	function taken() {
 		const node = new ScriptedNode({ workers: 0 });
 		const first = node.connect();
@@ -246,7 +246,7 @@ describe("while another link has proved its id, a link", () => {
 		return { node, first, second: node.open({ id: first.id }) };
 	}
 
-	it("has its first 32 messages handled once it proves the same key, except PING and PONG", () => {
+	it("has its messages handled after proving the same key", () => {
 		const { node, second } = taken();
 		second.send("NEW");
 		second.send("PING");
@@ -263,7 +263,7 @@ describe("while another link has proved its id, a link", () => {
 		expect(node.of("message-received").filter(({ message }) => message.msg_type === "PONG")).toEqual([]);
 	});
 
-	it("has no more of these messages handled once they have cost it 100 penalty points", () => {
+	it("stops being handled at 100 penalty points", () => {
 		const { node, second } = taken();
 		times(10, () => second.send("PRIME", 4));
 		second.send("PRIME", 13);
@@ -272,7 +272,7 @@ describe("while another link has proved its id, a link", () => {
 		expect(node.of("check")).toEqual([]);
 	});
 
-	it("cannot pass off a PRIME as that id's by going on under another", () => {
+	it("cannot forge a PRIME by switching ids", () => {
 		const { node, second } = taken();
 		second.send("PRIME", 13);
 		second.send("PING", null, { msg_forwarder: 7777, msg_originator: 7777 });
@@ -280,7 +280,7 @@ describe("while another link has proved its id, a link", () => {
 		expect(node.of("check")).toMatchObject([]);
 	});
 
-	it("that proves its key after that link has closed outlasts one that has only claimed the id meanwhile", () => {
+	it("beats an unproven rival once it proves its key", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const first = node.connect({ id: 1 });
 		first.proveKey(ANN);
@@ -296,7 +296,7 @@ describe("while another link has proved its id, a link", () => {
 		expect(reasons(node)).toEqual([[impostor.link, "its id is taken"]]);
 	});
 
-	it("is closed if it proves another key, and its messages have no effect", () => {
+	it("is closed if it proves a different key", () => {
 		const { node, second } = taken();
 		second.send("PRIME", 2, { msg_originator: 7000 });
 		node.pass(3 * SECOND);
@@ -306,10 +306,10 @@ describe("while another link has proved its id, a link", () => {
 	});
 });
 
-describe("a proof of a key", () => {
+describe("a key proof", () => {
 	const PROOF = { sig: "s".repeat(86) };
 
-	it("is verified only if it was asked for and is still needed", () => {
+	it("is verified only when needed", () => {
 		for (const options of [PLAIN, { workers: 0 }]) {
 			const node = new ScriptedNode(options);
 			node.connect().send("PROOF", PROOF);
@@ -322,7 +322,7 @@ describe("a proof of a key", () => {
 		}
 	});
 
-	it("is not given to a peer that echoes the node's key, and is ignored once its link has closed", () => {
+	it("is withheld from a peer that echoes our key", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		const [echo, ann] = [node.connect(), node.connect()];
 		echo.proveKey(node.key);
@@ -338,7 +338,7 @@ describe("a proof of a key", () => {
 		{ id: 1, isGenuine: true, hasTwin: true },
 		{ id: 9_999, isGenuine: true, hasTwin: false },
 		{ id: 1, isGenuine: false, hasTwin: false },
-	])("of the node's own key in a private network makes it give way to a lower id: %o", ({ id, isGenuine, hasTwin }) => {
+	])("leaves a duplicate key to the lower id: %o", ({ id, isGenuine, hasTwin }) => {
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.connect({ id, binding: "private" });
 		if (isGenuine) peer.proveKey(node.key, "private");
@@ -350,7 +350,7 @@ describe("a proof of a key", () => {
 		expect(node.core.hasTwin).toBe(hasTwin);
 	});
 
-	it("is verified at most twice, however often it is sent", () => {
+	it("is verified at most twice", () => {
 		const node = new ScriptedNode({ workers: 0 });
 		node.delayed.add("verify");
 		const ann = node.connect();
@@ -359,7 +359,7 @@ describe("a proof of a key", () => {
 	});
 
 	it.for(["stays", "is evicted", "is forgotten in a reset"])(
-		"counts against unsigned PRIMEs in its name unless the peer is gone: it %s",
+		"blocks unsigned PRIMEs only while the peer remains: it %s",
 		(fate) => {
 			const node = new ScriptedNode({ workers: 0 });
 			const ann = node.connect({ id: 70_000 });
@@ -374,7 +374,7 @@ describe("a proof of a key", () => {
 	);
 });
 
-it("a HAVE that is the first message on a link is handled once, and a closed link is no partner", () => {
+it("handles an initial HAVE once", () => {
 	const node = new ScriptedNode({ searches: false });
 	const ann = node.open();
 	ann.have({ forks: [EVE] });
@@ -387,7 +387,7 @@ it("a HAVE that is the first message on a link is handled once, and a closed lin
 	expect(node.of("send")).toEqual([]);
 });
 
-it("a peer of version 1 gets one lease, request or batch in each message, except for a fork", () => {
+it("splits messages for version 1 peers", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	for (const name of ["ann", "bob"]) {
 		node.author(name).publish([3, "X"]);
@@ -417,7 +417,7 @@ it("a peer of version 1 gets one lease, request or batch in each message, except
 	expect(node.of("fault")).toEqual([]);
 });
 
-it("a node that is asleep keeps only the first HAVE, KEY and PROOF of a link for later, at most 32", () => {
+it("holds greetings while asleep", () => {
 	const node = new ScriptedNode({ workers: 0 });
 	const [ann, bob, eve] = [node.connect(), node.partner(), node.connect()];
 	node.feed({ type: "sleep" });
@@ -437,7 +437,7 @@ it("a node that is asleep keeps only the first HAVE, KEY and PROOF of a link for
 	expect(types).toEqual(["HAVE", "KEY", "PROOF", ...times(32, () => "HAVE")]);
 });
 
-it("a node withholds its proof for a proved id although the link continues under another id", () => {
+it("withholds its proof from a link that switches ids", () => {
 	const [a, b] = [5000, 5001].map((id) => new ScriptedNode({ id, key: keyOf(`${id}`), workers: 0 })) as [
 		ScriptedNode,
 		ScriptedNode,
@@ -455,7 +455,7 @@ it("a node withholds its proof for a proved id although the link continues under
 	expect({ real: aAtB.isOpen, impostor: toB.isOpen }).toEqual({ real: true, impostor: false });
 });
 
-it("a peer that connects again with its key is still introduced with its signature", () => {
+it("keeps the signed introduction after a reconnect", () => {
 	const node = new ScriptedNode({ searches: false });
 	const key = keyOf("peer 7000");
 	const fields = { msg_id: 1, msg_originator_addr: "203.0.113.1:5001" };

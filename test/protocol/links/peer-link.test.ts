@@ -14,7 +14,7 @@ function open(now: number, link: number, direction?: LinkOpened["direction"]): P
 }
 
 describe("a link", () => {
-	it("counts as silent after a timeout, not counting time in which this node was suspended", () => {
+	it("times out, excluding time spent suspended", () => {
 		const [fresh, bound] = [open(0, 1), open(0, 2)];
 		bound.peer = 7;
 		const silentAt = (now: number): PeerLink[] => [fresh, bound].filter((link) => link.isSilent(now, 5_000));
@@ -28,7 +28,7 @@ describe("a link", () => {
 		expect(silentAt(FIRST_MESSAGE_TIMEOUT_MS + 1 + 5_001)).toEqual([bound]);
 	});
 
-	it("accepts a burst of new primes, and then a limited number per second", () => {
+	it("rate-limits new primes after a burst", () => {
 		const link = open(0, 1);
 		let taken = 0;
 		while (link.takeToken(0, "PRIME", PRIME_RATE)) taken++;

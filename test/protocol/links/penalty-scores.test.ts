@@ -3,7 +3,7 @@ import { PenaltyScores } from "../../../src/protocol/links/penalty-scores.ts";
 import { PENALTY_HALF_LIFE_MS, MAX_OFFENDERS } from "../../../src/protocol/limits.ts";
 
 describe("penalty points", () => {
-	it("reach the limit at a hundred, and then start from 0", () => {
+	it("reset after reaching 100", () => {
 		const scores = new PenaltyScores();
 		for (let count = 0; count < 4; count++) expect(scores.add(0, "a", "not-json")).toBe(false);
 		expect(scores.points(0, "b")).toBe(0);
@@ -22,7 +22,7 @@ describe("penalty points", () => {
 		}
 	});
 
-	it("are remembered for a limited number of hosts, the latest ones", () => {
+	it("are kept for recent hosts only", () => {
 		const scores = new PenaltyScores();
 		for (let host = 0; host <= MAX_OFFENDERS; host++) scores.add(0, `host ${host}`, "not-json");
 		const remembered = Array.from({ length: MAX_OFFENDERS + 1 }, (_, host) => scores.points(0, `host ${host}`)).filter(

@@ -4,7 +4,7 @@ import { KINDS } from "../../../src/protocol/messages/kinds.ts";
 import { parseMessage } from "../../../src/protocol/messages/parse.ts";
 
 describe("message kinds", () => {
-	it("do not include the inherited properties of objects", () => {
+	it("exclude inherited properties", () => {
 		const lineOf = (type: string): string =>
 			`{"msg_type":"${type}","msg_id":1,"msg_forwarder":5,"msg_originator":5,"ttl":0,"data":null}`;
 		for (const type of Object.keys(KINDS)) expect(parseMessage(lineOf(type)).kind).not.toBe("unknown");
@@ -13,7 +13,7 @@ describe("message kinds", () => {
 		}
 	});
 
-	it("wait for earlier records to be stored, except those that do not depend on any", () => {
+	it("wait only for writes that they depend on", () => {
 		const waiting = Object.entries(KINDS).filter(([, { waitsForRecords }]) => waitsForRecords);
 		expect(waiting.map(([type]) => type).toSorted()).toEqual(["HAVE", "LEASE", "PRIME", "WANT"]);
 	});

@@ -31,7 +31,7 @@ it.each([
 	expect(mistakeIn(line)).toBe(hint);
 });
 
-it("gives no hint for unknown mistakes and incomplete lines", () => {
+it("gives no hint for unknown mistakes", () => {
 	expect(["hello", "", "[1]", "\u0001"].map(mistakeIn)).toEqual([undefined, undefined, undefined, undefined]);
 	expect(mistakeInRest(LINE)).toMatch(/no newline/);
 	expect(mistakeInRest(LINE + LINE)).toMatch(/newline/);

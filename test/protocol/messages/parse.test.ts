@@ -44,7 +44,7 @@ function violationOf(line: string): unknown {
 }
 
 describe("a line", () => {
-	it("is parsed as the message that was written", async () => {
+	it("survives a round trip", async () => {
 		await fc.assert(
 			fc.property(message, (written) => {
 				expect(parseMessage(JSON.stringify(written))).toEqual({ kind: "message", message: written });
@@ -52,7 +52,7 @@ describe("a line", () => {
 		);
 	});
 
-	it("never makes the parser throw, whatever it contains", async () => {
+	it("never makes the parser throw", async () => {
 		await fc.assert(
 			fc.property(fc.string({ unit: "binary" }), (line) => void parseMessage(line)),
 			{ numRuns: 2_000 },
@@ -63,7 +63,7 @@ describe("a line", () => {
 		);
 	});
 
-	it("with any other value in one field is either a message with that value or invalid", async () => {
+	it("never has a field coerced", async () => {
 		await fc.assert(
 			fc.property(fc.constantFrom(...Object.keys(PRIME)), fc.jsonValue(), (field, value) => {
 				const line = JSON.stringify({ ...PRIME, [field]: value });
@@ -78,7 +78,7 @@ describe("a line", () => {
 		);
 	});
 
-	it("is reduced to its known fields; of two fields with the same name the last one counts", () => {
+	it("keeps only known fields", () => {
 		const line = JSON.stringify({ ...PRIME, more: 1, constructor: 2 }).replace(
 			"{",
 			'{"__proto__":{"ttl":9},"msg_id":1,"msg_id":2,',
@@ -99,7 +99,7 @@ describe("a line", () => {
 		expect(violationOf(line)).toEqual({ code: "not-an-object" });
 	});
 
-	it("is invalid if it contains deep nesting beside a valid message", () => {
+	it("is invalid if an extra field is nested deeply", () => {
 		const shortest = { ...PING, msg_id: 0, msg_forwarder: 0, msg_originator: 0 };
 		const withNesting = (depth: number) =>
 			JSON.stringify(shortest).replace("{", `{"":${"[".repeat(depth)}${"]".repeat(depth)},`);
@@ -107,7 +107,7 @@ describe("a line", () => {
 		expect(parseMessage(withNesting(15))).toEqual({ kind: "message", message: shortest });
 	});
 
-	it("that is nested too deeply is not even parsed", () => {
+	it("is not parsed if nested too deeply", () => {
 		expect(violationOf("[".repeat(100_000))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":`.repeat(17))).toEqual({ code: "too-deep" });
 		expect(violationOf(`{"a":${"[".repeat(15)}${"]".repeat(15)}}`)).toEqual({ code: "bad-field", field: "msg_type" });
@@ -141,7 +141,7 @@ describe("a line", () => {
 		expect(violationOf(JSON.stringify(PRIME).replace("521", number))).toEqual({ code: "bad-field", field: "data" });
 	});
 
-	it("with a PING is invalid if it has data or another originator", () => {
+	it("is an invalid PING with data or another originator", () => {
 		expect(violationOf(JSON.stringify({ ...PING, data: 3 }))).toEqual({ code: "bad-field", field: "data" });
 		expect(violationOf(JSON.stringify({ ...PING, msg_originator: 5002 }))).toEqual({
 			code: "bad-field",
@@ -149,7 +149,7 @@ describe("a line", () => {
 		});
 	});
 
-	it("of unknown type needs only a forwarder; a long type is shortened", () => {
+	it("of unknown type needs only a forwarder", () => {
 		expect(parseMessage('{"msg_type":"CLAIM","msg_forwarder":5001,"range":[1,2]}')).toEqual({
 			kind: "unknown",
 			type: "CLAIM",
