@@ -94,15 +94,18 @@ export class Assignment {
 		let checked = "";
 		let seen = new Set<string>();
 		for (;;) {
-			// Collected before the file is read, so that the report is at least as new as these errors.
-			const { errors } = this;
+			// A node may be a version ahead or behind, so its errors are compared with both reports.
+			const { errors, report: previous } = this;
 			const submission = await readSubmissionFile(this.file);
 			const version = JSON.stringify(submission);
 			if (version !== checked) {
 				checked = version;
 				await this.#check(submission);
 			}
-			for (const error of errors) if (!seen.has(keyOf(error)) && isUnreported(error, this.report)) this.onError(error);
+			const reports = [previous ?? this.report, this.report];
+			for (const error of errors) {
+				if (!seen.has(keyOf(error)) && reports.every((report) => isUnreported(error, report))) this.onError(error);
+			}
 			seen = new Set(errors.map(keyOf));
 			await sleep(WATCH_INTERVAL_MS, undefined, { ref: false });
 		}

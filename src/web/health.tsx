@@ -112,11 +112,8 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	if (hunter?.search.left === 0) notes.unshift("the range is done");
 	if (silent > 0) notes.push(`${plural(silent, "machine")} silent`);
 	const subject = hunter === null ? size : `${plural(hunter.linked.length, "peer")} connected`;
-	if (first === undefined)
-		return {
-			alarm: "",
-			summary: `${subject}, ${notes.join(", ") || (hunter === null && nodes.length > 1 ? "all healthy" : "healthy")}`,
-		};
+	const healthy = nodes.length > 1 ? "all healthy" : "healthy";
+	if (first === undefined) return { alarm: "", summary: `${subject}, ${notes.join(", ") || healthy}` };
 	const stoppedAt = network.processOf(first)?.ended_at ?? first.silentSince;
 	const when = stoppedAt === null ? "" : ` at ${formatDate(stoppedAt)}`;
 	const alarm =

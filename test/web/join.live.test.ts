@@ -173,7 +173,7 @@ describe.skipIf(noBrowser !== null)("a browser as a node", () => {
 		await page.goto(`http://127.0.0.1:${visitors}/?name=Hal`);
 		await expect
 			.poll(() => page.locator("main").innerText())
-			.toMatch(new RegExp(`Your node has stopped.*not yours.*${shown}`, "s"));
+			.toMatch(new RegExp(`Your node has stopped.*not something you did.*${shown}`, "s"));
 	});
 
 	test("a node that is slow to start says so, and then joins", { tags: "long" }, async () => {

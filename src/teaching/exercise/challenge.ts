@@ -81,8 +81,9 @@ export function nextStep(score: Score): string {
 	if (fanOut > 0 && !score.isRandom) {
 		return "Each node always sends to the same peers, so some rarely receive anything. Choose them at random.";
 	}
-	if (score.repeatsKnown)
+	if (score.repeatsKnown) {
 		return "Nodes send messages when they receive a prime they already have. Those messages are unnecessary.";
+	}
 	if (busyTicks === 0) {
 		return `${CHALLENGE.offlineNodes} nodes are offline while the prime spreads, and they never catch up. In tick, a node could send its largest prime to one random peer.`;
 	}

@@ -79,8 +79,9 @@ export function listPaths(entries: readonly Entry[]): string {
 /** The row of a student who has no solution in these entries. */
 export async function explainMissingWork(entries: readonly Entry[], read: ReadFile): Promise<Submission | Unreadable> {
 	const unread = entries.flatMap(leavesOf).find(({ problem }) => problem !== undefined);
-	if (unread && entries.includes(unread))
+	if (unread && entries.includes(unread)) {
 		return { file: unread.path, reason: `It could not be read: ${unread.problem}.` };
+	}
 	const entry = entries.find(({ children }) => children !== null) ?? entries.at(-1)!;
 	if (entry.children === null) return readSubmission(entry.path, read, async () => null);
 	const sentences = ["The folder has no .py, .ts or .js file that defines respond."];

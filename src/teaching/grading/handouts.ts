@@ -2,6 +2,7 @@
 // neither earn a grade nor be mistaken for students. A main answer is never a handout: students who
 // follow the starter often end up with identical files.
 import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
+import { folderOf } from "./file-source.ts";
 import { type Entry, isSolution, leavesOf } from "./folder-tree.ts";
 import { type OwnFile, ranked, type Student } from "./student-work.ts";
 
@@ -61,11 +62,11 @@ export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
 /** Whether another of the student's files is more likely to be the main answer. */
 function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (file: OwnFile) => number): boolean {
 	const isAnswerName = (name: string): boolean => hasStandardName(name) || REVISION.test(name);
-	// Next to an untouched starter, solution.py is the answer, but flooding.py is not.
-	const isNamedLikeAnswer = ownerIn(file.name) === "" && !isBackup(file.name);
+	// Next to an untouched starter (ours, or the lecturer's own), solution.py is the answer, but flooding.py is not.
+	const isNamedLikeAnswer = hasGenericName(file.name.slice(wrapperOf(work).length));
+	const isStarter = (other: OwnFile): boolean => other.respond === "starter" || countCopies(other) >= countCopies(file);
 	const rivals = work.filter(
-		(other) =>
-			isSolution(other) && other.attempt === file.attempt && !(other.respond === "starter" && isNamedLikeAnswer),
+		(other) => isSolution(other) && other.attempt === file.attempt && !(isStarter(other) && isNamedLikeAnswer),
 	);
 	// The sort is stable, so `file` wins a tie.
 	const [main] = ranked(
@@ -79,6 +80,15 @@ function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (fil
 		],
 	);
 	return main !== file && main!.series !== file.series;
+}
+
+/** The folder that contains all of a student's files, such as "ann-homework/". */
+function wrapperOf(work: readonly OwnFile[]): string {
+	let folder = folderOf(work[0]!.name);
+	for (const { name } of work) {
+		while (!name.startsWith(folder)) folder = folderOf(folder.slice(0, -1));
+	}
+	return folder;
 }
 
 /** True for src/solution.py; false for flooding.py and examples/respond.py. */

@@ -117,10 +117,14 @@ function withoutTitle(name: string, classNames: readonly string[]): string {
 /** The innermost file or folder name that is neither generic, like "respond", nor used by most of the class. */
 function nameFromPath(path: string, allSegments: readonly string[][], sharedDepth: number): string {
 	const segments = segmentsOf(path);
-	const isPersonal = (segment: string): boolean =>
-		ownerIn(segment) !== "" && 2 * allSegments.filter((each) => each.includes(segment)).length <= allSegments.length;
+	const isPersonal = (segment: string): boolean => {
+		const count = allSegments.filter((each) => each.includes(segment)).length;
+		// Even in a small class, two students may have the same name.
+		const isCommon = count === allSegments.length || count > Math.max(2, allSegments.length / 2);
+		return ownerIn(segment) !== "" && !isCommon;
+	};
 	const candidates = segments.slice(sharedDepth);
-	const name = candidates.findLast(isPersonal) ?? candidates[0] ?? segments.at(-1)!;
+	const name = candidates.findLast(isPersonal) ?? candidates.at(0) ?? segments.at(-1)!;
 	return path.endsWith(name) || /\.zip$/i.test(name) ? withoutExtension(name) : name;
 }
 

@@ -33,8 +33,9 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 	const used = [...new Set(labelled.map(({ platform }) => platform))].join(" and ");
 	if (used !== "") notes.push(`Assumed that ${root.path || "this"} is a download from ${used}.`);
 	else if (platforms.length === 1) notes.push(`No file name matches the ${LAYOUTS[layout]} format.`);
-	if (layout === "auto" && !platforms.includes("Canvas") && canvasGroups(root).some((entries) => entries.length > 1))
+	if (layout === "auto" && !platforms.includes("Canvas") && canvasGroups(root).some((entries) => entries.length > 1)) {
 		notes.push(TWO_READINGS);
+	}
 
 	const taken = new Set(labelled.flatMap(({ entries }) => entries));
 	const hasTaken = ({ children }: Entry): boolean => (children ?? []).some((each) => taken.has(each) || hasTaken(each));

@@ -104,8 +104,9 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 		if (kept.length > MAX_PATH_CHARACTERS) continue;
 		const isFile = !entry.directory && end === -1;
 		paths.add(isFile ? kept : `${kept}/`);
-		if (isFile && (isZip(kept) || isRoster(kept) || isReceipt(kept) || languageOf(kept) !== null))
+		if (isFile && (isZip(kept) || isRoster(kept) || isReceipt(kept) || languageOf(kept) !== null)) {
 			files.set(kept, entry);
+		}
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
 	}
 	offsets.sort((a, b) => a - b);

@@ -61,6 +61,18 @@ describe("handouts", () => {
 		expect(graded).toEqual(NAMES.map(() => `${main} old/respond.js`));
 	});
 
+	test("grades identical answers next to the lecturer's stub", async () => {
+		const { graded } = await read(classOf(() => ({ "respond.js": code("stub"), "solution.js": code("") })));
+		expect(graded).toEqual(NAMES.map(() => "respond.js solution.js"));
+	});
+
+	test("skips a handout when nobody has edited the starter", async () => {
+		const { graded } = await read(
+			classOf(() => ({ "respond.js": starterOf("respond.js"), "talk/respond.js": EXAMPLE })),
+		);
+		expect(graded).toEqual(NAMES.map(() => "respond.js"));
+	});
+
 	test("gives no credit for the handout alone, whatever its line endings", async () => {
 		const { works, graded } = await read({
 			...classOf((name) => ({ "respond.js": code(name), "flood.js": EXAMPLE })),
