@@ -37,7 +37,7 @@ if (!existsSync(answersFile)) {
 }
 const { user, workers } = JSON.parse(readFileSync(answersFile, "utf8"));
 process.stdout.write(
-	`${user} works with ${workers} workers in ${folder}; delete ${answersFile} to be asked again. Ctrl-C saves.\n`,
+	`${user} is running ${workers} workers in ${folder}; delete ${answersFile} to be asked again. Ctrl-C saves and exits.\n`,
 );
 
 const hasAutoPrimeNet = existsSync(join(folder, "autoprimenet.py"));

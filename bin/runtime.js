@@ -83,7 +83,7 @@ export function fetchNode(fallback) {
 		return fetchInto(writableFolder(), fallback ? ["--fetch-retries=0"] : []);
 	} catch (error) {
 		if (!fallback) fail(`${error.message}: ${REMEDY}`);
-		report("cannot fetch a newer Node, so the earlier one is used for now");
+		report("cannot fetch a newer Node, so using the previous one for now");
 		return fallback;
 	}
 }
@@ -104,13 +104,13 @@ function fetchInto(folder, npmOptions) {
 			if (failure === undefined) return moveIntoPlace(tempFolder, folder);
 			report(`Node ${pinned.version} does not start here: ${failure}`);
 			if (failure.includes("libatomic")) {
-				report(`it is the fastest: to use it, install libatomic1, remove ${folder}, and start again`);
+				report(`that version is the fastest: to use it, install libatomic1, remove ${folder}, and start again`);
 			}
 		} finally {
 			remove(tempFolder);
 		}
 	}
-	throw new Error(`npm has no Node that starts here, on ${PLATFORM}`);
+	throw new Error(`npm has no Node build that runs on ${PLATFORM}`);
 }
 
 function writableFolder() {
@@ -121,7 +121,9 @@ function writableFolder() {
 			return folder;
 		} catch {}
 	}
-	throw new Error(`this user may not write to ${runtimeFolders().join(" or ")}, where a newer Node would be stored`);
+	throw new Error(
+		`this user is not allowed to write to ${runtimeFolders().join(" or ")}, where a newer Node would be stored`,
+	);
 }
 
 function isRunning(pid) {

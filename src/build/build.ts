@@ -50,7 +50,7 @@ function isWanted({ outputs }: Step): boolean {
 
 async function installPackages(): Promise<void> {
 	if (arePackagesInstalled()) return;
-	report("installing the packages of the lock file");
+	report("installing the packages from the lock file");
 	await runScript(["src/build/install-packages.js"], "installing the packages");
 }
 

@@ -26,7 +26,7 @@ function newestOf(name, major) {
 	const shell = process.platform === "win32";
 	const { status, stdout } = spawnSync("npm", args, { encoding: "utf8", stdio: ["ignore", "pipe", "inherit"], shell });
 	if (status !== 0) {
-		process.stderr.write(`npm did not say which versions of ${name}@${major} it has: runtimes.json stays as it was\n`);
+		process.stderr.write(`npm did not list the versions of ${name}@${major}: runtimes.json is unchanged\n`);
 		process.exit(1);
 	}
 	// If there is only one version, npm prints it without a list.

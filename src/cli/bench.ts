@@ -17,13 +17,13 @@ const BENCH_OPTIONS = optionGroup("Bench:", {
 		fallback: BENCH_EXPONENTS.join(","),
 		read: parseExponents,
 	},
-	threads: { ...SHARED_OPTIONS.threads, help: "threads for each squaring" },
+	threads: { ...SHARED_OPTIONS.threads, help: "threads per squaring" },
 	kernel: SHARED_OPTIONS.kernel,
 });
 
 export const benchCommand = defineCommand(BENCH_OPTIONS, {
 	command: "bench",
-	describe: "Measure how long this machine takes for squarings and tests of several sizes",
+	describe: "Benchmark squarings and tests of several sizes on this machine",
 	builder: (yargs) => yargs.option("json", switchOption("print a JSON array instead of a table")),
 	examples: [
 		["$0 bench --threads 2 --exponents 20996011,136279841", "measure two large exponents, with two threads each"],

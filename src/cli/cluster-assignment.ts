@@ -25,7 +25,7 @@ export function prepareAssignment(file: string): Readonly<Record<"respond" | "se
 	if (!/\.(py|[cm]?[jt]s)$/i.test(file)) {
 		throw new UsageError(`--respond ${file} must end in .py, .ts or .js, as in --respond respond.py`);
 	}
-	if (writeStarter(file)) process.stderr.write(`wrote a starter to ${file}: open it in your editor\n`);
+	if (writeStarter(file)) process.stderr.write(`wrote starter code to ${file}: open it in your editor\n`);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-assignment-"));
 	atExit(() => rmSync(folder, { recursive: true, force: true, maxRetries: 3 }));
 	return { respond: file, search: "alone", "data-dir": folder };

@@ -45,10 +45,13 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	command: "cluster",
 	describe: "Run several nodes on this machine, with a dashboard",
 	examples: [
-		["$0 cluster", "four nodes on the ports 5001 to 5004"],
-		["$0 cluster --respond respond.py", "the assignment: four nodes run your function, and load it at each save"],
+		["$0 cluster", "four nodes on ports 5001 to 5004"],
+		[
+			"$0 cluster --respond respond.py",
+			"the assignment: four nodes run your function, and reload it whenever you save",
+		],
 		["$0 cluster --nodes 8 --log-level debug", "eight nodes that log every message"],
-		[`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of a node of your own, in any language"],
+		[`$0 cluster --nodes 25 -- ${EXAMPLE_COMMAND}`, "25 copies of your own node, in any language"],
 		["$0 cluster --nodes 12 --searchers 4 --links 3", "twelve nodes with about three links each; four nodes search"],
 	],
 	handler: async (parsed, argv) => {
@@ -60,10 +63,10 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		const config = { ...parsed, listeners, nice };
 		checkCluster(config);
 		if (config.visitors !== null && nodeCommand(argv).length > 0) {
-			throw new UsageError("--visitors needs this program's own nodes: leave out -- COMMAND, or use gimps-node class");
+			throw new UsageError("--visitors requires the built-in nodes: omit -- COMMAND, or use gimps-node class");
 		}
 		if (config.respond !== null && (nodeCommand(argv).length > 0 || config.visitors !== null)) {
-			throw new UsageError("--respond runs one function in all nodes: leave out -- COMMAND and --visitors");
+			throw new UsageError("--respond runs one function in all nodes: omit -- COMMAND and --visitors");
 		}
 		// The nodes get their options as text, and parse them again.
 		const nodeOptions = new Map<string, string>([["log-level", config["log-level"]]]);
@@ -248,7 +251,7 @@ async function startDashboard(
 		visitorsUrl: config["public-url"],
 	};
 	const dashboard = await startClusterHttp(options)
-		.catch(explainBusyPort(`give the dashboard another one with ${asTyped(`--http ${config.http + 1}`)}`))
+		.catch(explainBusyPort(`choose another dashboard port with ${asTyped(`--http ${config.http + 1}`)}`))
 		.catch((error: unknown) => {
 			throw isSystemError(error)
 				? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`)
@@ -314,7 +317,7 @@ async function openVisitors(
 		const server = await open(port).catch(() => null);
 		if (server !== null) return server;
 	}
-	return open(ports.at(-1)!).catch(explainBusyPort("give visitors another one with --visitors"));
+	return open(ports.at(-1)!).catch(explainBusyPort("choose another port with --visitors"));
 }
 
 /**

@@ -53,7 +53,7 @@ export function defineCommand<Table extends Options, Args = object>(
 	const build = (yargs: Argv): Argv<Args> =>
 		addOptions(builder(yargs), options)
 			.example(examples.slice(0, EXAMPLES_IN_HELP))
-			.epilogue(`The manual has the details: docs/reference/commands.md#${name}`);
+			.epilogue(`For details, see docs/reference/commands.md#${name}`);
 	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });
 	return { addTo, options, summary: help.describe || "", examples };
 }
@@ -93,14 +93,14 @@ export function parseFileArgument(text: string): string {
  */
 export const EXAMPLE_COMMAND = 'python3 node.py "{port}" "{peers}"';
 /** PowerShell drops a bare -- when it calls the script that npm installs for gimps-node. */
-export const NODE_COMMAND_HINT = `give the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell write "--" in quotes)`;
+export const NODE_COMMAND_HINT = `put the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell put "--" in quotes)`;
 
 /** Returns the arguments after --, which are the command line of the user's own node. */
 export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly string[] {
 	const command = Array.isArray(argv["--"]) ? argv["--"].map(String) : [];
 	// PowerShell turns an unquoted {port} into this option.
 	if (command.includes("-encodedCommand")) {
-		throw new UsageError(`PowerShell has replaced the braces: write them in quotes, as in -- ${EXAMPLE_COMMAND}`);
+		throw new UsageError(`PowerShell replaced the braces: put them in quotes, as in -- ${EXAMPLE_COMMAND}`);
 	}
 	return command;
 }
@@ -137,5 +137,5 @@ export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException &
 
 /** The remedy if the port of one of a cluster's nodes is in use. */
 export function suggestBasePort(busyPort: number): string {
-	return `give another first port with ${asTyped(`--base-port ${busyPort < 60_000 ? busyPort + 1_000 : busyPort - 1_000}`)}`;
+	return `choose another first port with ${asTyped(`--base-port ${busyPort < 60_000 ? busyPort + 1_000 : busyPort - 1_000}`)}`;
 }

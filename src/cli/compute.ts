@@ -49,7 +49,7 @@ async function runTask<Result>(
 		task(engine, { signal, onProgress: progress?.show, onStep: progress?.show }),
 	);
 	if (result === undefined) {
-		progress?.log(`${subject}: interrupted; the same command continues from the last save, if there is one`);
+		progress?.log(`${subject}: interrupted; run the same command to resume from the last save, if there is one`);
 		return undefined;
 	}
 	const [sentence, line] = report(result);
@@ -84,9 +84,9 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 	describe: "Test whether 2^EXPONENT - 1 is prime",
 	builder: (yargs) => withExponent(yargs),
 	examples: [
-		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it, and the same command continues it"],
+		["$0 test 216091", "a Lucas-Lehmer test; Ctrl-C saves it; run the command again to resume"],
 		["$0 test 110527 --type prp", "a probable-prime test with Gerbicz error checking, and its proof"],
-		["$0 test 57885161 --iterations 1000 --json", "a residue of an unfinished test, to compare with other programs"],
+		["$0 test 57885161 --iterations 1000 --json", "an interim residue, to compare with other programs"],
 	],
 	handler: async (config, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
@@ -95,7 +95,7 @@ export const testCommand = defineCommand(TEST_OPTIONS, {
 		const interim = config.iterations ?? undefined;
 		const totalIterations = kind === "LL" ? exponent - 2 : exponent;
 		if (interim !== undefined && interim > totalIterations) {
-			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: give fewer`);
+			throw new UsageError(`--iterations: a test of M${exponent} has only ${totalIterations}: use a smaller number`);
 		}
 		const hasProof = kind === "PRP" && interim === undefined;
 		if (!hasProof && (config["proof-power"] ?? 0) > 0) {
@@ -126,9 +126,9 @@ function testSentence(result: TestResult): string {
 function parseExponent(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
-	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; the tests begin at the exponent 3");
+	if (exponent === 2) throw new UsageError("2^2 - 1 = 3 is prime; tests start at exponent 3");
 	if (!limits.isPrime(exponent)) {
-		throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: give a prime exponent`);
+		throw new UsageError(`${text} is not prime, so 2^${text} - 1 is not prime either: choose a prime exponent`);
 	}
 	return exponent;
 }
@@ -141,7 +141,7 @@ function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);
 	if (exponent <= limits.MAX_TRANSFORM_EXPONENT) return exponent;
 	throw new UsageError(
-		`M${exponent} is too large for a test, P-1 or a certificate, which take exponents up to ${limits.MAX_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
+		`M${exponent} is too large for a test, P-1 or a certificate, which support exponents up to ${limits.MAX_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
 	);
 }
 
@@ -163,7 +163,7 @@ function parseKind(text: string): "LL" | "PRP" {
 const FACTOR_OPTIONS = {
 	...optionGroup("Factor:", {
 		bits: {
-			help: "look for factors below 2^BITS; default: as far as it pays off",
+			help: "look for factors below 2^BITS; default: as far as is worthwhile",
 			read: integer(1, limits.MAX_FACTOR_BITS),
 		},
 		b1: {
@@ -175,7 +175,7 @@ const FACTOR_OPTIONS = {
 			read: integer(0, limits.MAX_B2),
 		},
 		memory: SHARED_OPTIONS.memory,
-		threads: { ...SHARED_OPTIONS.threads, help: "threads that P-1 uses" },
+		threads: { ...SHARED_OPTIONS.threads, help: "threads to use for P-1" },
 		nice: SHARED_OPTIONS.nice,
 	}),
 	"data-dir": SHARED_OPTIONS["data-dir"],
@@ -187,10 +187,10 @@ export const factorCommand = defineCommand(FACTOR_OPTIONS, {
 	builder: (yargs) => withExponent(yargs),
 	examples: [
 		["$0 factor 60000359 --bits 40", "a factor below 2^40, if there is one"],
-		["$0 factor 1000003", "search as long as it pays off: a factor makes the test unnecessary"],
+		["$0 factor 1000003", "search as far as is worthwhile: a factor makes the test unnecessary"],
 		[
 			"$0 factor 1000003 --b1 20000 --b2 500000",
-			"both stages of P-1; Ctrl-C saves them, and the same command continues them",
+			"both stages of P-1; Ctrl-C saves them; run the command again to resume",
 		],
 	],
 	handler: async (config, argv) => {
@@ -216,13 +216,13 @@ function factorSentence(result: FactorResult, hasExplicitBits: boolean): string 
 	const { exponent, factor } = result;
 	if (result.method === "P-1") {
 		const bounds = `B1 = ${result.b1}${result.b2 > result.b1 ? ` and B2 = ${result.b2}` : ""}`;
-		return `M${exponent}: P-1 finds ${factor === null ? `no factor with ${bounds}` : `the factor ${factor}`}`;
+		return `M${exponent}: P-1 found ${factor === null ? `no factor with ${bounds}` : `the factor ${factor}`}`;
 	}
 	if (factor !== null) return `M${exponent} has the factor ${factor}`;
 	const wasSearched = hasExplicitBits || result.bits > result.from;
 	return wasSearched
 		? `M${exponent} has no factor below 2^${wholeBits(result.bits)}`
-		: `M${exponent}: not searched for factors, because a test is faster; use --bits to search anyway`;
+		: `M${exponent}: skipped factoring because a test is faster; use --bits to search anyway`;
 }
 
 function chooseSearch(
@@ -230,12 +230,12 @@ function chooseSearch(
 	{ bits, b1, b2 }: Readonly<Record<"bits" | "b1" | "b2", number | null>>,
 ): FactorSearch {
 	if (exponent > limits.MAX_FACTORED_EXPONENT) {
-		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: give a smaller one`);
+		throw new UsageError(`the exponent can be at most ${limits.MAX_FACTORED_EXPONENT}: choose a smaller one`);
 	}
 	if (b1 !== null && bits !== null) {
-		throw new UsageError("--bits and --b1 choose different methods of factoring: give only one of them");
+		throw new UsageError("--bits and --b1 select different factoring methods: pass only one of them");
 	}
-	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the bound of the second stage: give --b1 as well");
+	if (b1 === null && b2 !== null) throw new UsageError("--b2 is the stage 2 bound: pass --b1 as well");
 	if (b1 !== null) {
 		const refusal = b2 !== null && b2 <= b1 ? "B2 must be above B1" : limits.problemWithBounds({ b1, b2: b2 ?? 0 });
 		if (refusal !== undefined) throw new UsageError(`--b1, --b2: ${refusal}`);
@@ -244,7 +244,7 @@ function chooseSearch(
 	if (bits === null) return { method: "TF" };
 	const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
 	if (limits.needsLargerK(exponent, bits)) {
-		throw new UsageError(`--bits: at most ${maxBits} for the exponent ${exponent}; more would take years`);
+		throw new UsageError(`--bits: at most ${maxBits} for exponent ${exponent}; more would take years`);
 	}
 	return { method: "TF", bits };
 }
@@ -270,7 +270,7 @@ export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {
 		const exponent = parseTestableExponent(argv.exponent);
 		if (squarings === null || start === null) {
-			throw new UsageError("give both --squarings and --start: the number of squarings and their start value");
+			throw new UsageError("pass both --squarings and --start: the number of squarings and their start value");
 		}
 		await runTask(
 			{ json: argv.json, subject: `M${exponent}`, threads, dataDir },

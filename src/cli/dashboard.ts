@@ -21,7 +21,7 @@ function parseNodes(text: string): string[] {
 
 export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
-	describe: "Show nodes that run elsewhere on a web page",
+	describe: "Serve a dashboard for nodes that are running elsewhere",
 	examples: [["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"]],
 	handler: async (config) => {
 		const http = await startClusterHttp({
@@ -34,7 +34,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		}).catch((error: NodeJS.ErrnoException) => {
 			throw new CommandError(
 				error.code === "EADDRINUSE"
-					? `port ${config.http} is in use: give the dashboard another port with --http`
+					? `port ${config.http} is in use: choose another dashboard port with --http`
 					: `cannot listen on ${config["http-host"]}:${config.http}: ${error.message}; check --http-host and --http`,
 			);
 		});

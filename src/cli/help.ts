@@ -14,8 +14,8 @@ Runs a node of a peer-to-peer search for Mersenne primes.
   --lan           work with nodes on other machines
   --http PORT     also serve the dashboard on this port
 `;
-const CLOSING = `gimps-node run --help lists all options of a node, and COMMAND --help those of
-a command. See also gimps-node --version, and gimps-node completion.
+const CLOSING = `Use gimps-node run --help for all node options, or COMMAND --help for help on
+a command. See also gimps-node --version and gimps-node completion.
 `;
 
 export async function overviewHelp(columns: number): Promise<string> {

@@ -108,7 +108,7 @@ function advice(all: readonly Folder[]): string[] {
 		lines.push(`${problem}. ${condition}, ${remedy(folders)}.`);
 		const ofNode = folders.find(({ kind }) => kind === "node");
 		if (isJobGone && ofNode !== undefined) {
-			lines.push(`Or let a running job continue: gimps-node drop ${leftIn(ofNode)[0]} --take-over`);
+			lines.push(`Or let a running job take over: gimps-node drop ${leftIn(ofNode)[0]} --take-over`);
 		}
 	}
 	return lines;

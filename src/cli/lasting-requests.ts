@@ -16,10 +16,10 @@ interface Wish {
 }
 
 const WISHES = {
-	pause: { marker: "paused", isSet: true, effect: "is paused, until gimps-node resume" },
+	pause: { marker: "paused", isSet: true, effect: "is paused until gimps-node resume" },
 	resume: { marker: "paused", isSet: false, effect: "continues" },
-	leave: { marker: "leaving", isSet: true, effect: "finishes its begun tests, and exits" },
-	stay: { marker: "leaving", isSet: false, effect: "takes new tests" },
+	leave: { marker: "leaving", isSet: true, effect: "finishes its tests in progress and exits" },
+	stay: { marker: "leaving", isSet: false, effect: "accepts new tests" },
 } as const satisfies Record<string, Wish>;
 
 /** Empty if the request concerns nobody. The work in the folder itself is left to the caller. */
@@ -49,7 +49,7 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 	const { unstarted, unplaced } = await findUnstartedJobs(selection, occupants);
 	for (const id of new Set(unplaced.filter(isChosen).map((job) => job.id))) {
 		process.stderr.write(
-			`warning: this does not reach the jobs of Slurm's array ${id} that have no folder here: repeat it once one has started\n`,
+			`warning: this does not apply to jobs in Slurm array ${id} that have no folder here: repeat it once one has started\n`,
 		);
 	}
 	return unstarted.filter(({ job }) => isChosen(job!));

@@ -21,8 +21,8 @@ import {
 
 export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "leave",
-	describe: "Let a node finish its begun tests, and exit",
-	builder: (yargs) => yargs.option("undo", switchOption("stay, and take new tests again")),
+	describe: "Stop a node once its tests in progress have finished",
+	builder: (yargs) => yargs.option("undo", switchOption("cancel leave and accept new tests again")),
 	examples: [["$0 leave", "for the node that was started in this folder"]],
 	handler: async (config, { undo }) => {
 		const selection = await select(config);
@@ -32,27 +32,27 @@ export const leaveCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 
 export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	command: "drop <exponent>",
-	describe: "End a node's test, and release its reservation",
+	describe: "Cancel a node's test and release its reservation",
 	builder: (yargs) =>
 		yargs
 			.positional("exponent", {
 				type: "string",
 				demandOption: true,
-				describe: "the exponent, as status shows it; with --take-over also the name of a member",
+				describe: "the exponent, as shown by status; with --take-over, an exponent or a member's name",
 			})
 			.option("undo", switchOption("let the node test this exponent again"))
 			.option(
 				"take-over",
 				switchOption(
-					"drop the reservation of a member who has gone, and test the exponent here: from its save, if its folder is in the data folder",
+					"take over an absent member's reservation and test the exponent here, resuming from their save if their folder is in the data folder",
 				),
 			),
 	examples: [
 		["$0 drop 160000103", "leave this exponent to other nodes"],
-		["$0 drop Sophie --take-over", "test all exponents that Sophie had begun"],
+		["$0 drop Sophie --take-over", "test all exponents that Sophie had started"],
 	],
 	handler: async (config, { exponent: text, undo, "take-over": takesOver }) => {
-		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT ends such a test");
+		if (takesOver && undo) throw new UsageError("--take-over has no --undo: gimps-node drop EXPONENT cancels the test");
 		const selection = await select(config);
 		if (takesOver && !/^M?[\d,]+$/i.test(text)) return report(selection, await takeOver(selection, text));
 		const exponent = parseOption(integer(2, LARGEST_EXPONENT), {
@@ -88,7 +88,7 @@ async function takeOver({ runningNodes }: Selection, target: number | string): P
 function report(selection: Selection, answers: readonly Answer[]): void {
 	if (answers.length === 0) {
 		const hasWork = selection.occupants.some(({ kind }) => kind === "work");
-		const hint = hasWork ? "; for gimps-node work, use its option --give-back, or edit worktodo.txt" : "";
+		const hint = hasWork ? "; for gimps-node work, use --give-back or edit worktodo.txt" : "";
 		throw new CommandError(describeNoNode(selection) + hint);
 	}
 	process.stderr.write(textOfAnswers(answers));

@@ -23,7 +23,7 @@ import { folderOfService } from "./service/managers.ts";
 export const LOCAL_NODE_OPTIONS = {
 	"data-dir": { help: "data folder of the running node", fallback: "gimps-data", read: path },
 	node: {
-		help: "one node of that folder, by its port, its --id or the number of its job; default: all",
+		help: "select a node in that folder by port, --id or job number; default: all",
 		read: integer(0, Number.MAX_SAFE_INTEGER),
 	},
 };
@@ -78,7 +78,7 @@ export function describeNoNode({ "data-dir": dataDir, node, occupants }: Selecti
 	if (active.length > 0) return `${problem}, which has ${listOccupants(active)}`;
 	const serviceFolder = folderOfService("node") ?? resolve(dataDir);
 	const hint = serviceFolder === resolve(dataDir) ? "" : `; your service uses ${serviceFolder}`;
-	return `${problem} (--data-dir chooses another folder${hint})`;
+	return `${problem} (--data-dir selects another folder${hint})`;
 }
 
 /** As in "node-5001 (runs here), node-3 (job 3 is in the queue)". */
@@ -129,26 +129,26 @@ export async function ask(folder: string, request: Request, subject = `the node 
 	const host = remoteHolder(folder)?.host;
 	const pid = lockHolder(folder);
 	if (host === undefined && processStat(pid)?.isStopped === true) {
-		return fail(`is suspended: continue it with fg, or with kill -CONT ${pid}`);
+		return fail(`is suspended: resume it with fg, or with kill -CONT ${pid}`);
 	}
 	if (!hasChannel(folder)) {
-		return fail("takes no commands: it is starting or stopping, part of a cluster, or an older release");
+		return fail("is not accepting commands: it is starting or stopping, part of a cluster, or an older release");
 	}
 	const [silence, answered] = [new AbortController(), new AbortController()];
 	if (host !== undefined) void isSilent(folder, answered.signal).then((isGone) => isGone && silence.abort());
 	try {
 		const answer = await askNode(folder, request, silence.signal);
 		if (answer !== null) return answer;
-		if (silence.signal.aborted) return fail(`shows no sign of life: it ran on ${host}`);
-		return fail(hasChannel(folder) && isInUse(folder) ? "does not answer: it may be suspended" : "has stopped");
+		if (silence.signal.aborted) return fail(`is unresponsive: it was running on ${host}`);
+		return fail(hasChannel(folder) && isInUse(folder) ? "is not responding: it may be suspended" : "has stopped");
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		if (error.code === "EACCES") return fail(OTHER_USER);
 		if (error.code === "ENOENT") return fail("has stopped");
 		if (host !== undefined && isDiskFull(error)) {
-			return fail(`cannot be asked from this host while the disk is full: run the command on ${host}`);
+			return fail(`cannot be contacted from this host while the disk is full: run the command on ${host}`);
 		}
-		return fail(`cannot be asked: ${explainFileError(error)}`);
+		return fail(`cannot be contacted: ${explainFileError(error)}`);
 	} finally {
 		answered.abort();
 	}

@@ -83,7 +83,7 @@ const parser = commands
 	.wrap(helpColumns)
 	.exitProcess(false)
 	.fail((message: string | null, error: Error | undefined) => {
-		throw error ?? new UsageError(describeUnknownName() ?? message ?? "wrong usage");
+		throw error ?? new UsageError(describeUnknownName() ?? message ?? "invalid usage");
 	});
 
 // 3. Parse the arguments, and run the command.
@@ -99,7 +99,7 @@ try {
 	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)
 		.replaceAll(/\p{Cc}+/gu, " ")
-		.replace(/^Not enough non-option arguments.*/, "the command needs another argument")
+		.replace(/^Not enough non-option arguments.*/, "missing a required argument")
 		.replace(/^Not enough arguments following: (.*)/, "--$1 needs a value");
 	process.stderr.write(`gimps-node: ${excerpt(message, MAX_MESSAGE_LENGTH)}${isUsageError ? `; see ${help}` : ""}\n`);
 	exitAfterCleanUp(isUsageError ? 2 : 1);
@@ -148,7 +148,7 @@ function refuseLongDashes(): void {
 		)?.[1];
 		if (name === undefined || takesValue(args[index - 1])) continue;
 		const meant = name.length === 1 ? `-${name}` : `--${name.replaceAll(/[\u2010-\u2015\u2212]/g, "-")}`;
-		throw new UsageError(`${arg} has a long dash, as chat programs write it: type ${meant} with the minus key`);
+		throw new UsageError(`${arg} contains a typographic dash: type ${meant} with plain hyphens`);
 	}
 }
 
@@ -185,7 +185,7 @@ function checkArguments(argv: Parsed["argv"]): void {
 	}
 	const ignored = ignoredVariables(process.env, optionNames);
 	if (ignored.length > 0) {
-		process.stderr.write(`ignored variables in the environment, which are not options: ${ignored.join(", ")}\n`);
+		process.stderr.write(`ignored environment variables that are not options: ${ignored.join(", ")}\n`);
 	}
 }
 

@@ -12,8 +12,8 @@ import { checkFolder, currentStatus } from "./work/folder-report.ts";
 import { DATA_DIR } from "../daemon/control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";
 
-export const pauseCommand = define("pause", "Pause a node, or the work in a folder, until resume");
-export const resumeCommand = define("resume", "Continue a node, or the work in a folder, after pause");
+export const pauseCommand = define("pause", "Pause a node or a work folder until you resume it");
+export const resumeCommand = define("resume", "Resume a paused node or work folder");
 
 function define(command: "pause" | "resume", describe: string): Command {
 	const options = { dir: { ...WORK_OPTIONS.dir, help: "folder with worktodo.txt" }, ...LOCAL_NODE_OPTIONS };
@@ -50,13 +50,13 @@ function define(command: "pause" | "resume", describe: string): Command {
 /** Never a refusal: work that does not answer finds the marker later. */
 async function commandWork(command: "pause" | "resume", dir: string): Promise<Answer> {
 	const dataDir = join(dir, DATA_DIR);
-	const subject = `the work for GIMPS in ${dir}`;
+	const subject = `the GIMPS work in ${dir}`;
 	if (hasChannel(dataDir) && isInUse(dataDir)) {
 		const { lines, isRefused = false } = await ask(dataDir, { command }, subject);
-		return say(...lines, ...(isRefused ? [`the request to ${command} waits for it`] : []));
+		return say(...lines, ...(isRefused ? [`the request to ${command} is pending`] : []));
 	}
 	if (currentStatus(dir) !== undefined) {
-		return say(`${subject} is asked to ${command}; gimps-node status shows whether it has`);
+		return say(`${subject} has been asked to ${command}; check with gimps-node status`);
 	}
 	if (command === "pause") {
 		return say(`${subject} is not running; gimps-node work would wait there for gimps-node resume`);

@@ -33,11 +33,11 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 			// On a full disk, the failed write leaves an empty file.
 			if (code !== "EEXIST") rmSync(file, { force: true });
 			throw new CommandError(
-				code === "EEXIST" ? `${file} exists already: give another name` : explainFileError(error, file),
+				code === "EEXIST" ? `${file} already exists: choose another name` : explainFileError(error, file),
 			);
 		}
 		process.stderr.write(
-			`${file} contains the key: copy it securely to each machine of the network, and start the nodes there with --network-key FILE\n`,
+			`${file} contains the key: copy it securely to each machine in the network, and start the nodes there with --network-key FILE\n`,
 		);
 	},
 });
@@ -98,14 +98,15 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
 		if (error.code !== "EADDRINUSE") throw error;
 		// hyperdht's errors name no port. They come after the chosen ports were found to be free.
-		if (!("port" in error)) throw new CommandError("cannot get enough UDP ports: end a program that holds many");
-		throw new CommandError(`one of the UDP ports ${describePorts(port)} is in use: give others with --port`);
+		if (!("port" in error))
+			throw new CommandError("cannot get enough UDP ports: stop a program that is using many of them");
+		throw new CommandError(`one of the UDP ports ${describePorts(port)} is in use: choose others with --port`);
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;
-	process.stderr.write(`DHT bootstrap node on the UDP ports ${describePorts(port)}: ${instruction}\n`);
+	process.stderr.write(`DHT bootstrap node on UDP ports ${describePorts(port)}: ${instruction}\n`);
 	if (isDetected && host === LOOPBACK) {
 		process.stderr.write(
-			"found no network, so only nodes on this machine can connect: give the address of your network with --host\n",
+			"no network found, so only nodes on this machine can connect: pass this machine's network address with --host\n",
 		);
 	}
 	return close;

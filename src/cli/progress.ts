@@ -65,7 +65,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 
 	function logResumeOnce(progress: TestProgress): void {
 		const { iterations, resumedAt } = progress;
-		const message = `${labelOf(progress)} continues from iteration ${resumedAt} of ${iterations} (${percent(resumedAt, iterations)})`;
+		const message = `${labelOf(progress)} resumes from iteration ${resumedAt} of ${iterations} (${percent(resumedAt, iterations)})`;
 		if (message !== lastResumeMessage) log(message);
 		lastResumeMessage = message;
 	}

@@ -14,10 +14,10 @@ const GIB = 2 ** 30;
 
 export const PROOF_OPTIONS = optionGroup("Proof:", {
 	"proof-power": {
-		help: "power of the proof: each step halves the time of a check and doubles the disk space; 0: no proof; default: depends on the exponent",
+		help: "proof power: each step halves the verification time and doubles the disk space; 0: no proof; default: depends on the exponent",
 		read: integer(0, powers.MAX_PROOF_POWER),
 	},
-	"proof-disk": { help: "maximum disk space for making one proof, in GiB", fallback: "10", read: gib },
+	"proof-disk": { help: "maximum disk space for generating one proof, in GiB", fallback: "10", read: gib },
 });
 
 interface ProofRequest {
@@ -41,7 +41,7 @@ export async function chooseProof(request: ProofRequest) {
 	const { exponent, power: requested, diskGib, file, dataDir, workers = 1, patience } = request;
 	const maxPower = powers.maxPower(exponent);
 	if (requested !== null && requested > maxPower) {
-		throw new UsageError(`--proof-power: at most ${maxPower} for the exponent ${exponent}`);
+		throw new UsageError(`--proof-power: at most ${maxPower} for exponent ${exponent}`);
 	}
 	const wanted = requested ?? powers.defaultPower(exponent);
 	if (wanted === 0) return { proof: undefined, description: "no proof" };
@@ -58,7 +58,7 @@ export async function chooseProof(request: ProofRequest) {
 		.map((other) => `${other}: ${describeCost(exponent, other)}`);
 	const path = file(power);
 	// A test may take weeks, so it must not start if the proof could not be written at its end.
-	makeFolder(dirname(path), "the folder of the proof");
+	makeFolder(dirname(path), "the proof folder");
 	const description = `a proof of power ${power}${lowered}: ${describeCost(exponent, power)} (${alternatives.join("; ")}); to be written to ${path}, ${formatBytes(powers.proofFileBytes(exponent, power))}`;
 	const proof: ProofOptions = { power, file: path };
 	return { proof, description };

@@ -35,7 +35,7 @@ export async function fetchStates(
 	);
 	const states = answers.filter((state) => state !== null);
 	if (states.length === 0) {
-		throw new CommandError(`no node answers at ${root}: start one on the dashboard, or restart the cluster`);
+		throw new CommandError(`no node is responding at ${root}: start one on the dashboard, or restart the cluster`);
 	}
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
@@ -46,7 +46,7 @@ export async function fetchStates(
  */
 async function fetchJson(url: string, password: Password | null, isList = false): Promise<object | null> {
 	const { origin } = new URL(url);
-	const remedy = "start a cluster, or a node with --http PORT, and give its HTTP port with --http";
+	const remedy = "start a cluster, or a node with --http PORT, and pass its HTTP port with --http";
 	const chunks: Uint8Array[] = [];
 	let bytes = 0;
 	try {
@@ -64,7 +64,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	} catch (error) {
 		if (error instanceof PasswordError) throw error;
 		const cause = error instanceof Error && error.cause instanceof Error ? error.cause.message : String(error);
-		throw new CommandError(`nothing answers at ${origin} (${cause}): ${remedy}`);
+		throw new CommandError(`no response from ${origin} (${cause}): ${remedy}`);
 	}
 	const value = attempt((): unknown => {
 		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
@@ -74,15 +74,15 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	}, null);
 	// Every node reports its largest prime, also one that has only the base protocol.
 	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
-	throw new CommandError(`another program answers at ${origin}, not a node: ${remedy}`);
+	throw new CommandError(`another program is listening at ${origin}, not a node: ${remedy}`);
 }
 
 function refusalOf(origin: string, status: number, password: Password | null): PasswordError {
 	if (status === 429) {
-		return new PasswordError(`${origin} has had too many wrong passwords: try again in a few seconds`);
+		return new PasswordError(`${origin} has received too many wrong passwords: try again in a few seconds`);
 	}
 	if (password !== null) {
-		return new PasswordError(`${origin} has refused the password: give the one that it was started with`);
+		return new PasswordError(`${origin} rejected the password: use the one that it was started with`);
 	}
-	return new PasswordError(`${origin} needs a password: give --http ${origin} --http-password-file FILE`);
+	return new PasswordError(`${origin} requires a password: pass --http ${origin} --http-password-file FILE`);
 }

@@ -77,9 +77,10 @@ export async function exportForGimps(nodeFolders: NodeFolders, folder: string, c
 		for (const each of nodeFolders.own) noteExported(each, exponents);
 		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
 		if (config.all) logMembers(target.added.results);
-		else if (stored.own.length === 0) log("only this node's own results count; --all adds those of the other members");
+		else if (stored.own.length === 0)
+			log("only this node's own results are exported; pass --all to include other members' results");
 		if (isComplete) await upload(folder, credit, config);
-		else log("interrupted; the same command continues");
+		else log("interrupted; run the same command to resume");
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(`--export: ${explainFileError(error)}`);
@@ -95,7 +96,7 @@ function lowestToUpload({ from, given }: ExportConfig): number {
 async function resultsToExport(nodeFolders: NodeFolders, config: ExportConfig): Promise<HuntResults> {
 	const stored = await readHuntResults(nodeFolders, config);
 	for (const [folder, { message }] of stored.unreadable) {
-		log(`the folder ${folder} is left out: ${message}`);
+		log(`skipped the folder ${folder}: ${message}`);
 		process.exitCode = 1;
 	}
 	const lowest = config.primenet ? lowestToUpload(config) : 0;
@@ -103,7 +104,7 @@ async function resultsToExport(nodeFolders: NodeFolders, config: ExportConfig): 
 	const unwanted = [...stored.own, ...stored.others].filter((result) => !isWanted(result));
 	if (unwanted.length > 0) {
 		const count = plural(unwanted.length, "result");
-		log(`left out ${count} for exponents below ${lowest}, which GIMPS has long settled; --from includes them`);
+		log(`skipped ${count} for exponents below ${lowest}, which GIMPS resolved long ago; --from includes them`);
 	}
 	return { ...stored, own: stored.own.filter(isWanted), others: stored.others.filter(isWanted) };
 }
@@ -111,7 +112,7 @@ async function resultsToExport(nodeFolders: NodeFolders, config: ExportConfig): 
 async function exportOwn(results: readonly StoredResult[], target: ExportFolder): Promise<void> {
 	const lacksLine = ({ details }: StoredResult): boolean => details?.programLine === "";
 	for (const { record } of results.filter(lacksLine)) {
-		log(`M${record.exponent} is left out: its program left no result line that agrees with its proof`);
+		log(`M${record.exponent} was skipped: its program wrote no result line that matches its proof`);
 	}
 	await target.add(results.filter((result) => !lacksLine(result)));
 }

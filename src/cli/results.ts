@@ -30,13 +30,13 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 		...SHARED_OPTIONS["data-dir"],
 		help: "the node's data folder, or the folder in it that contains ledger.sqlite",
 	},
-	node: { ...LOCAL_NODE_OPTIONS.node, help: "one node of that folder, by its port, its --id or the number of its job" },
+	node: { ...LOCAL_NODE_OPTIONS.node, help: "select a node in that folder by port, --id or job number" },
 	port: { ...NODE_OPTIONS.port, help: "like --node, with a port" },
 	id: { ...NODE_OPTIONS.id, help: "like --node, with an id" },
 	from: { ...SHARED_OPTIONS.from, help: "lowest exponent to print" },
 	to: { ...SHARED_OPTIONS.to, help: "highest exponent to print" },
-	all: flagOption("print the results of untrusted and rejected keys as well; with --export, add those of all members"),
-	mine: flagOption("print only the results of this node"),
+	all: flagOption("include results from untrusted and rejected keys; with --export, include all members' results"),
+	mine: flagOption("print only this node's results"),
 });
 
 /** Printed if there are no results, since a node publishes none for these exponents. */
@@ -58,14 +58,14 @@ export const resultsCommand = defineCommand(
 			// The port has a default, so `config` does not show whether the user gave one.
 			const byPortOrId = config.id ?? ("port" in argv ? config.port : null);
 			if ("node" in argv && ("port" in argv || "id" in argv)) {
-				throw new UsageError("--node, --port and --id all choose the node: give only one of them");
+				throw new UsageError("--node, --port and --id all select the node: pass only one of them");
 			}
 			const node = "node" in argv ? config.node : (byPortOrId ?? config.node);
 			if (config.export === null && "primenet" in argv) {
-				throw new UsageError("--primenet needs --export: give a folder for the results");
+				throw new UsageError("--primenet needs --export: specify a folder for the results");
 			}
 			if (config.export !== null && config.all && config.mine) {
-				throw new UsageError("--export takes either --all or --mine: leave out one of them");
+				throw new UsageError("--export takes either --all or --mine: pass only one of them");
 			}
 			const folders = await findDatabaseFolders(config, node);
 			if (config.export !== null || config.mine) for (const line of folders.remarks) process.stderr.write(`${line}\n`);
@@ -81,7 +81,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 	const folders = mine ? own : [...own, ...handedOver];
 	const range = { from, ...(to === null ? {} : { to }) };
 	const reader = new MergedReader(folders);
-	for (const { message } of reader.problems) process.stderr.write(`a folder is left out: ${message}\n`);
+	for (const { message } of reader.problems) process.stderr.write(`skipped a folder: ${message}\n`);
 	if (reader.problems.length > 0) process.exitCode = 1;
 	try {
 		// Throws if a key is missing, without which we cannot tell the node's own results.
@@ -90,9 +90,9 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 		const exclusionReason = config.all || mine ? () => null : excludeUntrusted(reader);
 		const selection = { ...range, mine };
 		const { repeatedExponents, excluded } = scan(batches(), selection, exclusionReason);
-		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} of ${reason} keys (${keys.size})`);
+		const reasons = [...excluded].map(([reason, { records, keys }]) => `${records} from ${reason} keys (${keys.size})`);
 		if (reasons.length > 0) {
-			process.stderr.write(`results left out: ${reasons.join(", ")}; use --all to print them as well\n`);
+			process.stderr.write(`results omitted: ${reasons.join(", ")}; use --all to print them as well\n`);
 		}
 		const isVerifiedHere = verifierOf(reader, range);
 		const nameOf = namesIn(reader);
@@ -181,7 +181,7 @@ async function findDatabaseFolders(
 	const nodes = all.filter((each) => chosen.includes(each));
 	if (nodes.length > 0) return sortByOwner(nodes, all);
 	const others = all.length === 0 ? "" : `; this one has ${listOccupants(all)}`;
-	const remedy = `give the node with --node, and the data folder with --data-dir${others}`;
+	const remedy = `specify the node with --node, and the data folder with --data-dir${others}`;
 	throw new CommandError(`there is no database in ${join(dataDir, `node-${node ?? port}`)}: ${remedy}`);
 }
 

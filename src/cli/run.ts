@@ -24,7 +24,7 @@ export const runCommand = defineCommand(NODE_OPTIONS, {
 		["$0 --port 5001", "the first node"],
 		["$0 --port 5002 --peers 5001", "a second node on the same machine"],
 		["$0 --lan --peers lab1:5001", "the same command for every machine on a LAN"],
-		["$0 --http 8081 --log-format json", "a node with an HTTP API and a log in JSON"],
+		["$0 --http 8081 --log-format json", "a node with an HTTP API and JSON logs"],
 	],
 	handler: (config, argv) => {
 		checkNode(config);
@@ -97,19 +97,19 @@ function sendToCluster(message: StartReport | HeldReport | CheckRequest): void {
 function remediesFor({ id, job, port }: NodeConfig) {
 	const renaming = ` (that starts a new node, unless you rename its folder node-${port} to match)`;
 	const remedies = {
-		port: `give another with --port${id === null ? renaming : ""}`,
-		http: "give another with --http",
-		visitors: "give another with --visitors",
+		port: `choose another with --port${id === null ? renaming : ""}`,
+		http: "choose another with --http",
+		visitors: "choose another with --visitors",
 		host: "check --host",
 		"http-host": "check --http-host",
-		"data-dir": "give this node another --port (or --id, if it has one), which also gives it its own folder",
+		"data-dir": "use a different --port (or --id, if set), which also gives the node its own folder",
 	};
 	if (typeof job === "number") {
-		return { ...remedies, port: "leave out --port", "data-dir": "give this job a number that no other job has" };
+		return { ...remedies, port: "omit --port", "data-dir": "give this job a unique number" };
 	}
 	if (process.env[IN_CLUSTER_VARIABLE] === undefined) return remedies;
 	const restart = "start the cluster again";
-	const anotherFolder = `give another folder with ${asTyped("--data-dir FOLDER")}`;
+	const anotherFolder = `choose another folder with ${asTyped("--data-dir FOLDER")}`;
 	return {
 		...remedies,
 		port: suggestBasePort(port),
@@ -139,7 +139,7 @@ function explainStartError(error: NodeJS.ErrnoException, config: NodeConfig): st
 		const option = (["port", "visitors"] as const).find((key) => config[key] === port) ?? "http";
 		const host = option === "http" ? "http-host" : "host";
 		if (code === "EADDRINUSE") return `port ${port} is in use: stop the program that uses it, or ${remedies[option]}`;
-		if (code === "EACCES") return `this user may not use port ${port}: ${remedies[option]}, 1024 or higher`;
+		if (code === "EACCES") return `this user is not allowed to use port ${port}: ${remedies[option]}, 1024 or higher`;
 		if (code === "EADDRNOTAVAIL" || code === "ENOTFOUND") {
 			return `this machine has no address ${config[host]}: ${remedies[host]}`;
 		}

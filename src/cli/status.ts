@@ -41,7 +41,7 @@ const STATUS_OPTIONS = optionGroup("Status:", {
 	"http-password-file": PASSWORD_OPTION,
 	...LOCAL_NODE_OPTIONS,
 	exponent: {
-		help: "ask the node in the data folder why this exponent is in its state",
+		help: "explain this exponent's state, according to the node in the data folder",
 		read: integer(2, LARGEST_EXPONENT),
 	},
 });
@@ -69,13 +69,13 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		["$0 status", "show the node that was started in this folder, or the nodes of `npm start`"],
 		["$0 status --node 5002", "show only the node that was started with --port 5002"],
 		["$0 status --http 8081 --json", "show a node that was started with --http 8081"],
-		["$0 status --dir ~/gimps", "show the progress of the work for GIMPS in this folder"],
+		["$0 status --dir ~/gimps", "show the progress of the GIMPS work in this folder"],
 		["$0 status lab7:8080", "show a node on another computer"],
 	],
 	handler: async (config, argv) => {
 		const { exponent } = config;
 		if (exponent !== null && (argv["http"] !== undefined || argv.json)) {
-			throw new UsageError("--exponent asks the node in --data-dir, and prints text: give no address and no --json");
+			throw new UsageError("--exponent queries the node in --data-dir, and prints text: omit the address and --json");
 		}
 		const number = /^\d+$/.test(argv.address ?? "") ? Number(argv.address) : null;
 		const query = { config, number, isJson: argv.json, isFolderNamed: argv["data-dir"] !== undefined };
@@ -185,9 +185,9 @@ async function askLocally(selection: Selection): Promise<Report> {
 
 async function askOverHttp(root: string, node: number | null, password: Password | null = null): Promise<Report> {
 	const { states, silent } = await fetchStates(root, password);
-	if (node === null) return { states, remarks: silent.map((each) => `node ${each} does not answer\n`).join("") };
+	if (node === null) return { states, remarks: silent.map((each) => `node ${each} is not responding\n`).join("") };
 	const chosen = states.map(fieldsOf).filter(({ id, port }) => id === node || port === node);
-	if (chosen.length === 0) throw new CommandError(`no node ${node} answers at ${root}: leave out --node to see all`);
+	if (chosen.length === 0) throw new CommandError(`no node ${node} is responding at ${root}: omit --node to see all`);
 	return { states: chosen, remarks: "" };
 }
 
@@ -207,10 +207,10 @@ async function addOmitted({ states, remarks }: Report, selection: Selection): Pr
 function mentionOmitted({ states, remarks }: Report, selection: Selection, root: string): Report {
 	const others = omittedNodes(states, selection);
 	if (others.length === 0) return { states, remarks };
-	const remedy = `--data-dir ${selection["data-dir"]} asks them, and --node one of them`;
+	const remedy = `--data-dir ${selection["data-dir"]} shows them, and --node selects one`;
 	return {
 		states,
-		remarks: `${remarks}this is the answer of ${root}, without ${listOccupants(others)} of this folder: ${remedy}\n`,
+		remarks: `${remarks}this is the response from ${root}, without ${listOccupants(others)} in this folder: ${remedy}\n`,
 	};
 }
 

@@ -24,7 +24,7 @@ const TORTURE_OPTIONS = optionGroup("Torture:", {
 
 export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 	command: "torture",
-	describe: "Test whether this machine computes reliably",
+	describe: "Stress-test this machine for hardware errors",
 	builder: (yargs) => yargs.option("json", switchOption("print a JSON object instead of a table")),
 	examples: [
 		["$0 torture", "test all cores for an hour"],
@@ -54,7 +54,7 @@ export const tortureCommand = defineCommand(TORTURE_OPTIONS, {
 		const { errors, squarings } = totals.all;
 		if (failure !== undefined) throw new CommandError(failure);
 		if (errors > 0) throw new CommandError(`${plural(errors, "error")}: ${UNRELIABLE}`);
-		log(squarings === 0 ? "ended before the first result: run it for longer" : `no error in ${duration(seconds)}`);
+		log(squarings === 0 ? "stopped before the first result: run it for longer" : `no errors in ${duration(seconds)}`);
 	},
 });
 

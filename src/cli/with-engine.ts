@@ -50,15 +50,15 @@ export async function withEngine<T>(
 async function lockDataDir(options: TaskOptions, onLost: (error: StorageError) => void): Promise<FolderLock> {
 	const { dataDir, folderOption = "--data-dir", protects, onLog } = options;
 	const onWait = (holder: string, seconds: number): void =>
-		onLog?.(`${holder} has locked ${dataDir}, but shows no sign of life: taking the folder over in ${seconds} s`);
+		onLog?.(`${holder} has locked ${dataDir}, but is unresponsive: taking over the folder in ${seconds} s`);
 	const onAway = (seconds: number): void =>
-		onLog?.(`${dataDir} is out of reach: writes are held, and the work ends unless it is back in ${seconds} s`);
-	const onBusy = (reason: string): void => onLog?.(`${reason}: this requeued job waits until it is free`);
-	const onBack = (): void => onLog?.(`${dataDir} can be reached again`);
+		onLog?.(`${dataDir} is unavailable: writes are on hold, and work will stop unless it is back in ${seconds} s`);
+	const onBusy = (reason: string): void => onLog?.(`${reason}: this requeued job will wait until it is free`);
+	const onBack = (): void => onLog?.(`${dataDir} is available again`);
 	try {
 		return await lockFolder(dataDir, { protects, onWait, onBusy, onAway, onBack, onLost });
 	} catch (error) {
 		if (!(error instanceof StorageError) || error.code !== "in-use") throw error;
-		throw new CommandError(`${error.message}: stop that process first, or give another folder with ${folderOption}`);
+		throw new CommandError(`${error.message}: stop that process first, or choose another folder with ${folderOption}`);
 	}
 }

@@ -178,7 +178,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			return exit;
 		});
 		if (await process.listening) {
-			if (isRestart) this.#output.reportProcess(`node ${port}: started again, pid ${process.pid}`);
+			if (isRestart) this.#output.reportProcess(`node ${port}: restarted, pid ${process.pid}`);
 			this.sendConditions(member);
 			return void ended.then((exit) => this.#onExit(member, exit));
 		}
@@ -200,7 +200,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		if (!this.#isRunning) return;
 		if (exit.hasLeftClass === true) return this.#output.report(`node ${port} left the class`);
 		if (member.isKilled) {
-			return this.#output.report(`node ${port} was killed from the page; it stays down until it is started there`);
+			return this.#output.report(`node ${port} was killed from the dashboard; it stays down until you start it there`);
 		}
 		const isFinished = this.#config["exit-when-done"] && exit.isSuccess;
 		if (!isFinished) return this.#scheduleRestart(member, `node ${port} ${exit.description}`, exit.stderrTail);
@@ -211,7 +211,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 
 	#scheduleRestart(member: Member, reason: string, stderrTail = ""): void {
 		this.#output.report(
-			`${reason}; starting it again in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(),
+			`${reason}; restarting it in ${RESTART_DELAY_MS / 1_000} s\n${stderrTail.trim()}`.trimEnd(),
 			"warn",
 		);
 		const restartsAt = (Date.now() + RESTART_DELAY_MS) / 1_000;
@@ -294,7 +294,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		try {
 			file = openSync(path, "a");
 		} catch (error) {
-			this.#output.report(`node ${port} runs without a log: ${(error as Error).message}`, "warn");
+			this.#output.report(`node ${port} is running without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
 		// When writing works again after a failure, the file gets the same warning that a standalone

@@ -23,12 +23,12 @@ export async function addressWarnings(
 	// Debian's /etc/hosts gives a machine's own name the address 127.0.1.1.
 	{
 		if (!isLoopback(host) && isLoopback(address)) {
-			warnings.push(`${host} is ${address} here, which is a loopback address; give ${option} 0.0.0.0`);
+			warnings.push(`${host} is ${address} here, which is a loopback address; pass ${option} 0.0.0.0`);
 		}
 	}
 	const advertised = parseAddress(config.advertise ?? "")?.host ?? "";
 	if (isIPv4(bound) && isIPv6(advertised)) {
-		warnings.push(`it advertises the IPv6 address ${advertised}, but listens only on IPv4; give --host ::`);
+		warnings.push(`it advertises the IPv6 address ${advertised}, but listens only on IPv4; pass --host ::`);
 	}
 	return warnings;
 }

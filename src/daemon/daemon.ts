@@ -90,7 +90,7 @@ async function openAndStart(given: NodeConfig, dependencies: Dependencies): Prom
 	});
 	try {
 		for (const idle of hasIdentity(folder) ? [] : await foldersLeftBehind(folder)) {
-			const hint = `to continue them with their key, stop this node, and replace ${folder} with that folder`;
+			const hint = `to resume them with their key, stop this node, and replace ${folder} with that folder`;
 			emit("tests-left-behind", { folder: idle, hint });
 		}
 		const identity = openIdentity({ folder, whyRetired: (key) => whyRetired(database.restored, key), onReport });
@@ -219,7 +219,7 @@ async function openServers(parts: Parts, { view }: Reports, address: Address): P
 		folder,
 	});
 	if (!isLoopback(address.host) && config["network-key"] === null) {
-		const hint = "everybody who can reach this port can join; use --network-key to prevent that";
+		const hint = "anyone who can reach this port can join; use --network-key to prevent that";
 		node.recorder.write("open-to-all", { host: address.host, hint });
 	}
 	for (const hint of await addressWarnings(config, address.host)) node.recorder.write("not-reachable", { hint });

@@ -50,7 +50,7 @@ function swarmOptions(
 		bootstrap: config["dht-bootstrap"]?.flatMap((address) => parseAddress(address) ?? []) ?? null,
 		links: quiet ? QUIET_DHT_LINKS : DHT_LINKS,
 		isQuiet: quiet,
-		onRelaying: isRelay ? () => emit("relaying", { hint: "--relay false ends that" }) : null,
+		onRelaying: isRelay ? () => emit("relaying", { hint: "pass --relay false to disable this" }) : null,
 		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
 		onDhtReachable: (isReachable) => emit(isReachable ? "table-reached" : "table-missed", { join: name }),
 		onTwinFound,
@@ -69,5 +69,5 @@ export async function protectRespond(
 	const { guarded, withReloading } = await import("./respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
 	// A caller of the library may give a function that has no file.
-	return guarded(respond, "the option respond", (problem) => emit("respond-failed", problem));
+	return guarded(respond, "the respond option", (problem) => emit("respond-failed", problem));
 }

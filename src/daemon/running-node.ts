@@ -55,7 +55,7 @@ export function runNode(
 	const lease: LeaseOptions = {
 		signal: stopping.signal,
 		onWait: (holder, seconds) => emit("folder-locked", { holder, seconds_to_go: seconds }),
-		onBusy: (reason) => emit("ledger", { ledger: `${reason}: this requeued job waits until it is free` }),
+		onBusy: (reason) => emit("ledger", { ledger: `${reason}: this requeued job will wait until it is free` }),
 		onAway: (seconds) => emit("folder-away", { folder: nodeFolder(config), seconds_to_go: seconds }),
 		onBack: (isRemounted) => {
 			emit("folder-back", { folder: nodeFolder(config) });

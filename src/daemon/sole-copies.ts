@@ -46,7 +46,7 @@ export class SoleCopies {
 	}
 
 	get remedy(): string {
-		return `keep ${resolve(this.#folder)} until the node has run together with another member, or report them with gimps-node results --export FOLDER`;
+		return `keep ${resolve(this.#folder)} until the node has synced with another member, or report them with gimps-node results --export FOLDER`;
 	}
 
 	get clubRemedy(): string {

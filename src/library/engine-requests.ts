@@ -96,8 +96,8 @@ export function readTest(
 	const { proof, kind = "PRP", iterations } = options;
 	if (proof === undefined) return { exponent, options };
 	if (kind !== "PRP") refuse("kind", '"PRP" for a test with a proof', kind);
-	if (iterations !== undefined) throw new RangeError("proof needs a whole test: leave out iterations");
-	if (dataDir === undefined) throw new RangeError("proof needs a folder to work in: give dataDir to createEngine()");
+	if (iterations !== undefined) throw new RangeError("proof requires a complete test: omit iterations");
+	if (dataDir === undefined) throw new RangeError("proof requires a working folder: pass dataDir to createEngine()");
 	return { exponent, options: { ...options, kind, proof: prepareProof(exponent, proof) } };
 }
 
@@ -130,7 +130,7 @@ function readMethod(givenSearch: unknown): FactorSearch["method"] {
 	const implied = "b1" in fields || "b2" in fields ? "P-1" : "TF";
 	const foreign = Object.keys(fields).find((name) => !(name in (implied === "TF" ? TRIAL_SEARCH : P_MINUS_ONE_SEARCH)));
 	if (foreign === undefined) return implied;
-	throw new RangeError(`search.${foreign} is not an option of ${implied}: leave it out, or give search.method`);
+	throw new RangeError(`search.${foreign} is not an option of ${implied}: omit it, or set search.method`);
 }
 
 function readTrialSearch(exponent: number, fields: unknown): FactorSearch {
@@ -139,7 +139,7 @@ function readTrialSearch(exponent: number, fields: unknown): FactorSearch {
 	if (bits < from) refuse("search.bits", `at least search.from, which is ${from}`, bits);
 	if (bits > from && limits.needsLargerK(exponent, bits)) {
 		const maxBits = Math.floor(limits.MAX_K_BITS + Math.log2(2 * exponent));
-		refuse("search.bits", `at most ${maxBits} for the exponent ${exponent}`, bits);
+		refuse("search.bits", `at most ${maxBits} for exponent ${exponent}`, bits);
 	}
 	return { ...search, method: "TF" };
 }
@@ -148,11 +148,11 @@ function readPMinusOneSearch(exponent: number, fields: unknown): FactorSearch {
 	const { b1 = "auto", b2 = 0, factoredBits = 0, testsSaved = 1 } = optionsOf(P_MINUS_ONE_SEARCH)("search", fields);
 	checkFitsTransform(exponent);
 	if (b1 === "auto") {
-		if (b2 !== 0 && b2 !== "auto") refuse("search.b2", "left out unless b1 is a number", b2);
+		if (b2 !== 0 && b2 !== "auto") refuse("search.b2", "omitted unless b1 is a number", b2);
 		return { method: "P-1", b1, factoredBits, testsSaved };
 	}
 	if (b2 !== "auto" && b2 > b1 && b1 < limits.MIN_B1_WITH_B2) {
-		refuse("search.b1", `at least ${limits.MIN_B1_WITH_B2} if there is a b2`, b1);
+		refuse("search.b1", `at least ${limits.MIN_B1_WITH_B2} if b2 is set`, b1);
 	}
 	return { method: "P-1", b1, b2 };
 }

@@ -137,7 +137,7 @@ async function testWithProof(
 	const isResumed = pool.resumableKinds(exponent).includes("PRP");
 	let result = await pool.test(exponent, request);
 	if (isResumed && !("factor" in result) && result.proof === undefined) {
-		onLog?.(`M${exponent}: the save of an earlier request gives no proof, so the test starts again`);
+		onLog?.(`M${exponent}: the save from an earlier request cannot produce a proof, so the test is restarting`);
 		await pool.forgetFinishedTests(exponent);
 		result = await pool.test(exponent, { ...request, factorFirst: false });
 	}

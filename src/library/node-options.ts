@@ -22,51 +22,51 @@ export interface TableOptions {
 	readonly join?: number | string | null | undefined;
 	/** with `join`: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones */
 	readonly dhtBootstrap?: List<number | string> | null | undefined;
-	/** with `join`: save traffic by opening few connections and accepting none; default: false */
+	/** with `join`: save bandwidth by opening few connections and accepting none; default: false */
 	readonly quiet?: Flag | undefined;
 	/** with `join`: relay messages between nodes that cannot reach each other directly */
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
-	/** name that the other nodes show for this one; default: a name such as Euler, or with `join` or `lan` this computer's name */
+	/** display name of this node; default: a name such as Euler, or with `join` or `lan` this computer's name */
 	readonly name?: number | string | null | undefined;
 	/** without `join`: number that identifies the node; default: its port, or with `lan` a number derived from its key */
 	readonly id?: number | string | null | undefined;
-	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT has the exponent */
+	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT is set to the exponent */
 	readonly onPrime?: string | null | undefined;
-	/** TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program */
+	/** TypeScript, JavaScript or Python file with a function that handles PING, PONG and PRIME instead of the built-in handler */
 	readonly respond?: string | URL | null | undefined;
-	/** port for the node's page and HTTP API; 0: any free port; default: no HTTP */
+	/** port for the node's dashboard and HTTP API; 0: any free port; default: no HTTP */
 	readonly http?: number | string | null | undefined;
 	/** address on which the HTTP server listens; default: 127.0.0.1 */
 	readonly httpHost?: string | undefined;
 	/** additional host names that the HTTP server accepts */
 	readonly httpAllow?: List<number | string> | undefined;
-	/** file with the password that the page and the HTTP API require; or set GIMPS_NODE_HTTP_PASSWORD to the password */
+	/** file with the password that the dashboard and the HTTP API require; or set GIMPS_NODE_HTTP_PASSWORD to the password */
 	readonly httpPasswordFile?: string | URL | null | undefined;
-	/** HTTP addresses of other nodes to show on the page */
+	/** HTTP addresses of other nodes to show on the dashboard */
 	readonly httpPeers?: List<number | string> | undefined;
-	/** port of a page that lets browsers on your network join as nodes; default: off */
+	/** port on which browsers on your network can join as nodes; default: off */
 	readonly visitors?: number | string | null | undefined;
-	/** URL at which browsers reach the page of `visitors`, if it has a DNS name or a proxy; default: this machine's address */
+	/** public URL of the `visitors` page, if it has a DNS name or a proxy; default: this machine's address */
 	readonly publicUrl?: string | URL | null | undefined;
 	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
 	readonly cores?: number | string | null | undefined;
 	/** also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card */
 	readonly program?: List<string> | undefined;
-	/** seconds without progress after which a `program` is stopped; default: from 120, growing with the exponent */
+	/** seconds without progress after which a `program` is stopped; default: 120 or more, depending on the exponent */
 	readonly programTimeout?: number | string | null | undefined;
 	/** work only between these hours of local time, as in 22-6 */
 	readonly hours?: string | null | undefined;
-	/** pause while other programs cause a load above this */
+	/** pause while the load from other programs exceeds this value */
 	readonly pauseWhenBusy?: number | string | null | undefined;
-	/** pause while the machine runs on battery; default: false */
+	/** pause while the machine is on battery power; default: false */
 	readonly pauseOnBattery?: Flag | undefined;
-	/** pause while one of these programs runs, as in "blender,game.exe" */
+	/** pause while one of these programs is running, as in "blender,game.exe" */
 	readonly pauseWhile?: List<number | string> | undefined;
 	/** compute processes; all: one per core; 0: the node does not search; default: 1 */
 	readonly workers?: number | string | undefined;
-	/** threads for each test; default: 1 */
+	/** threads per test; default: 1 */
 	readonly threads?: number | string | undefined;
 	/** squaring kernel to use: auto, native, native-512, native-256, wasm-fma-256, wasm-fma-128, wasm-128; default: auto */
 	readonly kernel?: EitherCase<"auto" | "native" | "native-512" | "native-256" | "wasm-fma-256" | "wasm-fma-128" | "wasm-128"> | undefined;
@@ -84,19 +84,19 @@ export interface TableOptions {
 	readonly to?: number | string | null | undefined;
 	/** test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll; default: auto */
 	readonly kind?: EitherCase<"auto" | "ll" | "prp"> | undefined;
-	/** shared search: make a proof of PRP tests above this many seconds; default: 60 */
+	/** shared search: generate a proof for PRP tests that take longer than this many seconds; default: 60 */
 	readonly proveAbove?: number | string | undefined;
-	/** GiB of disk for stored proofs, and as much for each proof being made; default: 10 */
+	/** disk space for stored proofs, in GiB; each proof in progress may use the same amount; default: 10 */
 	readonly proofDisk?: number | string | undefined;
-	/** share of results that all nodes together test again, from 0 to 1; default: 0.05 */
+	/** fraction of results that the network double-checks, from 0 to 1; default: 0.05 */
 	readonly doubleCheck?: number | string | undefined;
-	/** exit when every exponent up to `to` has a result, after up to a minute for peers to fetch the results; default: false */
+	/** exit when every exponent up to `to` has a result, waiting up to a minute for peers to fetch the results; default: false */
 	readonly exitWhenDone?: Flag | undefined;
-	/** seconds between two searches for a prime; default: 10, or 0 with `exitWhenDone` */
+	/** seconds between searches for a prime; default: 10, or 0 with `exitWhenDone` */
 	readonly generateEvery?: number | string | null | undefined;
-	/** seconds between two PINGs to each peer; default: 5 */
+	/** seconds between PINGs to each peer; default: 5 */
 	readonly pingEvery?: number | string | undefined;
-	/** seconds between two checks for silent peers; default: 1 */
+	/** seconds between checks for silent peers; default: 1 */
 	readonly evictEvery?: number | string | undefined;
 	/** seconds without a message after which a peer is evicted; default: 10 */
 	readonly staleAfter?: number | string | undefined;
@@ -106,15 +106,15 @@ export interface TableOptions {
 	readonly networkKey?: string | URL | null | undefined;
 	/** start without the peers remembered from earlier runs; the key and the results are kept; default: false */
 	readonly forgetPeers?: Flag | undefined;
-	/** maximum number of connections to peers; in a private network 2048, unless you give it; default: 128 */
+	/** maximum number of connections to peers; defaults to 2048 in a private network; default: 128 */
 	readonly maxLinks?: number | string | undefined;
-	/** with `visitors`: accept many visitors from one public address or network, as from a private one; default: false */
+	/** with `visitors`: accept many visitors from one public address or network, as if it were private; default: false */
 	readonly remoteRoom?: Flag | undefined;
 	/** longest line accepted from a peer, in KiB; default: 64 */
 	readonly maxLineKib?: number | string | undefined;
 	/** maximum data queued for one peer, in KiB; default: 1024 */
 	readonly maxQueueKib?: number | string | undefined;
-	/** folder for the key, the results and the save files of tests; default: gimps-data */
+	/** folder for the node's key, results and save files; default: gimps-data */
 	readonly dataDir?: string | URL | undefined;
 	/** JSON file with options, for example {"port": 5001} */
 	readonly config?: string | URL | null | undefined;

@@ -113,7 +113,7 @@ export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	for (const name of ["logLevel", "logFormat"]) {
 		const isSilentAnyway = properties[name] === "silent" && logger === undefined;
 		if (properties[name] === undefined || isSilentAnyway) continue;
-		process.emitWarning(`${name} has no effect in startNode(): configure a logger, and give it as \`logger\``);
+		process.emitWarning(`${name} has no effect in startNode(): configure a logger, and pass it as \`logger\``);
 	}
 	if (!isAnyPort) return start(config, logger, respond);
 	return withFreePort(config.host, (port) => start({ ...config, port }, logger, respond));

@@ -13,7 +13,7 @@ const message: Reader<Message> = (name, given) => {
 	if (received.kind === "unknown") return refuse(`${name}.msg_type`, "PING, PONG or PRIME", received.type);
 	if (received.fault.code !== "bad-field") return refuse(name, "plain JSON data", given);
 	const { field } = received.fault;
-	return refuse(`${name}.${field}`, "as docs/protocol/base.md describes it", given[field]);
+	return refuse(`${name}.${field}`, "as described in docs/protocol/base.md", given[field]);
 };
 
 const claim: Reader<Message> = (name, given) => {

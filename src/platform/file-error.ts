@@ -63,7 +63,7 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 	if (parentObstacle !== undefined) return parentObstacle;
 	const stats = attempt(() => statSync(path, { throwIfNoEntry: false }), undefined);
 	if (isFolder && stats?.isDirectory() === false) {
-		return `${path} is a file where a folder is needed: rename it, or give another folder`;
+		return `${path} is a file where a folder is needed: rename it, or choose another folder`;
 	}
 	if (!isFolder && stats?.isDirectory() === true) {
 		return `${path} is a folder where a file is needed: rename the folder`;
@@ -77,7 +77,7 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 function explainCode(code: string | undefined, path: string, isFolder: boolean): string | undefined {
 	switch (code) {
 		case "ENOENT":
-			if (isFolder) return `the system does not allow a folder ${path}: give another one`;
+			if (isFolder) return `the system does not allow a folder at ${path}: choose another one`;
 			return existsSync(dirname(path))
 				? `there is no ${path}: check the name`
 				: `there is no folder ${dirname(path)}: check the name, or make it`;

@@ -30,7 +30,7 @@ export function createPortAllocator(
 				for (const server of others) server?.close();
 				if (others.every((server) => server !== undefined)) return first;
 			}
-			throw new Error(`no ${rowLength} free ports in a row from ${lowest} to ${highest - 1}`);
+			throw new Error(`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}`);
 		},
 		close: (): void => {
 			for (const server of reservations) server.close();

@@ -34,7 +34,7 @@ export function copyDatabase(from: string, to: string): void {
 		if (!isSystemError(error)) throw error;
 		throw new StorageError("unusable", `cannot copy the database: ${explainFileError(error, to)}`);
 	}
-	throw new StorageError("unusable", `${from} changes too fast to be read from this host: try again`);
+	throw new StorageError("unusable", `${from} is changing too fast to be read from this host: try again`);
 }
 
 /**

@@ -93,7 +93,7 @@ export function openForReading(path: string): DatabaseSync {
 	try {
 		database = openSqlite(path, { readOnly: true, timeout: BUSY_TIMEOUT_MS });
 		const version = versionOf(database);
-		const tooNew = `${path} was made by a later version of this program (${version}, here ${SCHEMA_VERSION}): start that version`;
+		const tooNew = `${path} was created by a newer version of this program (${version}, here ${SCHEMA_VERSION}): use that version`;
 		if (version > SCHEMA_VERSION) throw new StorageError("newer", tooNew);
 		if (!hasExpectedTables(database)) {
 			throw new StorageError("damaged", `${path} is damaged: its tables are not those of this program`);

@@ -122,7 +122,7 @@ function readIdentity(path: string): Identity {
 	const jwk = privateKey?.export({ format: "jwk" });
 	if (privateKey === undefined || jwk?.crv !== "Ed25519") {
 		const problem = privateKey === undefined ? "it is damaged" : "it is not an Ed25519 key";
-		const remedy = "restore it from a backup, or move it away to continue with a new key";
+		const remedy = "restore it from a backup, or move it elsewhere to continue with a new key";
 		throw new StorageError("unusable", `cannot use the key ${path}: ${problem}; ${remedy}`);
 	}
 	// In a JSON Web Key, x is the public key and d the private one.
@@ -153,5 +153,5 @@ function restrictPermissions(path: string, onReport: (line: string) => void): vo
 	const outcome = isExposed()
 		? " and still can: this user may not change its mode, or its file system has no modes"
 		: `; its mode is ${KEY_FILE_MODE.toString(8)} again`;
-	onReport(`others could read this node's private key ${path}${outcome}`);
+	onReport(`other users could read this node's private key ${path}${outcome}`);
 }

@@ -46,7 +46,7 @@ export async function openNodeDatabase(options: OpenOptions): Promise<NodeDataba
 	if (hasThread && !hasRoomForThread()) {
 		throw new StorageError(
 			"unusable",
-			"a node needs 3 GiB of address space, and the limit of this system is lower: raise ulimit -v",
+			"a node needs 3 GiB of address space, but this system's limit is lower: raise ulimit -v",
 		);
 	}
 	const lock = await lockFolder(folder, options);

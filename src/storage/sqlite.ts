@@ -103,9 +103,9 @@ export function explainSqlite(error: unknown, path: string): string {
 	if (obstacle !== undefined) return obstacle;
 	const folder = dirname(path);
 	const { errcode } = error as { readonly errcode?: unknown };
-	const remedy = "as on some network shares and folders of virtual machines: give a folder on a local disk";
+	const remedy = "as is the case for some network shares and VM shared folders: choose a folder on a local disk";
 	if (errcode === LOCK_FAILED || (isBusy(error) && lacksLocks(folder))) {
-		return `the file system of ${folder} has no locks, ${remedy}`;
+		return `the file system of ${folder} does not support locking, ${remedy}`;
 	}
 	if (NO_SHARED_MEMORY.includes(errcode)) return `the file system of ${folder} cannot map files into memory, ${remedy}`;
 	try {

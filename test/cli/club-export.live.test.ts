@@ -107,7 +107,7 @@ test("a proof that its node has deleted comes from a peer or another folder, als
 
 	writeFileSync(join(ofDan, "ledger.sqlite"), "damaged".repeat(1_000));
 	const outcome = await runGimpsNode(["results", "--export", salvaged, "--all", "--user=club"], { dataDir: danDir });
-	expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`${ofDan} is left out`) });
+	expect(outcome).toMatchObject({ code: 1, stderr: expect.stringContaining(`skipped the folder ${ofDan}`) });
 	expectComplete(salvaged);
 });
 

@@ -86,7 +86,7 @@ test("a member keeps a folder that is named after a random id, and does not chan
 	renameSync(join(dataDir, `node-${port}`), join(dataDir, "node-123456789012"));
 
 	const other = await runGimpsNode(["join", await invite(`--peers=${port}`)], { dataDir });
-	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with another key") });
+	expect(other).toMatchObject({ code: 1, stderr: expect.stringContaining("a club with a different key") });
 	expect(await (await bed.node(joining)).logged("listening")).toMatchObject({ key, node });
 });
 
@@ -107,8 +107,8 @@ test("invite says which club an invitation is for, and a club keeps its way of m
 		expect(continued).toMatchObject({ ...sameClub, stderr: expect.stringContaining("It continues the club") });
 	}
 	const moved = await next(dataDir, "--network-key", keyFile, "--peers=lab2:5001");
-	expect(moved).toMatchObject({ peers: ["lab2:5001"], stderr: expect.stringContaining("That is a change") });
+	expect(moved).toMatchObject({ peers: ["lab2:5001"], stderr: expect.stringContaining("This has changed") });
 	const other = await next(dataDir);
 	expect(other.key).not.toBe(sameClub.key);
-	expect(other.stderr).toMatch(/ANOTHER club.*--network-key [^]*the public DHT/);
+	expect(other.stderr).toMatch(/a DIFFERENT club.*--network-key [^]*the public DHT/);
 });

@@ -40,7 +40,7 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
 	expect(await command(dir, "status")).toMatch(/^0 Largest prime.* Ada is searching\n.*M136279841/s);
 	await expect.poll(() => command(dir, "pause"), LIMIT).toMatch(/^0 the node has paused/);
-	expect(await command(dir, "drop 11")).toMatch(/^1 .*has not begun M11/);
+	expect(await command(dir, "drop 11")).toMatch(/^1 .*has not started M11/);
 	expect(await command(dir, `drop M${EXPONENT}`)).toMatch(/^0 the node has dropped/);
 	await first.stop();
 	const second = await start(dir, HUNT);
@@ -52,12 +52,12 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
 	await command(dir, "pause");
 	expect(await command(dir, "leave")).toMatch(
-		/^0 the node takes no new tests, and exits after M136279841.*paused now/s,
+		/^0 the node accepts no new tests, and exits after M136279841.*paused now/s,
 	);
 	await second.stop();
 	const third = await start(dir, HUNT);
-	expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and leaves.*M136279841 +waiting at/s);
-	expect(await command(dir, "leave --undo")).toBe("0 the node stays\n");
+	expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and will leave.*M136279841 +waiting at/s);
+	expect(await command(dir, "leave --undo")).toBe("0 the node is no longer leaving\n");
 	expect(third.status().hunt?.is_leaving).toBe(false);
 	await command(dir, `drop ${EXPONENT}`);
 	expect(await command(dir, "leave")).toContain("has none to finish");
@@ -179,7 +179,7 @@ it.skipIf(noBrowser)("the page says healthy only while the node and its peer ans
 	expect([...problems, ...(await accessibilityViolations(page))]).toEqual([]);
 	ada.child.kill("SIGSTOP");
 	await page
-		.getByText("Ada does not answer")
+		.getByText("Ada is not responding")
 		.waitFor()
 		.finally(() => ada.child.kill("SIGCONT"));
 	await page.getByText("Ada is searching").waitFor();

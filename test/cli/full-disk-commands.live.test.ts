@@ -43,10 +43,10 @@ it("status, pause, drop and leave work on a full disk", skipIf(skipReason !== un
 	await until("it squares", async () => (await node.state()).search.squarings_done > 0);
 	small.fill();
 	expect(await command("status", onDisk)).toMatch(new RegExp(`^0 .*${EXPONENT}`, "s"));
-	expect(await command("pause", onDisk)).toMatch(/^0 the node (has paused, but could not save|pauses once)/);
+	expect(await command("pause", onDisk)).toMatch(/^0 the node (has paused, but could not save|will pause once)/);
 	expect(await command(`drop ${EXPONENT}`, onDisk)).toMatch(/^0 the node has dropped.*cannot write to its database/s);
 	expect(await command("status", onDisk)).toContain("Results cannot be stored: ");
-	expect(await command("leave", onDisk)).toMatch(/^0 the node takes no new tests.*does not exit by itself/s);
+	expect(await command("leave", onDisk)).toMatch(/^0 the node accepts no new tests.*exit on its own/s);
 	small.empty();
 	expect(await node.ended).toMatchObject({ code: 0 });
 });
@@ -56,7 +56,7 @@ it("status shows work that cannot write its status file", skipIf(skipReason !== 
 	const work = bed.run(["work", "--nice", "0"], onDisk);
 	await until("it waits for assignments", () => work.stderr.includes("worktodo.txt"));
 	small.fill();
-	expect(await command("pause", onDisk)).toMatch(/^0 the work /);
+	expect(await command("pause", onDisk)).toMatch(/^0 the GIMPS work /);
 	const shown = await until("status names the cause", async () => {
 		const text = await command("status --dir .", onDisk);
 		if (/cannot write the status: .*full/.test(text)) return text;
@@ -75,7 +75,7 @@ it(
 		await node.logged("node started");
 		small.setReadOnly();
 		expect(await command("pause", onDisk)).toMatch(
-			/^0 the node has paused; a restart undoes that, because .*read-only/,
+			/^0 the node has paused; a restart will undo this, because .*read-only/,
 		);
 		expect((await node.state()).hunt?.paused).toContain("resume");
 		expect(await command("resume", onDisk)).toBe("0 the node continues\n");

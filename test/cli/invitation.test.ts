@@ -41,7 +41,7 @@ test.for([
 
 test.for([
 	["not an invitation", INVITATION.key],
-	["later version", TEXT.replace("INVITATION 1", "INVITATION 2")],
+	["newer version", TEXT.replace("INVITATION 1", "INVITATION 2")],
 	["damaged", TEXT.slice(0, 200)],
 	["different invitations", TEXT + changed({ from: 9_401 })],
 	["different invitations", `${changed({ from: 9_000 }).slice(0, -60)}\n-- \n${TEXT}`],
@@ -107,7 +107,7 @@ test.for([
 
 test.for([
 	["is a PDF file.*plain text", "%PDF-1.7"],
-	["is a saved mail.*attachment", mail(part("text/plain", "I forgot the attachment"))],
+	["is a saved email.*attachment", mail(part("text/plain", "I forgot the attachment"))],
 	["damaged.*is an HTML file", HTML.slice(0, 300)],
 	["different invitations", mail(part("text/plain", TEXT), part("application/octet-stream", changed({ to: null })))],
 	["different invitations", mail(part("text/plain", TEXT)) + changed({ to: null })],

@@ -50,7 +50,7 @@ it(
 		await (await begin(2, 110_503)).end("SIGTERM");
 		await (await begin(3, 132_049)).end("SIGTERM");
 		const running = await begin(1, 216_091);
-		expect(await command("pause --node 5001")).toMatch(/^0 the node (has paused|pauses once)/);
+		expect(await command("pause --node 5001")).toMatch(/^0 the node (has paused|will pause once)/);
 
 		// A real Slurm is too heavy for this test. This is how its squeue answers.
 		const bin = join(bed.folder(), "bin");
@@ -61,13 +61,13 @@ it(
 		const withSlurm = { PATH: `${bin}:${process.env["PATH"]}` };
 		const status = await command("status", withSlurm);
 		expect(status).toMatch(/^0 .*paused/s);
-		expect(status).toMatch(/node-5001 +runs on n1 +M216091 at/);
+		expect(status).toMatch(/node-5001 +running on n1 +M216091 at/);
 		expect(status).toMatch(/node-5002 +job 2 is in the queue +M110503 at/);
 		expect(status).toContain("No job will continue M132049. To resume, repeat your sbatch command with --array=3.");
 
 		await running.end("SIGKILL");
 		const afterCrash = await command("status", withSlurm);
-		expect(afterCrash).toMatch(/^1 .*node-5001 +no sign of life from n1; job 1 is in the queue/s);
+		expect(afterCrash).toMatch(/^1 .*node-5001 +no heartbeat from n1; job 1 is in the queue/s);
 	},
 );
 

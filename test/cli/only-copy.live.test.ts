@@ -87,7 +87,7 @@ test("the last member of a club is told that it keeps the results of one who has
 	expect(await anna.ended).toEqual({ code: 0, signal: null });
 
 	const out = bed.folder();
-	expect(await run("results", "--export", out)).toMatch(/added 0 results.*\n.*--all adds/);
+	expect(await run("results", "--export", out)).toMatch(/added 0 results.*\n.*--all to include/);
 	await run("results", "--export", out, "--all");
 	await (await startAnna()).logged("range settled");
 	expect(await run("leave")).not.toContain("warning");

@@ -97,7 +97,7 @@ describe("the messages about a test", () => {
 		line.show({ ...PROGRESS, resumedAt: 20_000 });
 		line.show({ ...PROGRESS, resumedAt: 20_000, errors: 1 });
 		line.show({ ...PROGRESS, isConfirmation: true });
-		expect(lines[0]).toBe("M86243 LL continues from iteration 20000 of 86241 (23.19 %)\n");
+		expect(lines[0]).toBe("M86243 LL resumes from iteration 20000 of 86241 (23.19 %)\n");
 		expect(lines.slice(1).map((text) => text.replace("\r\u001B[K", ""))).toEqual([
 			expect.stringMatching(/^M86243 LL 25.00 %.*, 0 errors, /),
 			expect.stringMatching(/^M86243 LL 25.00 %.*, 1 error, /),

@@ -156,10 +156,10 @@ describe("proofs on the command line", () => {
 
 	it.each([
 		[["test", "4409", "--proof-power", "3"], "only a complete test with --type prp"],
-		[["test", "127", "--type", "prp", "--proof-power", "9"], "at most 5 for the exponent 127"],
+		[["test", "127", "--type", "prp", "--proof-power", "9"], "at most 5 for exponent 127"],
 		[["test", "4409", "--type", "prp", "--proof-power", "13"], "from 0 to 12"],
 		[["test", "4409", "--type", "prp", "--proof-disk", "much"], "must be a number of GiB"],
-		[["certify", "1279"], "give both --squarings and --start"],
+		[["certify", "1279"], "pass both --squarings and --start"],
 		[["certify", "1279", "--squarings", "0", "--start", "x"], "from 1 to"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const { code, out, stderr } = await gimpsNode(...args);

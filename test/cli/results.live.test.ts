@@ -115,7 +115,7 @@ describe("gimps-node results", () => {
 		expect(command.stdout).not.toContain('"key"');
 		expect(command.stderr.trim().split("\n")).toHaveLength(1);
 		for (const reason of ["untrusted", "rejected", "forked"]) {
-			expect(command.stderr).toContain(`2 of ${reason} keys (1)`);
+			expect(command.stderr).toContain(`2 from ${reason} keys (1)`);
 		}
 		expect(linesOf(await results("--data-dir", folder, "--all"))).toHaveLength(8);
 	});

@@ -41,7 +41,7 @@ it("--node takes a port or an id in every command, and a wrong one is answered w
 	}
 	expect(JSON.parse((await run("status --json", 7)).out).hunt.paused).toBe("until gimps-node resume");
 	expect(JSON.parse((await run("status --json", other.port)).out).hunt.paused).toBeNull();
-	const advice = expect.stringContaining(`has node-7 (runs here), node-${other.port} (runs here)`);
+	const advice = expect.stringContaining(`has node-7 (running here), node-${other.port} (running here)`);
 	for (const command of ["status", "results", "resume", "leave", "drop 9689"]) {
 		expect(await run(command, 8)).toMatchObject({ code: 1, stderr: advice });
 	}
@@ -54,7 +54,7 @@ it("the JSON of another program is not taken for the state of a node", async () 
 	expect(await runGimpsNode(["status", "--json", "--http", String(port)], { dataDir: bed.folder() })).toEqual({
 		code: 1,
 		out: "",
-		stderr: expect.stringContaining("another program answers"),
+		stderr: expect.stringContaining("another program is listening"),
 	});
 });
 
@@ -67,8 +67,8 @@ it("status opens with the largest prime and its finder, whom both nodes call ali
 	const label = `${finder.port} ${defaultName(finder.port)}`;
 	const opening = (node: string, peers: string): RegExp =>
 		new RegExp(`^Largest prime +2\\^3 - 1 \\(1 digit\\), found by ${label}\nThis node +${node}.*\nPeers +${peers}\n`);
-	await expect.poll(() => status(finder.port)).toMatch(opening(`${label} searches again`, `${peer.port} Ada`));
-	await expect.poll(() => status(peer.port)).toMatch(opening(`${peer.port} Ada does not search`, label));
+	await expect.poll(() => status(finder.port)).toMatch(opening(`${label} will search again`, `${peer.port} Ada`));
+	await expect.poll(() => status(peer.port)).toMatch(opening(`${peer.port} Ada is not searching`, label));
 	const [own] = JSON.parse(await status(finder.port, "--json")).club.members;
 	expect(own).toMatchObject({ label, machines: [{ activity: "working" }] });
 });

@@ -178,5 +178,5 @@ it("a node that does not answer is named below the others", async () => {
 	const { code, out } = await runGimpsNode(["status", new URL(cluster.url).host], { dataDir: tmpdir() });
 	await Promise.all([cluster.close(), http.close()]);
 	expect(code).toBe(0);
-	expect(out).toMatch(/^This node +5001 [^]*^node 5002 does not answer$/m);
+	expect(out).toMatch(/^This node +5001 [^]*^node 5002 is not responding$/m);
 });

@@ -57,13 +57,13 @@ describe("the commands test and factor", () => {
 	});
 
 	it.each([
-		[["test", "2"], "begin at the exponent 3"],
-		[["test", "31", "--iterations", "30"], "give fewer"],
+		[["test", "2"], "start at exponent 3"],
+		[["test", "31", "--iterations", "30"], "use a smaller number"],
 		[["test", "31", "--type", "fermat"], "must be ll or prp"],
 		[["factor", "31", "--bits", "90"], "from 1 to 85"],
 		[["factor", "1009", "--bits", "80"], "--bits: at most"],
 		[["factor", "1009", "--b1", "1"], "from 2 to 100000000"],
-		[["factor", "1009", "--b1", "100", "--bits", "20"], "give only one of them"],
+		[["factor", "1009", "--b1", "100", "--bits", "20"], "pass only one of them"],
 	])("refuses %j with one line and exit code 2", async (args, line) => {
 		const { code, out, stderr } = await gimpsNode(args);
 		expect(code).toBe(2);
@@ -77,11 +77,11 @@ describe("the commands test and factor", () => {
 		const first = await gimpsNode(["test", exponent], /iteration \d/);
 		expect(first.code).toBe(130);
 		expect(first.out).toBe("");
-		expect(first.stderr).toContain("the same command continues");
+		expect(first.stderr).toContain("the same command to resume");
 		expect(await readdir(join(dataDir, "tests"))).toContain(`M${exponent}-ll.save`);
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(["test", exponent], /iteration \d/);
-		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
 	it("finds a factor, or prints that there is none", async () => {
@@ -94,9 +94,7 @@ describe("the commands test and factor", () => {
 			factors: ["120000719"],
 		});
 		const skipped = await gimpsNode(["factor", "7"]);
-		expect(skipped.stderr).toBe(
-			"M7: not searched for factors, because a test is faster; use --bits to search anyway\n",
-		);
+		expect(skipped.stderr).toBe("M7: skipped factoring because a test is faster; use --bits to search anyway\n");
 		expect((await gimpsNode(["factor", "1000003", "--bits", "30"])).stderr).toContain(
 			"M1000003 has no factor below 2^30\n",
 		);
@@ -139,7 +137,7 @@ describe("the commands test and factor", () => {
 			b1: 2677,
 			factors: ["193707721"],
 		});
-		expect(found.stderr).toContain("finds the factor 193707721");
+		expect(found.stderr).toContain("found the factor 193707721");
 		const none = await gimpsNode(["factor", "86243", "--b1", "200", "--json"]);
 		expect(JSON.parse(none.out)).toMatchObject({ status: "NF", exponent: 86243, worktype: "P-1", b1: 200 });
 		expect(none.stderr).toBe("");
@@ -158,7 +156,7 @@ describe("the commands test and factor", () => {
 		expect(await readdir(join(dataDir, "tests"))).toContain("M1257787-p-1-60000.save");
 		const reached = Number(/iteration (\d+)/.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
-		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 
 	it("saves stage 2 of P-1 when interrupted, and continues it", { tags: "long" }, async () => {
@@ -170,6 +168,6 @@ describe("the commands test and factor", () => {
 		const reached = Number(/.*iteration (\d+)/s.exec(first.stderr)?.[1]);
 		const second = await gimpsNode(args, /iteration \d/);
 		expect(second.stderr).toContain("stage 2");
-		expect(Number(/continues from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
+		expect(Number(/resumes from iteration (\d+)/.exec(second.stderr)?.[1])).toBeGreaterThanOrEqual(reached);
 	});
 });

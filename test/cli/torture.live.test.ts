@@ -9,7 +9,7 @@ it("torture prints what it has tested, and that there was no error", async () =>
 		dataDir: tmpdir(),
 	});
 	expect(code).toBe(0);
-	expect(stderr).toContain("no error in");
+	expect(stderr).toContain("no errors in");
 	interface Report {
 		readonly errors: number;
 		readonly kernels: readonly {

@@ -31,7 +31,7 @@ function startClub(options: Partial<SharedNetworkOptions> = {}) {
 
 it("a dropped test is released to the others, and its node takes another", () => {
 	const { network, ada, bob, exponent, explain } = startClub();
-	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node has begun to test it`);
+	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node has started to test it`);
 	expect(explain(bob)).toMatch(/no accepted result; {2}reserved by Ada, who last reported 0.00 %; that expires on /);
 	ada.feed({ type: "drop-test", exponent, isDropped: true });
 	network.run(60_000);
@@ -56,7 +56,9 @@ it("a leaving node may exit once its begun test has reached its peer, and begins
 it("explains exponents that the node will not test", () => {
 	const { ada, explain } = startClub();
 	expect(explain(ada, 1_000_000)).toBe("M1000000 needs no test: its exponent is not prime");
-	expect(explain(ada, 160_000_391, true)).toMatch(/outside this node's range;  an imported list calls it composite$/);
+	expect(explain(ada, 160_000_391, true)).toMatch(
+		/outside this node's range;  an imported list marks it as composite$/,
+	);
 });
 
 it("a paused node reserves nothing in place of a dropped test", () => {
@@ -66,7 +68,7 @@ it("a paused node reserves nothing in place of a dropped test", () => {
 	network.run(60_000);
 	expect(bob.core.sharedStatus(network.clock.now)!.reservations.map(({ key }) => key)).toEqual([bob.key]);
 	ada.feed({ type: "drop-test", exponent, isDropped: false });
-	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  this node knows of nobody who has begun it`);
+	expect(explain(ada)).toBe(`M${exponent} has no accepted result;  as far as this node knows, nobody has started it`);
 	ada.feed({ type: "hold", isOnHold: false });
 	network.run(60_000);
 	expect(ada.core.shared!.tests.size).toBe(1);
@@ -77,7 +79,7 @@ it("a dropped check is not begun again, and its result stays unverified", () => 
 	const { tests } = ada.core.shared!;
 	runUntil(() => tests.isCheck(tests.oldest!));
 	const dropped = tests.oldest!;
-	expect(explain(ada, dropped)).toMatch(/one test;  Bob has published.*has not verified that;.*begun to check it$/);
+	expect(explain(ada, dropped)).toMatch(/one test;  Bob has published.*has not verified that;.*started to check it$/);
 	ada.feed({ type: "drop-test", exponent: dropped, isDropped: true });
 	runUntil(() => tests.isCheck(tests.oldest!));
 	const finished = tests.oldest!;
@@ -99,7 +101,7 @@ it("names the holder of a lease only until it expires", () => {
 	network.run(1_000);
 	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  Ada has leased its block`);
 	network.run(600_000);
-	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  this node knows of nobody who has begun it`);
+	expect(explain(bob)).toBe(`M${exponent} has no accepted result;  as far as this node knows, nobody has started it`);
 });
 
 it("waits for a proof only until it has checked it", () => {
@@ -108,11 +110,11 @@ it("waits for a proof only until it has checked it", () => {
 	while (ada.proofFiles.size === 0) network.run(5);
 	const files = [...ada.proofFiles];
 	ada.proofFiles.clear();
-	runUntil(() => explain(bob).includes("a proof is on offer, which this node has not checked"));
+	runUntil(() => explain(bob).includes("a proof is available, but this node has not verified it"));
 	runUntil(() => explain(bob).includes("waiting for its proof, which no peer has delivered"));
 	for (const [hash, file] of files) ada.proofFiles.set(hash, file);
 	runUntil(() => explain(bob).includes("is composite"));
-	expect(explain(bob) + explain(ada)).not.toMatch(/waiting|on offer|postponed|not verified/);
+	expect(explain(bob) + explain(ada)).not.toMatch(/waiting|available|postponed|not verified/);
 });
 
 it("says that a test is left to another node, and not that it is begun or postponed", () => {

@@ -123,7 +123,7 @@ test("the commands of services.md install and remove the service of an ordinary 
 	expect(await run("--service")).toContain("The service is running");
 	expect(await run("gimps-node status")).toContain("5001 Cole");
 	await expect.poll(() => run("journalctl --user-unit"), SLOWLY).toContain("listening");
-	expect(await run("remove-service")).toContain("The data stays");
+	expect(await run("remove-service")).toContain("The data remains");
 });
 
 /** The test fails unless it uses every command in the guide's code blocks. */

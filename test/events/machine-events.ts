@@ -227,7 +227,7 @@ async function loseOutput({ site, machine }: Context, output: Output, how: "hold
 	// Each of these makes the program print a line.
 	for (const command of ["pause", "resume"]) {
 		const { code, stderr } = await machine.command(command);
-		if (code !== 0 || !/has paused|pauses once|continues/.test(stderr)) {
+		if (code !== 0 || !/has paused|will pause once|continues/.test(stderr)) {
 			site.fault(`without its output, ${machine.name} ignores ${command}`);
 		}
 	}

@@ -114,7 +114,7 @@ export async function takeOver({ site, machine, random }: Context): Promise<void
 	if (taken.length > 0) await crash(heir);
 	for (const exponent of taken) {
 		const { stdout } = await heir.command("status", "--exponent", exponent);
-		if (!/this node has begun|has published/.test(stdout)) {
+		if (!/this node has started|has published/.test(stdout)) {
 			site.fault(`${heir.name} has forgotten its take-over: ${stdout}`);
 		}
 	}

@@ -14,7 +14,7 @@ const DISK_TROUBLE: readonly EventName[] = ["full-disk", "absent-disk", "leave-u
 const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[] = [
 	[/is full|ENOSPC|disk I\/O error/, ["full-disk", "leave-unstored"]],
 	[/residues cannot be written|allow only a proof of power/, ["full-disk", "leave-unstored"]],
-	[/out of reach|ENOENT/, ["absent-disk"]],
+	[/out of reach|is unavailable|ENOENT/, ["absent-disk"]],
 	[/cannot keep/, DISK_TROUBLE],
 	[/only copy/, ["leave", "leave-unstored"]],
 	[/compute process/, ["restart"]],
@@ -177,6 +177,9 @@ export function checkWarnings(site: Site): void {
 			site.fault(`${node.name} warns without a cause: ${JSON.stringify(first)}`);
 		}
 	}
-	const complaint = /^.*(no sign of life|was set aside|no proof|damaged|\n {4}at ).*$/m.exec(site.work.output);
+	const complaint =
+		/^.*(no sign of life|no heartbeat|is unresponsive|was set aside|no proof|damaged|\n {4}at ).*$/m.exec(
+			site.work.output,
+		);
 	if (complaint !== null) site.fault(`work says: ${complaint[0]}`);
 }

@@ -36,4 +36,4 @@ export function someOf(fields: Record<string, fc.Arbitrary<unknown>>): fc.Arbitr
 }
 
 /** An error message that starts with the name of the argument, and says what is expected. */
-export const CLEAR_MESSAGE = /^[\w.() ]+:? (must|needs) |is not an option/;
+export const CLEAR_MESSAGE = /^[\w.() ]+:? (must|needs|requires) |is not (an|a node) option/;

@@ -109,7 +109,7 @@ it.each<[RegExp, () => Promise<unknown>]>([
 	[/^kind must be "PRP"/, () => engine.test(127, { kind: "LL", proof: proofIn("a") })],
 	[/^proof.file must/, () => engine.test(127, { proof: { power: 3, file: dataDir } })],
 	[/^proof.file must/, () => engine.test(127, { proof: proofIn("a".repeat(300)) })],
-	[/give dataDir/, async () => (await createEngine()).test(127, { proof: proofIn("a") })],
+	[/pass dataDir/, async () => (await createEngine()).test(127, { proof: proofIn("a") })],
 	[/^signal must/, () => engine.test(127, { signal: new AbortController() as never })],
 	[/^search.bits must be at most 63/, () => engine.factor(1_009, { bits: 80 })],
 	[/^search.bits is not an option/, () => engine.factor(67, { bits: 30, b1: 100 })],
@@ -137,7 +137,7 @@ it("makes a proof even if an earlier request has left a save without one", async
 	// The last save of an unconfirmed prime stays, as that of any long test does.
 	await engine.test(4_423, { kind: "PRP", confirm: false } as never);
 	expect(await engine.test(4_423, { proof: proofIn("late.proof") })).toMatchObject({ proof: { power: 3 } });
-	expect(log.splice(0).join()).toContain("starts again");
+	expect(log.splice(0).join()).toContain("is restarting");
 });
 
 it("rejects, with the result as the cause, if the proof cannot be made", async () => {

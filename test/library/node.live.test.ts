@@ -70,8 +70,8 @@ it("options take the command line's texts as well as their own types, and overri
 it.each([
 	[{ port: true }, "port: must be a whole number from 1 to 65535, not true"],
 	[{ dataDir: null }, "dataDir: must be a path, not null"],
-	[{ prot: 1 }, 'prot is not an option of a node (did you mean "port"?)'],
-	[{ exitWhenDone: true }, "`exitWhenDone` needs a highest exponent: give `to` as well"],
+	[{ prot: 1 }, 'prot is not a node option (did you mean "port"?)'],
+	[{ exitWhenDone: true }, "`exitWhenDone` needs an upper bound: pass `to` as well"],
 	[{ logger: {} }, "logger: must have the methods debug, info, warn, error, but has no debug()"],
 ])("%j is refused before anything is created", async (options, message) => {
 	const dataDir = bed.folder();

@@ -94,5 +94,5 @@ test("refuses visitors in a private network", async () => {
 	await new DaemonProcess(["key", key]).ended;
 	const refused = new DaemonProcess(["--port", String(port), "--visitors", String(visitorsPort), "--network-key", key]);
 	expect((await refused.ended).code).toBe(2);
-	expect(refused.stderr).toContain("--visitors cannot be given with --network-key");
+	expect(refused.stderr).toContain("--visitors cannot be used with --network-key");
 });

@@ -180,7 +180,7 @@ describe("nodes of earlier versions", () => {
 			const results = readFileSync(join(folder, "results.json.txt"), "utf8").trimEnd().split("\n");
 			expect(results.map((line): unknown => JSON.parse(line))).toMatchObject([{ status: "P", exponent: 216_091 }]);
 			expect(work.stderr).toMatch(
-				/second run to confirm the prime continues from iteration 1932[^]*confirmed by a second run/,
+				/second run to confirm the prime resumes from iteration 1932[^]*confirmed by a second run/,
 			);
 			expect(readFileSync(join(folder, "gimps-data", "confirming.txt"), "utf8")).toBe("");
 		},

@@ -228,7 +228,7 @@ describe("a damaged database", () => {
 		sqlite.exec("PRAGMA user_version = 99");
 		sqlite.close();
 		const bytes = await readFile(path);
-		await expect(open()).rejects.toMatchObject({ code: "newer", message: expect.stringContaining("later version") });
+		await expect(open()).rejects.toMatchObject({ code: "newer", message: expect.stringContaining("newer version") });
 		expect(await readFile(path)).toEqual(bytes);
 		expect(reports).toEqual([]);
 	});

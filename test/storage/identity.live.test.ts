@@ -63,7 +63,7 @@ describe("a node's identity", () => {
 		await chmod(path, 0o644);
 		expect(open().publicKey).toBe(publicKey);
 		expect((await stat(path)).mode & 0o777).toBe(0o600);
-		expect(reports).toEqual([`others could read this node's private key ${path}; its mode is 600 again`]);
+		expect(reports).toEqual([`other users could read this node's private key ${path}; its mode is 600 again`]);
 		open();
 		expect(reports).toHaveLength(1);
 	});

@@ -375,7 +375,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 			await openLog();
 			const log = card(3).getByRole("listbox");
 			await card(3).locator(".log select").selectOption("HAVE");
-			await card(3).getByText("how much the sender has").waitFor();
+			await card(3).getByText("how much of each node").waitFor();
 			await log.focus();
 			await expect.poll(() => log.getByRole("option").count()).toBeGreaterThanOrEqual(149);
 			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
@@ -550,7 +550,7 @@ describe.skipIf(noBrowser !== null)("the page", () => {
 		small.fakes[0]?.set({ acquaintances: [acquaintance(77)], links: [linkTo(77)] });
 		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
 		small.fakes[1]?.set({ search: { ...IDLE, workers: 0 } });
-		await page.getByText("Robinson does not search").waitFor();
+		await page.getByText("Robinson is not searching").waitFor();
 		await small.close();
 	});
 

@@ -59,7 +59,7 @@ export async function readInvitationFile(path: string): Promise<Invitation> {
 	const { kind, text, alternatives = [] } = await readSavedText(readLimitedSync(path, MAX_FILE_MIB), hasInvitation);
 	const remedy = "save the invitation itself as plain text, or ask for it as an attachment";
 	if (kind !== null && !hasInvitation(text)) {
-		throw new CommandError(`${path} is ${kind}, in which no invitation can be read: ${remedy}`);
+		throw new CommandError(`${path} is ${kind}, and contains no readable invitation: ${remedy}`);
 	}
 	const invitation = parseInvitation(text, kind === null ? undefined : `${path} is ${kind}; ${remedy}`);
 	const json = unpack(bodiesIn(text)[0]!);
@@ -69,7 +69,9 @@ export async function readInvitationFile(path: string): Promise<Invitation> {
 }
 
 function differentInvitations(): CommandError {
-	return new CommandError("this file has different invitations: delete all but the one that you want to use");
+	return new CommandError(
+		"this file contains several different invitations: delete all but the one that you want to use",
+	);
 }
 
 function hasInvitation(text: string): boolean {
@@ -79,7 +81,7 @@ function hasInvitation(text: string): boolean {
 /** The text may have the invitation several times, but no other one. */
 export function parseInvitation(text: string, remedyIfDamaged = "ask for it again"): Invitation {
 	const [body, ...others] = bodiesIn(text);
-	if (body === undefined) throw new CommandError("this is not an invitation: give a file from gimps-node invite");
+	if (body === undefined) throw new CommandError("this is not an invitation: pass a file from gimps-node invite");
 	// A reply may quote only the beginning.
 	if (others.some((other) => !body.startsWith(other))) throw differentInvitations();
 	try {
@@ -94,7 +96,7 @@ export function parseInvitation(text: string, remedyIfDamaged = "ask for it agai
 function bodiesIn(text: string): string[] {
 	const bodies: string[] = [];
 	for (const { 0: marker, 1: version, index } of text.matchAll(BEGIN_MARKER)) {
-		if (version !== "1") throw new CommandError("this invitation is from a later version: upgrade gimps-node");
+		if (version !== "1") throw new CommandError("this invitation is from a newer version: upgrade gimps-node");
 		if (bodies.length === MAX_COPIES) {
 			throw new CommandError(`this file has more than ${MAX_COPIES} invitations: delete all but one`);
 		}
@@ -112,7 +114,7 @@ function unpack(body: string): string {
 		json = gunzipSync(Buffer.from(body, "base64"), { maxOutputLength: MAX_JSON_MIB * 2 ** 20 });
 	} catch (error) {
 		if ((error as NodeJS.ErrnoException).code !== "ERR_BUFFER_TOO_LARGE") throw error;
-		throw overLimit(`${MAX_JSON_MIB} MiB when it is unpacked`);
+		throw overLimit(`${MAX_JSON_MIB} MiB when unpacked`);
 	}
 	const hasTooManyValues =
 		occursMoreThan(json, "{", MAX_FACTS + 1) ||

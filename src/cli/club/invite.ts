@@ -28,33 +28,33 @@ const INVITE_OPTIONS = optionGroup("Club:", {
 	join: { help: "name of the network in the DHT", fallback: "club", read: NODE_OPTIONS.join.read },
 	"network-key": {
 		...NODE_OPTIONS["network-key"],
-		help: "key file of the club to continue; default: a new key, for a new club",
+		help: "key file of an existing club; default: a new key, for a new club",
 	},
-	peers: { ...NODE_OPTIONS.peers, help: "members that are always on, as HOST:PORT,HOST:PORT, in place of a DHT" },
+	peers: { ...NODE_OPTIONS.peers, help: "always-on members, as HOST:PORT,HOST:PORT, to use instead of a DHT" },
 	"dht-bootstrap": { ...NODE_OPTIONS["dht-bootstrap"], help: "HOST:PORT of gimps-node dht; default: the public DHT" },
 	"data-dir": { ...NODE_OPTIONS["data-dir"], help: "data folder with the imported lists" },
 });
 
 export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 	command: "invite <file>",
-	describe: "Write an invitation to search together",
+	describe: "Create an invitation to a private search",
 	builder: (yargs) => withFile(yargs, "file to write; it must not exist yet"),
 	examples: [
-		["$0 invite club.txt --from 160000000 --to 161000000", "found a club"],
+		["$0 invite club.txt --from 160000000 --to 161000000", "start a club"],
 		[
 			"$0 invite next.txt --from 161000000 --to 162000000 --network-key gimps-data/invitation.key",
-			"give your club another range",
+			"move your club to another range",
 		],
 	],
 	handler: (config, { file, "network-key": keyFile }) => {
 		const { from, to, peers, given, "data-dir": dataDir } = config;
-		if (from === null) throw new UsageError("an invitation needs a range: give --from");
+		if (from === null) throw new UsageError("an invitation needs a range: pass --from");
 		checkRange({ from, to });
 		const bootstrap = config["dht-bootstrap"] ?? [];
 		if (peers.length + bootstrap.length > MAX_ADDRESSES) {
-			throw new UsageError(`give at most ${MAX_ADDRESSES} addresses: one is enough`);
+			throw new UsageError(`specify at most ${MAX_ADDRESSES} addresses: one is enough`);
 		}
-		if (existsSync(file)) throw new CommandError(`${file} exists already: give another name`);
+		if (existsSync(file)) throw new CommandError(`${file} already exists: choose another name`);
 		const facts = importedFacts(dataDir, from, to);
 		const key = formatNetworkKey(config["network-key"] ?? randomBytes(32));
 		const ofFolder = joinedInvitation(dataDir);
@@ -64,21 +64,21 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 		writeAtomicallySync(file, formatInvitation({ ...meeting, key, from, to, facts }), { mode: 0o600 });
 
 		const lines = [
-			`wrote ${file}, with the network's key and ${facts.length} ${facts.length === 1 ? "entry" : "entries"} of imported lists`,
+			`wrote ${file}, with the network's key and ${facts.length} ${facts.length === 1 ? "entry" : "entries"} from imported lists`,
 		];
 		if (earlier !== undefined) lines.push(`It continues the club that searched ${describeRange(earlier)}.`);
 		else if (ofFolder !== undefined) {
 			lines.push(
-				`It is for ANOTHER club than that of ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and repeat this command with --network-key ${join(dataDir, KEY_FILE)}`,
+				`It is for a DIFFERENT club from the one in ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and repeat this command with --network-key ${join(dataDir, KEY_FILE)}`,
 			);
-		} else lines.push(given.has("network-key") ? "It is for the network that has this key." : "It founds a new club.");
-		lines.push(`Members meet ${describeMeeting(meeting)}.`);
+		} else lines.push(given.has("network-key") ? "It is for the network that has this key." : "It starts a new club.");
+		lines.push(`Members connect ${describeMeeting(meeting)}.`);
 		if (earlier !== undefined && describeMeeting(earlier) !== describeMeeting(meeting)) {
-			lines.push(`That is a change: until they join with this file, they meet ${describeMeeting(earlier)}.`);
+			lines.push(`This has changed: until they join with this file, they connect ${describeMeeting(earlier)}.`);
 		}
 		const local = [...meeting.peers, ...meeting.bootstrap].find((address) => isLoopback(parseAddress(address)!.host));
-		if (local !== undefined) lines.push(`only members on this machine can reach ${local}: for others, give HOST:PORT`);
-		lines.push(`Pass it on privately; each member, you too, runs: gimps-node join ${file} --name NAME`);
+		if (local !== undefined) lines.push(`only members on this machine can reach ${local}: for others, pass HOST:PORT`);
+		lines.push(`Share it privately; each member, including you, runs: gimps-node join ${file} --name NAME`);
 		process.stderr.write(`${lines.join("\n")}\n`);
 	},
 });
@@ -127,6 +127,6 @@ function importedFacts(dataDir: string, from: number, to: number | null): Invita
 	store?.close();
 	if (facts.length <= MAX_FACTS) return facts;
 	throw new UsageError(
-		`the lists have more than ${MAX_FACTS.toLocaleString("en")} entries in this range, the limit of an invitation: give a lower --to`,
+		`the lists have more than ${MAX_FACTS.toLocaleString("en")} entries in this range, the limit for an invitation: use a lower --to`,
 	);
 }

@@ -29,10 +29,10 @@ const JOIN_OPTIONS = {
 	...NODE_OPTIONS,
 	...optionGroup("Advanced:", {
 		job: {
-			help: "number of a cluster's job; it gets the folder node-N, the name job-N and a free port",
+			help: "job number on a compute cluster; the node gets the folder node-N, the name job-N and a free port",
 			read: integer(0, Number.MAX_SAFE_INTEGER),
 		},
-		"stay-after-leave": flagOption("after leave, idle instead of exiting, also after a restart; for pods"),
+		"stay-after-leave": flagOption("after leave, idle instead of exiting, even after a restart; for pods"),
 	}),
 };
 
@@ -42,7 +42,7 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 	builder: (yargs) => withServiceOption(withFile(yargs, "the invitation")),
 	examples: [
 		["$0 join club.txt --name Sophie --cores all", "search with a club"],
-		["$0 join club.txt --name Sophie --cores all --service", "the same, now and after every boot"],
+		["$0 join club.txt --name Sophie --cores all --service", "the same, as a service that starts at boot"],
 	],
 	handler: async (_, argv) => {
 		const invitation = await readInvitationFile(argv.file);
@@ -88,7 +88,7 @@ async function importInvitation(invitation: Invitation, dataDir: string): Promis
 	if (earlierKey !== undefined && earlierKey !== invitation.key) {
 		// The node would pass one club's results to the other, and a service would change clubs unasked.
 		throw new CommandError(
-			`${dataDir} belongs to a club with another key: give another --data-dir, or delete ${resolve(dataDir, KEY_FILE)} to take its results and tests to the new club`,
+			`${dataDir} belongs to a club with a different key: use another --data-dir, or delete ${resolve(dataDir, KEY_FILE)} to move its results and tests to the new club`,
 		);
 	}
 	if (earlierKey !== undefined && read(COPY_FILE) === copy) return;

@@ -42,7 +42,7 @@ export async function readSavedText(bytes: Buffer, isWanted: (text: string) => b
 	const alternatives = [raw];
 	const parts = await mailParts(text, isWanted, alternatives);
 	// If somebody has edited the file, it may no longer be a well-formed mail.
-	return { kind: "a saved mail", text: parts.some(isWanted) ? parts.join("\n") : raw, alternatives };
+	return { kind: "a saved email", text: parts.some(isWanted) ? parts.join("\n") : raw, alternatives };
 }
 
 function decode(bytes: Uint8Array): string {

@@ -32,7 +32,7 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	const { definitionFile, reportFile } = manager;
 	const [workingFolder, script] = [process.cwd(), realpathSync(process.argv[1]!)];
 	if (isUnfitForXml(workingFolder)) {
-		throw new CommandError("the name of this folder has a control character: install the service from another");
+		throw new CommandError("this folder's name contains a control character: install the service from another folder");
 	}
 	const command = [nodePath(), script, ...argumentsFor(reportFile)] as const;
 	const searched = (process.env["PATH"] ?? "").split(delimiter).filter((path) => !isUnfitForXml(path));
@@ -57,24 +57,24 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	const report = await waitForStart(reportFile);
 	const isRunning = report?.state === "running" && isAlive(report);
 	if (!isRunning && report?.state !== "ended") {
-		const problem = report?.error ?? `it has not reported a start: look for the cause in its log (${manager.log})`;
+		const problem = report?.error ?? `it has not reported starting: check its log (${manager.log})`;
 		throw new CommandError(
-			`the service is installed, but does not work: ${problem}; then repeat this command, or run gimps-node remove-service ${kind}`,
+			`the service is installed but is not working: ${problem}; then repeat this command, or run gimps-node remove-service ${kind}`,
 		);
 	}
-	const state = isRunning ? `is running, as process ${report.pid}` : "has started, and has already ended";
-	print(`The service ${state}. ${manager.describeStart()}\nIts log: ${manager.log}`);
-	if (folder !== undefined) print(`Its data: ${folder}`);
+	const state = isRunning ? `is running as process ${report.pid}` : "started and has already exited";
+	print(`The service ${state}. ${manager.describeStart()}\nLog: ${manager.log}`);
+	if (folder !== undefined) print(`Data: ${folder}`);
 	const temporary = [folder, workingFolder, script].find((path) => path !== undefined && isTemporary(path));
 	if (temporary !== undefined) print(`It needs ${temporary}, which is in a temporary folder and may be deleted.`);
 }
 
 function printWhatIsLeftBehind({ kind, folder }: Service, earlier: Report): void {
 	if (earlier.folder !== undefined && earlier.folder !== folder) {
-		return print(`The new service uses ${folder}, so it does not continue the tests in ${earlier.folder}.`);
+		return print(`The new service uses ${folder}, so it will not resume the tests in ${earlier.folder}.`);
 	}
 	const missing = findMissingData(kind, earlier);
-	if (missing !== undefined) print(`The service starts afresh, because ${missing}.`);
+	if (missing !== undefined) print(`The service is starting from scratch because ${missing}.`);
 }
 
 /** The system empties its temporary folder, and npx replaces the packages in its cache. */
@@ -97,7 +97,7 @@ function nodePath(): string {
 
 export const removeServiceCommand = defineCommand(NO_OPTIONS, {
 	command: "remove-service [kind]",
-	describe: "Stop and remove what --service has installed",
+	describe: "Stop and remove a service installed with --service",
 	builder: (yargs) =>
 		yargs.positional("kind", {
 			type: "string",
@@ -125,7 +125,7 @@ async function remove(manager: ServiceManager): Promise<void> {
 	if (report?.state === "running" && isAlive(report)) print("Waiting for the service to save its work and stop.");
 	await manager.remove();
 	for (const file of [reportFile, variablesFileOf(reportFile)]) rmSync(file, { force: true });
-	print(`Removed ${definitionFile}.${report?.folder === undefined ? "" : ` The data stays in ${report.folder}.`}`);
+	print(`Removed ${definitionFile}.${report?.folder === undefined ? "" : ` The data remains in ${report.folder}.`}`);
 }
 
 function print(text: string): void {

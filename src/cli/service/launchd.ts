@@ -33,7 +33,7 @@ export function launchdService(kind: ServiceKind): ServiceManager {
 		definitionOf: (program) => propertyListOf(label, program, log),
 		prepare() {
 			if (isLoaded(domain)) return;
-			throw new CommandError("launchd runs no agents for this user: log in at the screen, and do not use sudo");
+			throw new CommandError("launchd is not running agents for this user: log in to the desktop, and do not use sudo");
 		},
 		register() {
 			// launchd remembers a label that was once disabled, even after its file is gone.
@@ -44,7 +44,7 @@ export function launchdService(kind: ServiceKind): ServiceManager {
 			// This fails if the agent is not loaded, and may return while it is still saving.
 			attempt(() => runTool("launchctl", ["bootout", target]), "");
 			if (!(await waitUntil(() => !isLoaded(target), STOP_TIMEOUT_SECONDS))) {
-				throw new CommandError(`the service does not stop: launchctl print ${target} shows its state`);
+				throw new CommandError(`the service did not stop: launchctl print ${target} shows its state`);
 			}
 			rmSync(definitionFile);
 		},

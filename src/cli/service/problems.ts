@@ -63,23 +63,23 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 		if (version === VERSION) return undefined;
 		const running =
 			version === undefined ? "an earlier version than this command" : `version ${version}, not ${VERSION}`;
-		return `runs ${running}: ${manager.howToRestart}`;
+		return `is running ${running}: ${manager.howToRestart}`;
 	}
 	const missingData = findMissingData(kind, report);
 	if (missingData !== undefined) return `is not running, because ${missingData}: ${MISSING_DATA_REMEDY}`;
 	if (lost !== undefined) return `is not running, because ${lost}`;
 	if (!isUp && pid !== 0) return `is starting, or cannot write its state to ${manager.reportFile}`;
-	if (folder !== undefined && isFull(folder)) return `is not running, and the disk of ${folder} is full`;
-	if (isUp && state === "starting") return error === undefined ? "is starting" : `is starting again after: ${error}`;
+	if (folder !== undefined && isFull(folder)) return `is not running, and the disk containing ${folder} is full`;
+	if (isUp && state === "starting") return error === undefined ? "is starting" : `is restarting after: ${error}`;
 	if (state === "failed") return `has failed: ${error}`;
-	return `is not running: look for the cause in its log (${manager.log}), or ${manager.howToRestart}`;
+	return `is not running: check its log (${manager.log}), or ${manager.howToRestart}`;
 }
 
 /** A node without cards works without any of them, but `work` may need a proxy to reach GIMPS. */
 function describeVariables(kind: ServiceKind, report: Report): string | undefined {
 	const names = lackingVariables(process.env, report).join(", ");
 	if (names === "" || (kind !== "work" && report.hasCards !== true)) return undefined;
-	return `lacks variables of this shell (${names}): if it needs them, repeat its command with --service`;
+	return `is missing variables set in this shell (${names}): if it needs them, repeat its command with --service`;
 }
 
 function isFull(folder: string): boolean {

@@ -30,7 +30,7 @@ export function restartAfterUpgrade(): void {
 		last = installed;
 		if (!hasSettled || installed === started) return;
 		clearInterval(timer);
-		process.stderr.write("gimps-node has been upgraded: the service saves its work, and starts again\n");
+		process.stderr.write("gimps-node has been upgraded: the service is saving its work and restarting\n");
 		process.on("exit", () => void (process.exitCode = RESTART_EXIT_CODE));
 		if (!process.emit("SIGTERM", "SIGTERM")) process.exit();
 	}, UPGRADE_CHECK_INTERVAL_MS).unref();

@@ -33,7 +33,7 @@ export async function runOrInstall(given: Service, argv: CommandLine, run: Run):
 	const [secret] = Object.keys(readSecrets(service.options, argv, process.env));
 	if (secret !== undefined) {
 		const { variable } = service.options[secret]!.secret!;
-		throw new UsageError(`a service does not store ${variable}: put it into a file, and give --${secret} FILE`);
+		throw new UsageError(`a service does not store ${variable}: put it in a file, and pass --${secret} FILE`);
 	}
 	const { installService } = await import("./install.ts");
 	const args = [...service.command, ...givenOptions(service.options, argv)];

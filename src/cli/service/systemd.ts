@@ -36,7 +36,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	const hasLateHome = (): boolean => !isRoot && isEncryptedUntilLogin(homedir());
 	const findStartProblem = (): string | undefined => {
 		if (!hasLateHome() || !lingers()) return undefined;
-		return `will not start after a boot, because your home folder is encrypted and lingering is on: run loginctl disable-linger ${uid}`;
+		return `will not start at boot, because your home folder is encrypted and lingering is on: run loginctl disable-linger ${uid}`;
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
 	/**
@@ -62,14 +62,16 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 		definitionOf: (program) => unitOf(kind, program, isRoot),
 		async prepare() {
 			if (!existsSync("/run/systemd/system")) {
-				throw new CommandError("this system does not run systemd: let it start this command without --service");
+				throw new CommandError(
+					"this system does not run systemd: have your init system start this command without --service",
+				);
 			}
 			if (isRoot) return;
 			const mayLinger = !hasLateHome();
 			if (mayLinger) loginctl("enable-linger", uid);
 			if (await waitUntil(answers, lingers() ? USER_MANAGER_START_SECONDS : 0)) return;
 			const remedy = mayLinger ? `run ${ENABLE_LINGER} ${uid}` : "log in as this user, without su or sudo";
-			throw new CommandError(`systemd runs no services for this user: ${remedy}, and try again`);
+			throw new CommandError(`systemd is not running services for this user: ${remedy}, and try again`);
 		},
 		register() {
 			systemctl("enable", definitionFile);
@@ -85,7 +87,8 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			systemctl("daemon-reload");
 		},
 		describeStart() {
-			if (isRoot) return "It starts at boot, as root; if an ordinary user installs it, it has only that user's rights.";
+			if (isRoot)
+				return "It starts at boot, as root; if an ordinary user installs it, it has only that user's permissions.";
 			const problem = findStartProblem();
 			if (problem !== undefined) return `It ${problem}`;
 			if (hasLateHome()) {

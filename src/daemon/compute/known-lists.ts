@@ -162,7 +162,7 @@ export class KnownLists {
 	/** Reports an error unless it is the previous one again. */
 	#onFailure({ message }: Error): void {
 		const remedy = "delete known.sqlite and import the lists again";
-		if (message !== this.#lastError) this.#options.onFailure(new Error(`${message}; if this lasts, ${remedy}`));
+		if (message !== this.#lastError) this.#options.onFailure(new Error(`${message}; if this persists, ${remedy}`));
 		this.#lastError = message;
 	}
 

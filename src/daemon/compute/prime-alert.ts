@@ -14,7 +14,7 @@ export function alertOnPrimes(events: EventBus, command: string | null): void {
 		const isNew = !isKnownMersenne(exponent);
 		if (alerted.has(exponent) || (name === "prime-confirmed" && !isNew)) return;
 		alerted.add(exponent);
-		if (isNew) events.emit("new-prime", { exponent, hint: "docs/hunting/results.md says what to do now" });
+		if (isNew) events.emit("new-prime", { exponent, hint: "see docs/hunting/results.md for what to do next" });
 		runOnPrime(command, exponent, (reason) => events.emit("on-prime-failed", { exponent, reason }));
 	});
 }

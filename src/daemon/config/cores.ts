@@ -19,7 +19,7 @@ export function checkCores({
 }): void {
 	if (cores !== null && (workers !== 1 || threads !== 1)) {
 		throw new UsageError(
-			`--cores chooses ${workers === 1 ? "--threads" : "--workers"} itself: give only one of the two`,
+			`--cores sets ${workers === 1 ? "--threads" : "--workers"} automatically: pass only one of the two`,
 		);
 	}
 }

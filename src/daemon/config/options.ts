@@ -45,11 +45,11 @@ const logFormat = {
 	read: parse.oneOf(LOG_FORMATS),
 };
 const visitors = {
-	help: "port of a page that lets browsers on your network join as nodes; default: off",
+	help: "port on which browsers on your network can join as nodes; default: off",
 	read: parse.port,
 };
 const publicUrl = {
-	help: "URL at which browsers reach the page of --visitors, if it has a DNS name or a proxy; default: this machine's address",
+	help: "public URL of the --visitors page, if it has a DNS name or a proxy; default: this machine's address",
 	read: parse.pageUrl,
 };
 const linkCount = parse.integer(0, reservedOutboundLinks);
@@ -77,7 +77,7 @@ export const SHARED_OPTIONS = {
 		read: parse.workerCount(0),
 	},
 	threads: {
-		help: "threads for each test",
+		help: "threads per test",
 		fallback: "1",
 		read: parse.integer(1, Math.max(availableParallelism(), 64)),
 	},
@@ -113,29 +113,29 @@ export const SHARED_OPTIONS = {
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
 	"prove-above": {
-		help: "shared search: make a proof of PRP tests above this many seconds",
+		help: "shared search: generate a proof for PRP tests that take longer than this many seconds",
 		fallback: "60",
 		read: parse.integer(0, 1e9),
 	},
 	"proof-disk": {
-		help: "GiB of disk for stored proofs, and as much for each proof being made",
+		help: "disk space for stored proofs, in GiB; each proof in progress may use the same amount",
 		fallback: "10",
 		read: parse.gib,
 	},
 	"double-check": {
-		help: "share of results that all nodes together test again, from 0 to 1",
+		help: "fraction of results that the network double-checks, from 0 to 1",
 		fallback: String(DOUBLE_CHECK_SHARE),
 		read: parse.share,
 	},
 	"exit-when-done": flagOption(
-		"exit when every exponent up to --to has a result, after up to a minute for peers to fetch the results",
+		"exit when every exponent up to --to has a result, waiting up to a minute for peers to fetch the results",
 	),
 	"generate-every": {
-		help: `seconds between two searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
+		help: `seconds between searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
 		read: parse.secondsOrZero,
 	},
-	"ping-every": secondsOption("seconds between two PINGs to each peer", PING_INTERVAL_MS),
-	"evict-every": secondsOption("seconds between two checks for silent peers", EVICT_INTERVAL_MS),
+	"ping-every": secondsOption("seconds between PINGs to each peer", PING_INTERVAL_MS),
+	"evict-every": secondsOption("seconds between checks for silent peers", EVICT_INTERVAL_MS),
 	"stale-after": secondsOption("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
 	"prime-ttl": {
 		help: "how many times a PRIME message from this node may be forwarded",
@@ -148,12 +148,12 @@ export const SHARED_OPTIONS = {
 	},
 	"forget-peers": flagOption("start without the peers remembered from earlier runs; the key and the results are kept"),
 	"max-links": {
-		help: `maximum number of connections to peers; in a private network ${MAX_MEMBER_LINKS}, unless you give it`,
+		help: `maximum number of connections to peers; defaults to ${MAX_MEMBER_LINKS} in a private network`,
 		fallback: String(MAX_LINKS),
 		read: parse.integer(1, 65_535),
 	},
 	"remote-room": flagOption(
-		"with --visitors: accept many visitors from one public address or network, as from a private one",
+		"with --visitors: accept many visitors from one public address or network, as if it were private",
 	),
 	"max-line-kib": kibOption("longest line accepted from a peer, in KiB", lineLimitBytes, 16_384),
 	"max-queue-kib": kibOption("maximum data queued for one peer, in KiB", linkQueueLimitBytes, 1_048_576),
@@ -163,7 +163,7 @@ export const SHARED_OPTIONS = {
 		read: parse.oneOf(LOG_LEVELS),
 	},
 	"data-dir": {
-		help: "folder for the key, the results and the save files of tests",
+		help: "folder for the node's key, results and save files",
 		fallback: "gimps-data",
 		read: parse.path,
 	},
@@ -195,7 +195,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		help: "with --join: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones",
 		read: parse.addresses,
 	},
-	quiet: flagOption("with --join: save traffic by opening few connections and accepting none"),
+	quiet: flagOption("with --join: save bandwidth by opening few connections and accepting none"),
 	relay: {
 		help: "with --join: relay messages between nodes that cannot reach each other directly",
 		isFlag: true,
@@ -207,7 +207,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: linkCount,
 	},
 	name: {
-		help: "name that the other nodes show for this one; default: a name such as Euler, or with --join or --lan this computer's name",
+		help: "display name of this node; default: a name such as Euler, or with --join or --lan this computer's name",
 		read: parse.nodeName,
 	},
 	id: {
@@ -215,20 +215,20 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: parse.integer(0, Number.MAX_SAFE_INTEGER),
 	},
 	"on-prime": {
-		help: "shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT has the exponent",
+		help: "shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT is set to the exponent",
 		read: parse.shellCommand,
 	},
 	respond: {
-		help: "TypeScript, JavaScript or Python file with a function that answers PING, PONG and PRIME in place of this program",
+		help: "TypeScript, JavaScript or Python file with a function that handles PING, PONG and PRIME instead of the built-in handler",
 		read: parse.path,
 	},
 	http: {
-		help: "port for the node's page and HTTP API; 0: any free port; default: no HTTP",
+		help: "port for the node's dashboard and HTTP API; 0: any free port; default: no HTTP",
 		read: parse.integer(0, 65_535),
 	},
 	...HTTP_ACCESS_OPTIONS,
 	"http-peers": {
-		help: "HTTP addresses of other nodes to show on the page, separated by commas",
+		help: "HTTP addresses of other nodes to show on the dashboard, separated by commas",
 		fallback: "",
 		read: parse.httpRoots,
 	},
@@ -243,7 +243,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: parse.commands,
 	},
 	"program-timeout": {
-		help: "seconds without progress after which a --program is stopped; default: from 120, growing with the exponent",
+		help: "seconds without progress after which a --program is stopped; default: 120 or more, depending on the exponent",
 		read: parse.seconds,
 	},
 	...PAUSE_OPTIONS,
@@ -253,12 +253,12 @@ export const NODE_OPTIONS = withHelpGroups({
 export const CLUSTER_OPTIONS = withHelpGroups({
 	nodes: { help: "number of nodes", fallback: "4", read: parse.integer(1, MAX_CLUSTER_NODES) },
 	listeners: {
-		help: "how many nodes do not search, but only check and forward primes",
+		help: "number of nodes that only verify and forward primes, without searching",
 		fallback: "0",
 		read: nodeCount,
 	},
 	searchers: {
-		help: "how many nodes search; they have the first ports; default: all but the --listeners",
+		help: "number of nodes that search; they use the lowest ports; default: all but the --listeners",
 		read: nodeCount,
 	},
 	links: {
@@ -266,12 +266,12 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 		read: linkCount,
 	},
 	respond: {
-		help: "Python, TypeScript or JavaScript file with the function that all nodes run; a starter is written if it is missing",
+		help: "Python, TypeScript or JavaScript file with the function that all nodes run; created with starter code if it does not exist",
 		read: parse.path,
 	},
 	ours: { help: "with -- COMMAND: how many nodes run this program instead of COMMAND", fallback: "0", read: nodeCount },
 	"base-port": {
-		help: "port of the first node; the other nodes take the ports after it",
+		help: "port of the first node; the other nodes use the following ports",
 		fallback: "5001",
 		read: parse.integer(1, 65_536 - MAX_CLUSTER_NODES),
 	},
@@ -299,32 +299,35 @@ export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 export function checkNode(config: NodeConfig): void {
 	checkCores(config);
 	if (config.program.length > 0 && (config.search === "alone" || config.kind === "ll" || config["proof-disk"] === 0)) {
-		throw new UsageError("--program needs tests with proofs: leave out --search alone, --kind ll and --proof-disk 0");
+		throw new UsageError("--program needs tests with proofs: omit --search alone, --kind ll and --proof-disk 0");
 	}
 	checkSharedOptions(config);
 	if (config.join !== null && config.id !== null) {
-		throw new UsageError("--id cannot be given with --join, where a node's id comes from its key");
+		throw new UsageError("--id cannot be used with --join, where a node's id comes from its key");
 	}
 	const needsJoin = (["dht-bootstrap", "quiet", "relay"] as const).find((name) => config[name]);
 	if (config.join === null && needsJoin !== undefined) {
-		throw new UsageError(`--${needsJoin} works only with --join: give that as well`);
+		throw new UsageError(`--${needsJoin} requires --join: pass both`);
 	}
 	if (config.http === config.port) {
-		throw new UsageError(`--http and --port are both ${config.port}: give one of them another port`);
+		throw new UsageError(`--http and --port are both ${config.port}: use different ports`);
 	}
 }
 
 export function checkCluster(config: ClusterConfig): void {
 	checkSharedOptions(config);
 	if (config.listeners > config.nodes) {
-		throw new UsageError(`--listeners ${config.listeners} is more than all ${config.nodes} nodes: give more --nodes`);
+		throw new UsageError(
+			`--listeners ${config.listeners} exceeds the number of nodes (${config.nodes}): raise --nodes`,
+		);
 	}
 	const first = config["base-port"];
 	const last = clusterPort(config, config.nodes - 1);
-	if (last > 65_535) throw new UsageError(`--base-port ${first} leaves too few ports for all nodes: give a lower one`);
+	if (last > 65_535)
+		throw new UsageError(`--base-port ${first} leaves too few ports for all nodes: choose a lower one`);
 	if (config.http >= first && config.http <= last) {
 		throw new UsageError(
-			`--http is ${config.http}, but the nodes take the ports ${first} to ${last}: give another --http or --base-port`,
+			`--http is ${config.http}, but the nodes use ports ${first} to ${last}: choose another --http or --base-port`,
 		);
 	}
 }
@@ -339,22 +342,24 @@ export function clusterPort(
 }
 
 export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void {
-	if (to !== null && to < from) throw new UsageError(`--to ${to} is below --from ${from}: give a higher one`);
+	if (to !== null && to < from) throw new UsageError(`--to ${to} is below --from ${from}: choose a higher one`);
 }
 
 function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 	if (config.visitors !== null && config["network-key"] !== null) {
-		throw new UsageError("--visitors cannot be given with --network-key: a browser cannot have the key");
+		throw new UsageError("--visitors cannot be used with --network-key: a browser cannot have the key");
 	}
 	if (config.visitors === null && config["public-url"] !== null) {
-		throw new UsageError("--public-url works only with --visitors: give that as well");
+		throw new UsageError("--public-url requires --visitors: pass both");
 	}
 	if (config["stale-after"] <= config["ping-every"]) {
-		throw new UsageError("--stale-after must be longer than --ping-every, or peers are evicted although they answer");
+		throw new UsageError(
+			"--stale-after must be longer than --ping-every, or peers will be evicted even though they respond",
+		);
 	}
 	checkRange(config);
 	if (config["exit-when-done"] && config.to === null) {
-		throw new UsageError("--exit-when-done needs a highest exponent: give --to as well");
+		throw new UsageError("--exit-when-done needs an upper bound: pass --to as well");
 	}
 	if (config["max-queue-kib"] <= config["max-line-kib"]) {
 		throw new UsageError("--max-queue-kib must be more than --max-line-kib, or one long line closes its connection");
@@ -376,7 +381,7 @@ function searchExponent(min: number): parse.Parser<number> {
 		const isTooLarge = ["string", "number"].includes(typeof given) && Number(given) > LARGEST_EXPONENT;
 		if (!isTooLarge) return read(given);
 		const remedy = `"gimps-node work" tests exponents up to ${MAX_TRANSFORM_EXPONENT}`;
-		throw new Error(`must be a whole number from ${min} to ${LARGEST_EXPONENT}, the limit of nodes (${remedy})`);
+		throw new Error(`must be a whole number from ${min} to ${LARGEST_EXPONENT}, the limit for nodes (${remedy})`);
 	});
 }
 

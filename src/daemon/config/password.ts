@@ -7,7 +7,7 @@ import { ContentError, parser, path, readTextFile } from "./values.ts";
 export const PASSWORD_VARIABLE = "GIMPS_NODE_HTTP_PASSWORD";
 
 export const PASSWORD_OPTION = {
-	help: `file with the password that the page and the HTTP API require; or set ${PASSWORD_VARIABLE} to the password`,
+	help: `file with the password that the dashboard and the HTTP API require; or set ${PASSWORD_VARIABLE} to the password`,
 	read: parser("string | URL", (given) => passwordIn(path(given))),
 	secret: { variable: PASSWORD_VARIABLE, read: (text: string) => new Password(text) },
 };

@@ -20,7 +20,7 @@ export function readProperties<Table extends TypedOptions>(table: Table, propert
 		const option = Object.hasOwn(table, name) ? table[name] : undefined;
 		if (option === undefined) {
 			const hint = didYouMean(property, Object.keys(table).map(toCamelCase));
-			throw new UsageError(`${excerpt(property)} is not an option of a node${hint}`);
+			throw new UsageError(`${excerpt(property)} is not a node option${hint}`);
 		}
 		if (value === undefined) continue;
 		try {

@@ -127,7 +127,7 @@ export function readConfig<Table extends Options>(
 		// The values of a repeated option are joined with commas. That suits a list, but would silently
 		// change a name or a path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {
-			throw new UsageError(`--${name} is given more than once: remove all but one`);
+			throw new UsageError(`--${name} was passed more than once: remove all but one`);
 		}
 	}
 	return values as Config<Table>;
@@ -167,19 +167,19 @@ function readConfigFile(
 		throw new UsageError(`--config: cannot read the file: ${explainFileError(error, path)}`);
 	}
 	if (typeof value !== "object" || value === null || Array.isArray(value)) {
-		throw new UsageError(`--config: ${path} must hold one JSON object, such as {"port": 5001}`);
+		throw new UsageError(`--config: ${path} must contain one JSON object, such as {"port": 5001}`);
 	}
 	const unknown = Object.keys(value).find((name) => !Object.hasOwn(table, name) || name === "config");
 	if (unknown !== undefined) {
 		const hint = didYouMean(toKebabCase(unknown), Object.keys(table));
-		throw new UsageError(`--config: ${path} holds "${excerpt(unknown)}", which is not an option here${hint}`);
+		throw new UsageError(`--config: ${path} contains "${excerpt(unknown)}", which is not an option here${hint}`);
 	}
 	const isNested = (option: unknown): boolean =>
 		[option].flat().some((item) => typeof item === "object" && item !== null);
 	const [nested] = Object.entries(value).find(([, option]) => isNested(option)) ?? [];
 	if (nested !== undefined) {
 		throw new UsageError(
-			`--config: "${nested}" in ${path} must be a text, a number, true, false, or a plain list of these`,
+			`--config: "${nested}" in ${path} must be a string, a number, true, false, or a flat list of these`,
 		);
 	}
 	// Programs that generate config files often write null for options that are not set.

@@ -111,7 +111,7 @@ export function withoutQuotes(text: string): string {
 }
 
 export const list = parser("List<number | string>", (given): string[] => {
-	const parts = [given].flat().flatMap((item) => textOf(item, "a list of texts or numbers").split(","));
+	const parts = [given].flat().flatMap((item) => textOf(item, "a list of strings or numbers").split(","));
 	return parts.map((part) => part.trim()).filter((part) => part !== "");
 });
 
@@ -211,7 +211,7 @@ export const networkName = parser("number | string", (given): string => {
 });
 
 /** Parses the name of a node, a user or a computer, and truncates it to 64 characters. */
-export const nodeName = parser("number | string", (given) => printableName(textOf(given, "a text"), 64));
+export const nodeName = parser("number | string", (given) => printableName(textOf(given, "a string"), 64));
 
 export const shellCommand = parser("string", (given) => textOf(given, "a command"));
 
@@ -230,7 +230,7 @@ export const networkKey = parser("string | URL", (given): NetworkKey => {
 		throw new Error(`must be a file created with gimps-node key (${explainFileError(error, file)})`, { cause: error });
 	}
 	const key = parseNetworkKey(text.trim());
-	if (key === undefined) throw new Error("must be a file created with gimps-node key, copied completely");
+	if (key === undefined) throw new Error("must be a complete copy of a file created with gimps-node key");
 	return key;
 });
 

@@ -114,11 +114,11 @@ export function isRunning({ state }: Occupant): boolean {
 	return state === "here" || state === "elsewhere";
 }
 
-/** As in "runs on lab7", or "job 3 is in the queue". */
+/** As in "running on lab7", or "job 3 is in the queue". */
 export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant): string {
-	if (state === "here") return "runs here";
-	if (state === "elsewhere") return `runs on ${host}`;
-	const silence = host === undefined ? "" : `no sign of life from ${host}; `;
+	if (state === "here") return "running here";
+	if (state === "elsewhere") return `running on ${host}`;
+	const silence = host === undefined ? "" : `no heartbeat from ${host}; `;
 	if (job === undefined || mayBeQueued) return `${silence}not running`;
 	return `${silence}job ${job.index ?? job.id} ${state === "queued" ? "is in the queue" : "is not in the queue"}`;
 }

@@ -89,7 +89,7 @@ export function createPauses(
 		const isSaved = (await saving) === undefined;
 		// In the meantime this pause may have ended, and another one begun.
 		if (reason !== undefined && pause === pauseCount) {
-			log(isSaved ? "paused and saved" : "paused, but the work since the last save is lost, for the reason above");
+			log(isSaved ? "paused and saved" : "paused, but the work since the last save was lost (see above)");
 		}
 	};
 	const check = (): void => {
@@ -127,16 +127,16 @@ export function createPauses(
 		obey: async (command: "pause" | "resume"): Promise<string> => {
 			const wasPaused = reason !== undefined;
 			const refusal = storeWish(command === "pause");
-			const caveat = refusal === undefined ? "" : `; a restart undoes that, because ${refusal}`;
+			const caveat = refusal === undefined ? "" : `; a restart will undo this, because ${refusal}`;
 			check();
 			if (reason === undefined) return `${wasPaused ? "continues" : "was not paused"}${caveat}`;
-			if (command === "resume") return `stays paused by one of its options: ${reason}`;
+			if (command === "resume") return `is still paused by one of its options: ${reason}`;
 			const outcome = await Promise.race([
 				saving.then((failure) => `has paused${failure === undefined ? "" : `, but could not save (${failure})`}`),
-				sleep(SAVE_WAIT_MS, "pauses once its tests are saved", { ref: false }),
+				sleep(SAVE_WAIT_MS, "will pause once its tests are saved", { ref: false }),
 			]);
 			if (refusal !== undefined) return `${outcome}${caveat}`;
-			return `${outcome}; it stays paused, also after a restart, until gimps-node resume`;
+			return `${outcome}; it stays paused, even after a restart, until gimps-node resume`;
 		},
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
@@ -145,7 +145,7 @@ export function createPauses(
 			const isForThisJob = isPausing && slurmJob() !== undefined;
 			if (isForThisJob) unstoredWish = true;
 			const refusal = isForThisJob ? undefined : storeWish(isPausing);
-			if (refusal !== undefined) log(`cannot save whether to pause: ${refusal}`);
+			if (refusal !== undefined) log(`cannot save the pause state: ${refusal}`);
 			check();
 		},
 	};

@@ -65,7 +65,7 @@ export function text(body: string, status = 200, headers: HttpResponse["headers"
 }
 
 const PASSWORD_RESPONSES = {
-	wrong: text("the password is missing or wrong: give that of --http-password-file, with any user name\n", 401, {
+	wrong: text("the password is missing or wrong: use the one from --http-password-file, with any user name\n", 401, {
 		"www-authenticate": 'Basic realm="gimps-node", charset="UTF-8"',
 	}),
 	"must-wait": text(`too many wrong passwords from this address: wait ${SECONDS_PER_GUESS} s\n`, 429, {
@@ -152,7 +152,7 @@ export async function listen(
 			// running.
 			process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
 			if (response.headersSent) response.destroy();
-			else response.writeHead(500).end("this server could not answer\n");
+			else response.writeHead(500).end("internal server error\n");
 		}
 	};
 	onRequestInTurn(server, handle);
@@ -260,8 +260,8 @@ export function refusal(
 	const publicUrl = URL.parse(options.publicUrl ?? "");
 	if (name === null || (name !== publicUrl?.hostname && !isAllowedHost(name, options))) {
 		const option = options.publicUrl === undefined ? `--http-allow ${name}` : "--public-url and the URL of this page";
-		const remedy = name === null || isLoopback(options.host) ? "" : `; give its address, or start it with ${option}`;
-		return `refused: this server does not answer to the host ${JSON.stringify(host ?? "")}${remedy}`;
+		const remedy = name === null || isLoopback(options.host) ? "" : `; use its address, or start it with ${option}`;
+		return `refused: this server does not accept the host ${JSON.stringify(host ?? "")}${remedy}`;
 	}
 	if (method === "GET" || method === "HEAD") return null;
 	if (origin !== undefined && origin !== publicUrl?.origin && !isOwnOrigin(origin, host, options)) {

@@ -38,7 +38,7 @@ export const GAUGES: readonly [
 	["search_workers", "Compute processes.", (state) => state.search.workers],
 	[
 		"search_above_exponent",
-		"The search tests exponents above this one; 0 while no search runs.",
+		"The search tests exponents above this one; 0 while no search is running.",
 		(state) => state.search.above ?? 0,
 	],
 	[
@@ -63,7 +63,7 @@ export const GAUGES: readonly [
 	["tests_running", "Tests that are running.", (state) => state.search.testing.length],
 	["start_time_seconds", "Unix time at which the node started.", (state) => state.started],
 	["links_by_way", "Connections to identified peers, by transport.", countLinksByTransport, "way"],
-	["keys", "Keys of other nodes, by how far this node trusts them.", (state) => state.search.keys, "standing"],
+	["keys", "Keys of other nodes, by trust level.", (state) => state.search.keys, "standing"],
 	["test_exponent", "Exponent of each running test.", perTest((test) => test.exponent), "place"],
 	[
 		"test_progress_ratio",
@@ -77,7 +77,7 @@ export const GAUGES: readonly [
 		perTest((test) => test.ms_per_iteration / 1_000),
 		"place",
 	],
-	["test_remaining_seconds", "Remaining seconds of each running test.", perTest((test) => test.to_go), "place"],
+	["test_remaining_seconds", "Seconds remaining for each running test.", perTest((test) => test.to_go), "place"],
 	["build_info", "1, with the program's version as a label.", (state) => ({ [state.version]: 1 }), "version"],
 ];
 

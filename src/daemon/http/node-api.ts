@@ -144,5 +144,5 @@ export function wrongMethodResponse({ method }: HttpRequest, endpoint: NodeEndpo
 	const allowed = NODE_ENDPOINTS[endpoint];
 	return method.replace("HEAD", "GET") === allowed
 		? null
-		: json({ error: `${endpoint} is for ${allowed}` }, 405, { allow: allowed });
+		: json({ error: `${endpoint} requires ${allowed}` }, 405, { allow: allowed });
 }

@@ -69,7 +69,7 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	const found = await stat(file).catch(() => undefined);
 	if (found?.isFile() !== true) {
 		return path === ""
-			? text("The dashboard's page is not built yet: run `npm run build` in the project's folder.\n", 503)
+			? text("The dashboard is not built yet: run `npm run build` in the project folder.\n", 503)
 			: null;
 	}
 	// The tag is weak, because it is the same with and without compression.

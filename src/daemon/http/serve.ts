@@ -263,7 +263,7 @@ async function proxy(
 		return { status: answer.statusCode ?? 502, headers: { "content-type": type, ...NO_STORE, ...unbuffered }, body };
 	} catch (error) {
 		const reason = timeout.signal.aborted ? `no answer in ${PROXY_TIMEOUT_MS / 1_000} s` : describeError(error);
-		return json({ error: `node ${node.id} does not answer: ${reason}` }, 502, unbuffered);
+		return json({ error: `node ${node.id} is not responding: ${reason}` }, 502, unbuffered);
 	} finally {
 		clearTimeout(timer);
 	}
@@ -273,11 +273,11 @@ type ClusterCommand = keyof typeof CLUSTER_COMMANDS;
 
 /** The error message for each command that can have no effect. */
 const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) => string>>> = {
-	kill: (node) => `node ${node} of this cluster does not run`,
-	start: (node) => `this cluster has no node ${node} that waits to be started`,
+	kill: (node) => `node ${node} in this cluster is not running`,
+	start: (node) => `this cluster has no node ${node} waiting to be started`,
 	add: () => "there is no room for another node",
-	cut: (a, b) => `there is nothing to cut between ${a} and ${b}`,
-	mend: (a, b) => `nothing is cut between ${a} and ${b}`,
+	cut: (a, b) => `there is no link to cut between ${a} and ${b}`,
+	mend: (a, b) => `no link is cut between ${a} and ${b}`,
 };
 
 /** Answers GET /cluster, and commands such as POST /cluster/cut/5001/5002. */
@@ -288,7 +288,7 @@ function answerForCluster({ method, path }: HttpRequest, cluster: ClusterControl
 	const areNumbers = args.every((arg) => /^\d{1,16}$/.test(arg));
 	if (method !== "POST" || command === undefined || args.length !== CLUSTER_COMMANDS[command].length || !areNumbers) {
 		const usage = Object.entries(CLUSTER_COMMANDS).map(([known, parameters]) => `/${[known, ...parameters].join("/")}`);
-		return json({ error: `a cluster takes these by POST: ${usage.join(", ")}` }, 404);
+		return json({ error: `a cluster accepts these POST requests: ${usage.join(", ")}` }, 404);
 	}
 	const [a = 0, b = 0] = args.map(Number);
 	if (command === "delay" && a > MAX_DELAY_MS) {

@@ -87,7 +87,7 @@ const MAX_VISITORS = 200;
 /** A whole room scans the code at the same moment, and each browser opens up to six connections. */
 const MAX_CONNECTIONS = 1_024;
 const REFUSED_HINT =
-	"a browser was refused because it came from a page with another URL; if that is your proxy or DNS name, give it with --public-url";
+	"a browser was refused because it came from a page with another URL; if that is your proxy or DNS name, pass it with --public-url";
 const NO_CLIENT_ADDRESS_HINT =
 	"the proxy does not send X-Forwarded-For, so no limits or bans apply to visitors; make it set that header";
 

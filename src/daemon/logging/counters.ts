@@ -5,7 +5,7 @@
  * and the label if the counter is broken down by one.
  */
 export const COUNTERS = {
-	duplicates: ["duplicate_messages_total", "Messages received that had been seen before."],
+	duplicates: ["duplicate_messages_total", "Duplicate messages received."],
 	evictions: ["evictions_total", "Peers evicted because they were silent for too long."],
 	links_opened: ["links_opened_total", "Connections on which the peer identified itself."],
 	links_closed: ["links_closed_total", "Connections that ended, whether or not the peer had identified itself."],
@@ -13,8 +13,8 @@ export const COUNTERS = {
 	bytes_sent: ["sent_bytes_total", "Bytes sent to peers."],
 	pairs_relayed: ["relayed_pairs_total", "Pairs of nodes that were connected through this node."],
 	bytes_relayed: ["relayed_bytes_total", "Bytes relayed between other nodes."],
-	primes_found: ["primes_found_total", "Mersenne primes that this node found by its own search."],
-	primes_confirmed: ["primes_confirmed_total", "Mersenne primes of other nodes that a test of this node confirmed."],
+	primes_found: ["primes_found_total", "Mersenne primes found by this node."],
+	primes_confirmed: ["primes_confirmed_total", "Mersenne primes found by other nodes and confirmed by this node."],
 	claims_refuted: ["claims_refuted_total", "Claimed primes that a test or the list of known primes refuted."],
 	pages_written: ["pages_written_total", "Signed batches of results that this node added to its own journal."],
 	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
@@ -23,14 +23,14 @@ export const COUNTERS = {
 		"Signed batches refused, for example for a wrong signature or for not continuing their journal.",
 	],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
-	checks_done: ["checks_total", "Tests of exponents that already had a result of another node."],
+	checks_done: ["checks_total", "Tests of exponents that already had a result from another node."],
 	tests_done: ["tests_total", "Tests completed."],
 	squarings: ["squarings_total", "Squarings computed."],
-	compute_seconds: ["compute_cpu_seconds_total", "Processor time of the compute processes."],
+	compute_seconds: ["compute_cpu_seconds_total", "CPU time used by the compute processes."],
 	messages_received: ["messages_received_total", "Messages received, by type.", "type"],
 	messages_sent: ["messages_sent_total", "Messages sent, by type.", "type"],
 	messages_dropped: ["messages_dropped_total", "Messages dropped because too many arrived, by type.", "type"],
-	faults: ["faults_total", "Protocol violations of peers, by reason.", "reason"],
+	faults: ["faults_total", "Protocol violations by peers, by reason.", "reason"],
 	connections_refused: ["connections_refused_total", "Connections refused, by reason.", "reason"],
 	log_lines_dropped: ["log_lines_dropped_total", "Log lines that were not written, by reason.", "reason"],
 } as const satisfies Readonly<Record<string, readonly [metric: string, help: string, label?: string]>>;

@@ -112,9 +112,9 @@ export class EventRecorder {
 		increment(this.messageLog.counts.connections_refused, reason);
 		const hint =
 			reason === "too many links"
-				? "--max-links makes room for more"
+				? "raise --max-links to allow more"
 				: isInRoom !== true && reason !== "banned"
-					? "if a whole room has this address or network, give --remote-room"
+					? "if a whole classroom shares this address or network, pass --remote-room"
 					: undefined;
 		this.write("visitor-refused", { host, reason, hint });
 	}

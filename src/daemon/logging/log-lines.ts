@@ -46,10 +46,10 @@ export const LOG_LINES = {
 		"message-sent": { sentence: "sent {msg_type}[ {about}][ {data}] to {peer}" },
 		"dial-failed": { sentence: "could not connect to {address}: {reason}[ ({hint})]" },
 		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
-		kernels: { sentence: "uses the kernels {kernels}" },
+		kernels: { sentence: "is using the kernels {kernels}" },
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
 		// No longer written. It stays because earlier releases documented it.
-		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 of {originator}" },
+		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 from {originator}" },
 		"unknown-type": {
 			text: "unknown message type",
 			sentence: "ignored a message of unknown type from {peer}: {msg_type}",
@@ -64,10 +64,10 @@ export const LOG_LINES = {
 		listening: {
 			tone: "news",
 			sentence:
-				'listens on port {port}[ as {advertise}][, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
+				'is listening on port {port}[ as {advertise}][, {http}][, visitors join at {visitors}][, in the network "{join}"][, with its data in {folder}]',
 		},
-		"measuring-cores": { sentence: "measures how to use the cores best; this takes up to a minute or two" },
-		"cores-divided": { sentence: "computes with --workers {workers} --threads {threads}: {reason}" },
+		"measuring-cores": { sentence: "is benchmarking to find the best use of the cores; this can take a minute or two" },
+		"cores-divided": { sentence: "is running with --workers {workers} --threads {threads}: {reason}" },
 		gossip: { sentence: gossipSentence },
 		summary: {
 			sentence: (fact) =>
@@ -76,35 +76,35 @@ export const LOG_LINES = {
 		"rumour-started": { sentence: "started a test broadcast" },
 		searching: {
 			sentence:
-				"searches above 2^{above}[, now 2^{exponent} - 1][ with {program}][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
+				"is searching above 2^{above}[, now 2^{exponent} - 1][ with {program}][ ({stage} {percent} %, {seconds_to_go} to go)]: {tests_done} tests done[, but has computed nothing for {seconds_idle}]",
 		},
 		"test-progress": {
-			sentence: "also works on 2^{exponent} - 1[ with {program}] ({stage} {percent} %, {seconds_to_go} to go)",
+			sentence: "is also working on 2^{exponent} - 1[ with {program}] ({stage} {percent} %, {seconds_to_go} to go)",
 		},
-		"program-self-test": { sentence: "tries {program} on the known prime 2^{exponent} - 1" },
-		"program-ready": { tone: "news", sentence: "uses {program} ({path}) for exponents from {from}" },
+		"program-self-test": { sentence: "is testing {program} on the known prime 2^{exponent} - 1" },
+		"program-ready": { tone: "news", sentence: "is using {program} ({path}) for exponents from {from}" },
 		"program-started": { sentence: "started {program} on 2^{exponent} - 1, in {folder}" },
-		"program-verified": { sentence: "verified the proof of {program} for 2^{exponent} - 1" },
+		"program-verified": { sentence: "verified the proof from {program} for 2^{exponent} - 1" },
 		"proof-planned": {
 			sentence: (fact) =>
 				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
 		},
-		started: { text: "node started", sentence: "started[ with the peers {peers}]" },
+		started: { text: "node started", sentence: "started[ with peers {peers}]" },
 		"peers-remembered": { sentence: "remembers peers from an earlier run ({peer_count}): {addresses}; {hint}" },
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
 		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
-		resumed: { text: "node resumed", tone: "peer", sentence: "continues after its pause" },
+		resumed: { text: "node resumed", tone: "peer", sentence: "resumed" },
 		"test-dropped": { sentence: "dropped its test of 2^{exponent} - 1 on request" },
-		"test-taken-over": { sentence: "took the test of 2^{exponent} - 1 over from {member} on request" },
-		left: { text: "node left", tone: "gone", sentence: "has no begun test left, and leaves" },
-		asleep: { text: "node asleep", tone: "gone", sentence: "fell asleep" },
+		"test-taken-over": { sentence: "took over the test of 2^{exponent} - 1 from {member} on request" },
+		left: { text: "node left", tone: "gone", sentence: "has no more tests in progress and is leaving" },
+		asleep: { text: "node asleep", tone: "gone", sentence: "went to sleep" },
 		awake: { text: "node awake", tone: "peer", sentence: "woke up" },
 		"routines-chosen": {
 			sentence:
 				"pings with the {send_pings_to_everyone}'s routine, and evicts with the {evict_stale_peers}'s[: {reason}]",
 		},
 		"respond-reloaded": { sentence: "loaded the new version of its respond function" },
-		reset: { text: "node reset", tone: "gone", sentence: "was reset, but keeps its key and its results" },
+		reset: { text: "node reset", tone: "gone", sentence: "was reset, but kept its key and results" },
 		"link-opened": { isRateLimited: true, sentence: "connected to {peer}[ over the internet ({way})]" },
 		"link-closed": {
 			isRateLimited: true,
@@ -124,7 +124,7 @@ export const LOG_LINES = {
 		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
 		"prime-confirmed": {
 			counter: "primes_confirmed",
-			sentence: "confirmed that 2^{exponent} - 1 is prime[, as {finder} found]",
+			sentence: "confirmed that 2^{exponent} - 1 is prime[, found by {finder}]",
 		},
 		"largest-prime": { tone: "news", sentence: "learned of 2^{exponent} - 1, found by {originator}" },
 		"finder-settled": { isRateLimited: true, tone: "news", sentence: "credited {originator} with 2^{exponent} - 1" },
@@ -133,26 +133,30 @@ export const LOG_LINES = {
 			tone: "warn",
 			sentence: "cannot check 2^{exponent} - 1, a prime claimed by {originator}",
 		},
-		"member-named": { isRateLimited: true, tone: "peer", sentence: "knows the key {key}[ of node {peer}] as {member}" },
+		"member-named": {
+			isRateLimited: true,
+			tone: "peer",
+			sentence: "identified key {key}[ of node {peer}] as {member}",
+		},
 		"key-known": { isRateLimited: true, tone: "peer", sentence: "now trusts the key {key}" },
-		"checking-proof": { sentence: "checks a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
+		"checking-proof": { sentence: "is verifying a proof for 2^{exponent} - 1 ({percent} %, {seconds_to_go} to go)" },
 		"proof-verified": {
 			isRateLimited: true,
 			tone: "peer",
-			sentence: "verified the proof of key {key} for 2^{exponent} - 1",
+			sentence: "verified the proof from key {key} for 2^{exponent} - 1",
 		},
 		"test-given-up": {
 			isRateLimited: true,
 			tone: "news",
 			sentence: (fact) =>
-				`ended its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: ${fact("why") === "settled" ? "the exponent has a result already" : "another node continues it"}`,
+				`stopped its test of 2^{exponent} - 1 at ${Math.round(100 * Number(fact("done")))} %: ${fact("why") === "settled" ? "the exponent already has a result" : "another node is continuing it"}`,
 		},
 		"test-continued": {
-			sentence: (fact) => `continues its test of 2^{exponent} - 1 at ${(100 * Number(fact("done"))).toFixed(2)} %`,
+			sentence: (fact) => `resumed its test of 2^{exponent} - 1 at ${(100 * Number(fact("done"))).toFixed(2)} %`,
 		},
 		"prime-proved": {
 			tone: "find",
-			sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and confirms it by a second run",
+			sentence: "has a proof that 2^{exponent} - 1 is a probable prime, and is confirming it with a second run",
 		},
 		"second-run-agrees": { tone: "find", sentence: "confirmed by a Lucas-Lehmer test that 2^{exponent} - 1 is prime" },
 		"range-settled": { tone: "find", sentence: "has results for all exponents from {from} to {to}" },
@@ -164,13 +168,16 @@ export const LOG_LINES = {
 		"journal-recovered": { tone: "news", sentence: "recovered its journal up to batch {seq} from its peers" },
 		"results-republished": {
 			isRateLimited: true,
-			sentence: "published {results} results of its former key {key} again",
+			sentence: "republished {results} results from its previous key {key}",
 		},
 		"address-changed": { tone: "news", sentence: "now advertises the address {address}" },
 		"folder-back": { tone: "news", sentence: "can reach {folder} again" },
 		"keeping-recovered": { text: "keeping again", tone: "news", sentence: "can write to its database again" },
-		"table-reached": { tone: "peer", sentence: "searches for nodes of the network {join}" },
-		relaying: { tone: "peer", sentence: "relays messages between nodes that cannot connect to each other: {hint}" },
+		"table-reached": { tone: "peer", sentence: "is looking for nodes in the network {join}" },
+		relaying: {
+			tone: "peer",
+			sentence: "is relaying messages between nodes that cannot connect to each other: {hint}",
+		},
 	}),
 	// A peer violated the protocol, or the operator should act
 	...withLevel("warn", {
@@ -178,7 +185,7 @@ export const LOG_LINES = {
 			text: "fault",
 			isRateLimited: true,
 			sentence: (fact) =>
-				`received something invalid from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
+				`received invalid data from ${fact("peer") === "" ? "{address}" : "{peer}"}: {code}[ ({hint})]`,
 		},
 		banned: { isRateLimited: true, sentence: "banned {host} for {minutes} min" },
 		"claim-refuted": {
@@ -189,28 +196,34 @@ export const LOG_LINES = {
 		"outsider-refused": {
 			text: "not of this network",
 			isRateLimited: true,
-			sentence: "refused {host} of another network: {reason}",
+			sentence: "refused {host} from another network: {reason}",
 		},
 		"visitor-refused": { isRateLimited: true, sentence: "refused a visitor from {host}: {reason}[ ({hint})]" },
-		"open-to-all": { sentence: "accepts connections from everybody on {host}: {hint}" },
+		"open-to-all": { sentence: "is accepting connections from anyone on {host}: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
-		"proxy-misconfigured": { sentence: "has a problem with its page for visitors: {hint}" },
-		"wrong-password": { sentence: "received a wrong password for its page from {host}" },
+		"proxy-misconfigured": { sentence: "has a problem with its visitor page: {hint}" },
+		"wrong-password": { sentence: "received a wrong dashboard password from {host}" },
 		"table-missed": {
 			text: "table unreachable",
-			sentence: "finds no other nodes, because no DHT bootstrap node answers",
+			sentence: "cannot find other nodes because no DHT bootstrap node is responding",
 		},
 		"folder-away": {
 			text: "folder out of reach",
-			sentence: "cannot reach {folder}: it holds its writes, and stops unless the folder is back in {seconds_to_go}",
+			sentence:
+				"cannot reach {folder}: writes are on hold, and the node will stop unless the folder is back in {seconds_to_go}",
 		},
 		"folder-locked": {
-			sentence: "takes its folder over in {seconds_to_go}, unless {holder} shows a sign of life",
+			sentence: "will take over its folder in {seconds_to_go}, unless {holder} renews its lock",
 		},
-		"only-copy": { sentence: "exits, and no peer is known to have {what}: {hint}" },
+		"only-copy": { sentence: "is exiting, but no peer is known to have {what}: {hint}" },
 		"tests-left-behind": { sentence: "is a new node, and no node is running the tests in {folder}: {hint}" },
-		"range-apart": { sentence: "searches from {from}, far from all other nodes, which work near {others}: {hint}" },
-		"club-moved-on": { isRateLimited: true, sentence: "has finished its range, but {member} searches {range}: {hint}" },
+		"range-apart": {
+			sentence: "is searching from {from}, far from all other nodes, which are working near {others}: {hint}",
+		},
+		"club-moved-on": {
+			isRateLimited: true,
+			sentence: "has finished its range, but {member} is searching {range}: {hint}",
+		},
 		"members-idle": {
 			isRateLimited: true,
 			sentence: "has work left in its range, but sees idle members ({members}): {hint}",
@@ -220,8 +233,8 @@ export const LOG_LINES = {
 			sentence:
 				"*** NEW PRIME *** 2^{exponent} - 1 has passed its test, and is not in the list of known primes: {hint}",
 		},
-		"on-prime-failed": { sentence: "ran the command of --on-prime for 2^{exponent} - 1, which failed: {reason}" },
-		"nobody-found": { sentence: "found no other node of the network {join}: {hint}" },
+		"on-prime-failed": { sentence: "ran the --on-prime command for 2^{exponent} - 1, which failed: {reason}" },
+		"nobody-found": { sentence: "found no other node in the network {join}: {hint}" },
 		"own-id-met": {
 			isRateLimited: true,
 			sentence: "found its own id at {address}[: {hint}]",
@@ -239,10 +252,10 @@ export const LOG_LINES = {
 		"page-refused": {
 			isRateLimited: true,
 			counter: "pages_refused",
-			sentence: "refused batch {seq} of key {key}, sent by {peer}",
+			sentence: "rejected batch {seq} of key {key}, sent by {peer}",
 		},
-		"factor-refused": { isRateLimited: true, sentence: "refused a false factor of 2^{exponent} - 1 from key {key}" },
-		"proof-refused": { isRateLimited: true, sentence: "refused a false proof for 2^{exponent} - 1 from key {key}" },
+		"factor-refused": { isRateLimited: true, sentence: "rejected a false factor of 2^{exponent} - 1 from key {key}" },
+		"proof-refused": { isRateLimited: true, sentence: "rejected a false proof for 2^{exponent} - 1 from key {key}" },
 		"key-wrong": { isRateLimited: true, sentence: "no longer trusts the key {key}: {fault}[ for 2^{exponent} - 1]" },
 		"key-forked": {
 			isRateLimited: true,
@@ -252,11 +265,11 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			sentence: "has no room for more keys, and deleted {results} results of {keys} untrusted ones: {hint}",
 		},
-		ledger: { sentence: "reports about its database: {ledger}" },
+		ledger: { sentence: "database: {ledger}" },
 		"program-paused": {
-			sentence: "pauses {program} for {seconds_paused} after {failures} failures in a row: {reason}",
+			sentence: "paused {program} for {seconds_paused} after {failures} failures in a row: {reason}",
 		},
-		"processor-behind": { sentence: "has a processor that cannot keep up with {program}: {reason}; {hint}" },
+		"processor-behind": { sentence: "does not have enough CPU to keep up with {program}: {reason}; {hint}" },
 		"proof-deleted": {
 			sentence: (fact) =>
 				`deleted ${fact("foreign") === "true" ? "another member's" : "its"} ${fact("checked") === "true" ? "" : "unchecked and "}unexported proof for 2^{exponent} - 1 to make room: {hint}`,
@@ -265,12 +278,12 @@ export const LOG_LINES = {
 			sentence: "exceeds --proof-disk by {proofs} proofs that nobody has checked or exported: {hint}",
 		},
 		"proof-failed": { sentence: "could not store or check a proof: {reason}" },
-		engine: { sentence: "reports about its computations: {engine}" },
+		engine: { sentence: "engine: {engine}" },
 		"log-lost": {
 			text: "lines lost",
 			sentence: "lost {lines} log lines, because the disk was full or nobody read them",
 		},
-		"log-withheld": { text: "lines withheld", sentence: 'left out {lines} more lines "{of}"' },
+		"log-withheld": { text: "lines withheld", sentence: 'suppressed {lines} more "{of}" lines' },
 	}),
 	// Something failed here
 	...withLevel("error", {
@@ -282,7 +295,7 @@ export const LOG_LINES = {
 				"stopped using its key, which has signed two versions of its journal: its folder was copied, or restored from a backup",
 		},
 		"folder-lost": { sentence: "stops: {reason}" },
-		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and gives up its key: {hint}" },
+		"own-mistake": { sentence: "computed a wrong residue for 2^{exponent} - 1, and is retiring its key: {hint}" },
 		"search-abandoned": { sentence: "stopped searching after {mistakes} wrong results: {hint}" },
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),

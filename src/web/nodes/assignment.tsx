@@ -36,7 +36,7 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 						</li>
 					))}
 				</ul>
-				<p class="small">{`Edit ${file} and save it. If it loads, all nodes start again with the new version.`}</p>
+				<p class="small">{`Edit ${file} and save it. If it loads, all nodes restart with the new version.`}</p>
 			</div>
 		</section>
 	);

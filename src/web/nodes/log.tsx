@@ -32,14 +32,14 @@ const VIOLATIONS = "protocol violations";
 
 const TYPE_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	PING: "asks each peer every 5 s whether it is alive",
-	PONG: "the answer to a PING",
+	PONG: "the reply to a PING",
 	PRIME: "2^p \u2212 1 is prime; click to see how the news spread",
 	LEASE: "which node works on which exponents, and until when",
-	HAVE: "how much the sender has of each node's journal (its signed log)",
+	HAVE: "how much of each node's journal (signed log) the sender has",
 	WANT: "requests batches of a journal",
 	RESULT: "batches of a journal: which exponents were tested, with their results",
 	KEY: "the sender's public key",
-	PROOF: "a signature that proves that the sender owns its key",
+	PROOF: "a signature proving that the sender owns its key",
 	PIECE: "requests or contains a part of a proof file",
 };
 
@@ -55,7 +55,7 @@ const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	"false-claim": "claimed that a composite number is prime:",
 	"relayed-false-claim": "forwarded a false claim:",
 	"line-too-long": "a line that is too long",
-	"no-newline": "a message without a final newline",
+	"no-newline": "a message without a trailing newline",
 	"invalid-utf8": "bytes that are not UTF-8",
 };
 

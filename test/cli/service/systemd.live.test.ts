@@ -48,7 +48,7 @@ test("an ordinary user follows the club's guide, hunts after a boot, and stays a
 	});
 	await outputOf("member", `echo '${listed}' | tee report_PRP | xz >bounds.txt.xz`);
 	await next();
-	expect(await next()).toContain("1 entry of imported lists");
+	expect(await next()).toContain("1 entry from imported lists");
 	const installed = await next();
 	expect(installed).toContain(await outputOf("member", "rm club.txt; cat .config/systemd/user/gimps-node.service"));
 	expect(installed).toMatch(/The service is running.* It starts at boot\./);
@@ -60,13 +60,13 @@ test("an ordinary user follows the club's guide, hunts after a boot, and stays a
 	expect(await outputOf("root", MEMBER_LOG)).toContain("node stopped");
 	expect(await outputOf("member", "cd /tmp; gimps-node leave", 1)).toContain("/home/member/gimps-data");
 
-	for (const answer of [/Sophie/, /stays paused/, /this node/, /has dropped/, /continues/, /takes no new tests/]) {
+	for (const answer of [/Sophie/, /stays paused/, /this node/, /has dropped/, /continues/, /accepts no new tests/]) {
 		expect(await next()).toMatch(answer);
 	}
 	await eventually(`${MEMBER_LOG} | grep -c 'node stopped'`).toBe("2\n");
 	await machine.reboot();
 	await eventually(MEMBER_LOG).toContain("this node has left the search");
-	expect(await next()).toContain("The data stays in /home/member/gimps-data");
+	expect(await next()).toContain("The data remains in /home/member/gimps-data");
 	expect(await outputOf("member", "find .config gimps-data -name '*.service' -o -name '*.pem'")).toBe(
 		"gimps-data/node-5001/identity.pem\n",
 	);
@@ -77,14 +77,14 @@ test("an ordinary user follows the club's guide, hunts after a boot, and stays a
 test("the command reports a service that fails or cannot start at boot", async () => {
 	await outputOf("root", "systemctl mask --now polkit; gimps-node --workers 0 --service");
 	const failed = await outputOf("member", "gimps-node --workers 0 --service", 1);
-	expect(failed).toContain("does not work: port 5001 is in use");
+	expect(failed).toContain("is not working: port 5001 is in use");
 	expect(failed).not.toContain("is running");
 
 	const name = String.raw`ö "$HOME" %h \n;`;
 	const install = `mkdir '100% $x'; cd '100% $x'; gimps-node --workers 0 --port 5002 --name '${name}' --service`;
 	const replaced = await outputOf("member", `${install}; gimps-node status`);
 	expect(replaced).toContain("It runs only while you are logged in");
-	expect(replaced).toContain("does not continue the tests in /home/member/gimps-data");
+	expect(replaced).toContain("will not resume the tests in /home/member/gimps-data");
 	expect(replaced).toContain(name);
 
 	await outputOf("root", "gimps-node --from 9 --to 5 --service", 2);
@@ -139,7 +139,7 @@ test("a system service starts when the disk of its folder is mounted, though tha
 	await machine.reboot();
 	await eventually("systemctl is-active multi-user.target || true").toBe("active\n");
 	expect(await outputOf("root", "systemctl show --value --property=ActiveState gimps-node")).toBe("inactive\n");
-	expect(await outputOf("root", "gimps-node status", 1)).toContain("mount the disk");
+	expect(await outputOf("root", "gimps-node status", 1)).toContain("mount that folder's disk");
 	await outputOf("root", "mount --bind /var/disk /my-disk");
 	await eventually("cd /my-disk; gimps-node status || true").not.toMatch(/The service|no node/);
 	await outputOf("root", "gimps-node remove-service");
@@ -168,7 +168,7 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 	await outputOf("member", `mkdir -p /disk/data/node-5001/programs; node -e '${record}'`);
 
 	const command = `gimps-node --from ${CARD_EXPONENT} --to ${CARD_EXPONENT} --workers 0 --nice 0 --data-dir /disk/data --program ~/card --service`;
-	expect(await outputOf("member", command, 1)).toMatch(/does not work: .* does not compute.*No OpenCL platform/);
+	expect(await outputOf("member", command, 1)).toMatch(/is not working: .* does not compute.*No OpenCL platform/);
 	const variables = "RUSTICL_ENABLE=radeonsi https_proxy=http://ann:sesame@127.0.0.1:1 MAIL_PASSWORD=swordfish";
 	expect(await outputOf("member", `${variables} ${command}`)).toContain("The service is running");
 	expect(await outputOf("member", "grep -rlE 'sesame|swordfish' . | xargs stat -c %a; ! grep -r swordfish .")).toBe(
@@ -176,7 +176,7 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 	);
 	await latestEvent().toBe(`began ${CARD_EXPONENT}\n`);
 	const shown = await outputOf("member", `${variables} CUDA_VISIBLE_DEVICES=1 gimps-node status --data-dir /disk/data`);
-	expect(shown).toContain("lacks variables of this shell (CUDA_VISIBLE_DEVICES)");
+	expect(shown).toContain("is missing variables set in this shell (CUDA_VISIBLE_DEVICES)");
 	const key = await outputOf("root", "cat /disk/data/node-5001/identity.pem");
 
 	// A tmpfs does not outlive the boot, so its content is copied.
@@ -185,7 +185,7 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 	await setFault("no device");
 	await machine.reboot();
 	await eventually(MEMBER_LOG).toContain("its key and data are missing from /disk/data");
-	await status().toContain("its key and data are missing from /disk/data: mount the disk");
+	await status().toContain("its key and data are missing from /disk/data: mount that folder's disk");
 	expect(await outputOf("root", "ls /disk")).toBe("");
 	await outputOf("root", `${disk} /run/late --mkdir; cp -a /var/disk/data /run/late; mount --bind /run/late /disk`);
 	await status().toMatch(/PRPLL is paused[^]*No\s+device\s+found/);

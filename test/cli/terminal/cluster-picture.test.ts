@@ -180,15 +180,15 @@ describe("a cluster on a terminal", () => {
 	it("gives an event of several nodes a subject that fits its verb, and wraps it between words", () => {
 		const log = new EventLog();
 		for (const [index, name] of NAMES.entries()) log.names[5001 + index] = name;
-		const text = "was reset, but keeps its key and its results";
+		const text = "was reset, but kept its key and results";
 		log.events = [
 			{ at: NOON, nodes: [5001, 5002, 5003, 5004], tone: "gone", text },
 			{ at: NOON, nodes: [5001, 5002, 5003], tone: "gone", text },
 			{ at: NOON, nodes: [5001, 5002], tone: "gone", text: "evicted Riesel" },
 		];
 		expect(draw({ log }, 80).slice(-4)).toEqual([
-			"12:00:00 Every node was reset, but keeps its key and its results",
-			"12:00:00 Each of Cole, Robinson and Riesel was reset, but keeps its key and its",
+			"12:00:00 Every node was reset, but kept its key and results",
+			"12:00:00 Each of Cole, Robinson and Riesel was reset, but kept its key and",
 			"         results",
 			"12:00:00 Cole and Robinson evicted Riesel",
 		]);

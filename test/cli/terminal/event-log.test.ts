@@ -44,12 +44,12 @@ it("an event that several nodes report appears once, with their ids in ascending
 		[0, 5001, "node asleep", {}],
 		[1, 5002, "peer evicted", evicted],
 	);
-	expect(texts(log).slice(2)).toEqual(["5002 5004: evicted 5003: silent for 10 s", "5001: fell asleep"]);
+	expect(texts(log).slice(2)).toEqual(["5002 5004: evicted 5003: silent for 10 s", "5001: went to sleep"]);
 });
 
 it("events that are read late are sorted by their time", () => {
 	const log = logOf([2, 5002, "node awake", {}], [1, 5001, "node asleep", {}]);
-	expect(texts(log)).toEqual(["5001: fell asleep", "5002: woke up"]);
+	expect(texts(log)).toEqual(["5001: went to sleep", "5002: woke up"]);
 });
 
 it("the same text appears again if it is logged much later, or twice by one node", () => {

@@ -21,15 +21,11 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 	["prime found", { exponent: 13, msg_id: 7, ttl: 2 }, "found 2^13 - 1"],
 	["largest prime", { exponent: 13, originator: 5002, forwarder: 5003 }, "learned of 2^13 - 1, found by 5002"],
 	["peer evicted", { peer: 5003, silent_seconds: 10.4 }, "evicted 5003: silent for 10 s"],
-	[
-		"fault",
-		{ peer: null, address: "10.0.0.1:7", code: "not-json" },
-		"received something invalid from 10.0.0.1:7: not-json",
-	],
+	["fault", { peer: null, address: "10.0.0.1:7", code: "not-json" }, "received invalid data from 10.0.0.1:7: not-json"],
 	[
 		"fault",
 		{ peer: 7, code: "not-json", hint: "it speaks HTTP" },
-		"received something invalid from 7: not-json (it speaks HTTP)",
+		"received invalid data from 7: not-json (it speaks HTTP)",
 	],
 	["link closed", { peer: 7, reason: "closed" }, "lost its connection to 7: closed"],
 	[
@@ -38,13 +34,17 @@ const sentences: readonly [string, Readonly<Record<string, unknown>>, string][] 
 		"closed one of two connections to 7: second link",
 	],
 	["own id met", { address: "lab1:5001", hint: "pass --id" }, "found its own id at lab1:5001: pass --id"],
-	["listening", { host: "127.0.0.1", port: 5001, http: null }, "listens on port 5001"],
+	["listening", { host: "127.0.0.1", port: 5001, http: null }, "is listening on port 5001"],
 	[
 		"search failed",
 		{ err: { type: "Error", message: "no memory", stack: "..." } },
 		"had an error in its search: no memory",
 	],
-	["kernels", { kernels: ["native-512", "wasm-fma-256"], refused: [] }, "uses the kernels native-512, wasm-fma-256"],
+	[
+		"kernels",
+		{ kernels: ["native-512", "wasm-fma-256"], refused: [] },
+		"is using the kernels native-512, wasm-fma-256",
+	],
 	["of a later version", { depth: 3 }, "of a later version, depth 3"],
 	["unknown message type", { peer: 7, msg_type: "\u001b[2JHA" }, "ignored a message of unknown type from 7: ?[2JHA"],
 ];

@@ -14,7 +14,7 @@ function status(fields: object = {}, search: object = {}): string {
 
 it("gives no remaining time in a pause", () => {
 	expect(status()).toMatch(/is searching.*30 d/);
-	expect(status({ hunt: { is_leaving: true } })).toMatch(/leaves.*30 d/);
+	expect(status({ hunt: { is_leaving: true } })).toMatch(/will leave.*30 d/);
 	const paused = status({ hunt: { paused: "until 22:00" } });
 	expect(paused).toContain("Ada is paused (until 22:00)");
 	expect(paused).not.toMatch(/searching|30 d/);

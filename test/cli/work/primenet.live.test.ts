@@ -231,7 +231,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			const outcome = await runInFolder(`results --export . --primenet ${args}`, refused);
 			return { ...outcome, server: outcome.stderr.match(/(?<=^server: ).*/gm) ?? [] };
 		};
-		expect(await upload("--user ada")).toEqual({ code: 0, stderr: expect.stringContaining("left out 2"), server: [] });
+		expect(await upload("--user ada")).toEqual({ code: 0, stderr: expect.stringContaining("skipped 2"), server: [] });
 		expect(await upload("--user ada --from 9680", "9697")).toEqual({
 			code: 1,
 			stderr: expect.stringMatching(

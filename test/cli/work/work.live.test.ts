@@ -72,7 +72,7 @@ describe("the command work", () => {
 		expect(await text()).toBe("");
 		const refused = start(["--cores", "all", "--threads", "2"]);
 		expect(await refused.ended).toBe(2);
-		expect(refused.stderr()).toContain("--cores chooses --threads itself");
+		expect(refused.stderr()).toContain("--cores sets --threads automatically");
 	});
 
 	it("does lines of every kind, and reports each unsupported line once", async () => {
@@ -232,7 +232,7 @@ describe("the command work", () => {
 				expect(await refused.ended).toBe(1);
 				const inUse = `the data folder ${join(folder, "gimps-data")} is in use by process ${first.child.pid}`;
 				expect(refused.stderr()).toBe(
-					`gimps-node: ${inUse}: stop that process first, or give another folder with ${option}\n`,
+					`gimps-node: ${inUse}: stop that process first, or choose another folder with ${option}\n`,
 				);
 			}
 			// A command that only reads needs no lock.
@@ -244,7 +244,7 @@ describe("the command work", () => {
 			const reached = Number(/iteration (\d+)/.exec(first.stderr())?.[1]);
 			const again = start([]);
 			await until("it continues", () => /iteration \d/.test(again.stderr()));
-			expect(Number(/continues from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
+			expect(Number(/resumes from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
 			expect(await text()).toBe("PRP=1,2,1257787,-1\n");
 		},
 	);
@@ -292,7 +292,7 @@ describe("the command work", () => {
 		await put("a file in place of the folder", "gimps-data/tests");
 		await put("", "gimps-data/paused");
 		await until("it pauses", () => work.stderr().includes("paused"));
-		expect(work.stderr()).toContain("paused, but the work since the last save is lost");
+		expect(work.stderr()).toContain("paused, but the work since the last save was lost");
 		const pause = start([], "pause");
 		expect(await pause.ended).toBe(0);
 		expect(pause.stderr()).toContain("has paused, but could not save");
@@ -339,7 +339,7 @@ describe("the command work", () => {
 			expect(await resume.ended).toBe(0);
 			expect(resume.stderr()).toContain("continues");
 			await until("it continues from its save", () =>
-				/continuing[^]*continues from iteration [1-9]/.test(again.stderr()),
+				/continuing[^]*resumes from iteration [1-9]/.test(again.stderr()),
 			);
 			again.child.kill("SIGINT");
 			expect(await again.ended).toBe(130);
@@ -347,8 +347,8 @@ describe("the command work", () => {
 	);
 
 	it.each([
-		[["--hours", "22"], "two different full hours"],
-		[["--hours", "25-3"], "two different full hours"],
+		[["--hours", "22"], "two different whole hours"],
+		[["--hours", "25-3"], "two different whole hours"],
 		[["--pause-when-busy", "much"], "from 0.1 to 1000"],
 		[["--workers", "0"], "all, or a whole number from 1 to 256"],
 		[["--user", ""], "must not be empty"],

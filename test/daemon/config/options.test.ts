@@ -79,8 +79,10 @@ test("the home folder and quotes are recognised in paths that no shell has expan
 
 test("a repeated option adds to a list, but is refused for a single name or path", () => {
 	expect(readConfig(NODE_OPTIONS, { "http-allow": ["a", "b"] }, {})["http-allow"]).toEqual(["a", "b"]);
-	expect(() => readConfig(WORK_OPTIONS, { user: ["ada", "ada"] }, {})).toThrow(/^--user is given more than once/);
-	expect(() => readConfig(NODE_OPTIONS, { "data-dir": ["a", "b"] }, {})).toThrow(/^--data-dir is given more than once/);
+	expect(() => readConfig(WORK_OPTIONS, { user: ["ada", "ada"] }, {})).toThrow(/^--user was passed more than once/);
+	expect(() => readConfig(NODE_OPTIONS, { "data-dir": ["a", "b"] }, {})).toThrow(
+		/^--data-dir was passed more than once/,
+	);
 });
 
 test("quotes from an environment file are removed", () => {
@@ -151,9 +153,9 @@ test("the message for a wrong value names its source", () => {
 		/^"port" in the config file: must be/,
 	);
 	expect(() => readConfig(NODE_OPTIONS, { config: configFile({ prot: 1 }) }, {})).toThrow(
-		/holds "prot", which is not an option here \(did you mean "port"\?\)/,
+		/contains "prot", which is not an option here \(did you mean "port"\?\)/,
 	);
-	expect(() => readConfig(NODE_OPTIONS, { config: configFile("[1]") }, {})).toThrow(/must hold one JSON object/);
+	expect(() => readConfig(NODE_OPTIONS, { config: configFile("[1]") }, {})).toThrow(/must contain one JSON object/);
 	expect(() => readConfig(NODE_OPTIONS, { config: configFile("{") }, {})).toThrow(/^--config: cannot read/);
 	expect(() => readConfig(NODE_OPTIONS, { config: join(folder, "absent.json") }, {})).toThrow(/^--config: cannot read/);
 });

@@ -121,7 +121,7 @@ describe("/PORT/ENDPOINT", () => {
 			["POST", "delay/-1"],
 		] as const) {
 			const answer = await request(`${other.url}/cluster/${path}`, method);
-			expect(answer).toMatchObject({ status: 404, body: expect.stringMatching(/by POST: .*\/kill\/NODE/) });
+			expect(answer).toMatchObject({ status: 404, body: expect.stringMatching(/POST requests: .*\/kill\/NODE/) });
 		}
 		expect(control.commands).toEqual([]);
 		expect((await request(`${other.url}/cluster/kill/5001`, "POST")).status).toBe(200);
@@ -131,7 +131,7 @@ describe("/PORT/ENDPOINT", () => {
 		await servers[0]?.close();
 		const answer = await request(`${dashboard.url}/5001/state`);
 		expect(answer.status).toBe(502);
-		expect(JSON.parse(answer.body).error).toMatch(/^node 5001 does not answer: .*ECONNREFUSED/);
+		expect(JSON.parse(answer.body).error).toMatch(/^node 5001 is not responding: .*ECONNREFUSED/);
 	});
 
 	test("refuses requests from other websites", async () => {

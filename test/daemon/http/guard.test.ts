@@ -35,8 +35,8 @@ describe("the Host header", () => {
 		"127.0.0.1.evil.example",
 		"[::2]",
 	])("%s is refused by a server on the loopback address", (host) => {
-		expect(refusal({ ...get, host }, loopback)).toContain("does not answer to the host");
-		expect(refusal({ ...post, host }, loopback)).toContain("does not answer to the host");
+		expect(refusal({ ...get, host }, loopback)).toContain("does not accept the host");
+		expect(refusal({ ...post, host }, loopback)).toContain("does not accept the host");
 	});
 
 	test("must be present", () => {

@@ -141,7 +141,7 @@ describe("endpoints of a node", () => {
 
 	test("commands are refused by GET, from other websites, and with a wrong host name", async () => {
 		const host = new URL(http.url).host;
-		expect(await request(`${http.url}/sleep`)).toMatchObject({ status: 405, body: '{"error":"sleep is for POST"}' });
+		expect(await request(`${http.url}/sleep`)).toMatchObject({ status: 405, body: '{"error":"sleep requires POST"}' });
 		const forged = await request(`${http.url}/sleep`, "POST", { origin: "http://evil.example" });
 		expect(forged.status).toBe(403);
 		expect(forged.body).toMatch(/^refused: [^\n]+\n$/);

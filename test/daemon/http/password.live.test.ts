@@ -99,9 +99,9 @@ test("a class and a member of a club take the password from the variable", async
 test("status, dashboard and --http-peers send the password", async () => {
 	const node = await bed.node(fileOption(Buffer.from(`\uFEFF${PASSWORD} \r\n`, "utf16le")));
 	expect(await run(["status", node.url], env)).toMatchObject({ code: 0 });
-	expect(await run(["status", node.url])).toEqual({ code: 1, output: expect.stringContaining("needs a password") });
+	expect(await run(["status", node.url])).toEqual({ code: 1, output: expect.stringContaining("requires a password") });
 	const wrong = await run(["status", node.url, ...fileOption("other")], env);
-	expect(wrong).toEqual({ code: 1, output: expect.stringContaining("refused the password") });
+	expect(wrong).toEqual({ code: 1, output: expect.stringContaining("rejected the password") });
 	const pages = [
 		await startPage(["dashboard", "--nodes", node.url]),
 		await bed.node(["--http-peers", node.url], { env }),
@@ -179,6 +179,6 @@ test.each([
 test("a service is not installed with the password of the variable", async () => {
 	const home = bed.folder();
 	const result = await run(["--http", "0", "--service"], { ...env, HOME: home });
-	expect(result).toEqual({ code: 2, output: expect.stringContaining("give --http-password-file") });
+	expect(result).toEqual({ code: 2, output: expect.stringContaining("pass --http-password-file") });
 	expect(readdirSync(home)).toEqual([]);
 });

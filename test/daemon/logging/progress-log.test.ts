@@ -49,7 +49,7 @@ function testAt(exponent: number, minute: number): TestingState {
 it("a test of three months visibly advances each minute, and the other tests appear every ten minutes", () => {
 	const lines = sentences(11, (minute) => [testAt(160_000_103, minute), testAt(160_000_217, minute)]);
 	expect(lines[0]).toBe(
-		"searches above 2^160000000, now 2^160000103 - 1 (PRP 0.0008 %, 89 d 23 h to go): 0 tests done",
+		"is searching above 2^160000000, now 2^160000103 - 1 (PRP 0.0008 %, 89 d 23 h to go): 0 tests done",
 	);
 	expect(lines.filter((line) => line.includes("160000217"))).toHaveLength(2);
 	expect(new Set(lines).size).toBe(13);
@@ -57,6 +57,6 @@ it("a test of three months visibly advances each minute, and the other tests app
 
 it("a search that is stuck says for how long", () => {
 	expect(sentences(5, () => []).at(-1)).toBe(
-		"searches above 2^160000000: 0 tests done, but has computed nothing for 5 min",
+		"is searching above 2^160000000: 0 tests done, but has computed nothing for 5 min",
 	);
 });

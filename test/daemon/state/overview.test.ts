@@ -16,15 +16,15 @@ function overview(fields: object = {}, search: object = {}, now: number | null =
 it.each([
 	["is searching", overview()],
 	["is searching", overview({}, { testing: [], above: 521 })],
-	["searches again in 4 s", overview({}, { testing: [], next_look: NOW + 4 })],
+	["will search again in 4 s", overview({}, { testing: [], next_look: NOW + 4 })],
 	["is searching", overview({}, { testing: [], above: 9_000, tests_per_second: 3 })],
 	["is asleep", overview({ awake: false })],
 	["is paused (blender is running)", overview({ hunt: { paused: "blender is running" } })],
-	["leaves after its begun tests", overview({ hunt: { is_leaving: true } })],
-	["does not search, but passes on results", overview({}, { workers: 0 })],
+	["will leave once its current tests finish", overview({ hunt: { is_leaving: true } })],
+	["is not searching, but relays results", overview({}, { workers: 0 })],
 	["has no test running", overview({}, { testing: [] })],
 	["has nothing left to test in its range", overview({}, { testing: [], frontier: null })],
-	["does not answer; this is its last report", overview({}, {}, null)],
+	["is not responding; this is its last report", overview({}, {}, null)],
 ])("says that the node %s", (text, { headline }) => {
 	expect(headline).toBe(`Ada ${text}`);
 });
@@ -35,7 +35,7 @@ it.each([
 	["about 1 Apr 2027, at 8 h a day", overview({ hunt: { hours_per_day: 8 } })],
 	["unknown", overview({}, { testing: [{ ...TEST, step: "waiting" }] })],
 	["unknown while paused", overview({ hunt: { paused: "until 22:00" } })],
-	["about 31 Jan 2027 (a first guess)", overview({}, { testing: [{ ...TEST, stage: "TF" }] })],
+	["about 31 Jan 2027 (rough estimate)", overview({}, { testing: [{ ...TEST, stage: "TF" }] })],
 	["not measured yet", overview({}, { testing: [{ ...TEST, step: "tuning" }] })],
 	["unknown", overview({}, {}, null)],
 	["unknown", overview({}, { testing: [{ ...TEST, to_go: 1e300 }] })],
@@ -84,7 +84,7 @@ it.each([
 	["the range is done", overview({ club: { ends: NOW } }, { left: 0 })],
 	["about 1 Jan 2027, 13:00", overview({ club: { ends: NOW + 3_600 } }, { left: 1 })],
 	[
-		"about 31 Jan 2027 (a first guess)",
+		"about 31 Jan 2027 (rough estimate)",
 		overview({ club: { ends: NOW + TEST.to_go, is_first_guess: true } }, { left: 1 }),
 	],
 	["not measured yet", overview({ club: { members: [{ machines: [{ activity: "working" }] }] } }, { left: 1 })],
@@ -155,7 +155,9 @@ it("mentions disputes, the word of others and lists only if there are any", () =
 		"Left: about 5",
 		"Disputed: 4",
 	]);
-	expect(notes.join(" ")).toMatch(/^For 2 of the results.*Imported lists: 6 exponents with a factor/);
+	expect(notes.join(" ")).toMatch(
+		/^This node has accepted 2 of the results.*Imported lists: 6 exponents with a factor/,
+	);
 });
 
 it("lists a factor with its value, and no residue as a factor", () => {

@@ -45,7 +45,7 @@ it("the reference has every command, option and variable", async () => {
 	}
 	await expectPage("commands", [
 		"# Commands and options",
-		"Without a command, `gimps-node` does `run`. Every command takes `--help` and `--version`, and `gimps-node completion` prints a script for your shell. See also [config files, other variables and exit codes](configuration.md).",
+		"Without a command, `gimps-node` defaults to `run`. Every command takes `--help` and `--version`, and `gimps-node completion` prints a completion script for your shell. See also [config files, other variables and exit codes](configuration.md).",
 		...index,
 		...sections,
 	]);

@@ -51,7 +51,7 @@ it("the reference has the constants of the source", async () => {
 		"keys that a node trusts": `${KEYS_WITHOUT_CHECK}, plus ${KEYS_PER_CHECK} for each of its checks, up to three quarters of the journals`,
 		"longest test that is repeated for a new key or a claimed prime": duration(limits.MAX_TRUST_CHECK_MS),
 		"postponement by an untrusted key's residue": `${duration(POSTPONE_MS)} plus ${POSTPONE_TESTS} tests`,
-		"minimum of double checks": `1 for ${1 / limits.DOUBLE_CHECK_SHARE} own tests`,
+		"minimum of double checks": `1 for every ${1 / limits.DOUBLE_CHECK_SHARE} of the node's own tests`,
 		"time after which every node decides a dispute": `${duration(DISPUTE_TIMEOUT_MS)}, plus ${DISPUTE_TIMEOUT_TESTS} tests if they are long`,
 		"pause after a check that a stranger caused": `${limits.PAUSE_FACTOR} times its duration`,
 		"highest exponent of a long check": `${limits.MAX_CHECK_FRONTIER_RATIO} times the lowest open one`,
@@ -59,7 +59,7 @@ it("the reference has the constants of the source", async () => {
 		"longest wait for peers before an exit": `${duration(EXIT_TIMEOUT_MS)}; ${duration(PROOF_EXIT_TIMEOUT_MS)} if they want proofs`,
 	};
 	await expectPage("constants", [
-		"# Constants of the search",
+		"# Search constants",
 		"[The shared search](../design/search.md) explains the rules behind these numbers.",
 		table(["constant", "value"], Object.entries(rows)),
 	]);

@@ -3,20 +3,20 @@ import type { EventName } from "../../../src/daemon/logging/events.ts";
 
 export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"search-failed":
-		"a test failed for the reason in `err`. Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
+		"a test failed (see `err`). Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
 	"check-failed":
-		"a test failed for the reason in `err`. Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
-	"keeping-failed": "results cannot be written to the disk. The node keeps them in memory and tries again every 5 s",
+		"a test failed (see `err`). Its exponent is tested again later; a claim stays unverified, unless it is a known Mersenne prime",
+	"keeping-failed": "results cannot be written to disk. The node keeps them in memory and retries every 5 s",
 	"own-mistake":
 		"this machine computed [a wrong residue](../design/search.md#5-restarts-lost-data-and-the-end), and continues with a new key; run `gimps-node torture`",
 	"folder-lost":
-		"another host has [taken the folder over](files.md#the-lock) while this node was suspended, or the folder or its database was deleted or stayed out of reach. The node stops without writing, and exits with 1",
+		"another host [took over the folder](files.md#the-lock) while this node was suspended, or the folder or its database was deleted or remained unavailable. The node stops without writing, and exits with code 1",
 	"search-abandoned":
-		"after the third such mistake, the node runs no tests until it is restarted; with `--exit-when-done` it exits with 1",
+		"after the third wrong result, the node runs no tests until it is restarted; with `--exit-when-done` it exits with code 1",
 	"own-journal-forked":
-		"the data folder was copied, or [restored](../running/backups.md#backups) while the peers were off. The node continues with a new key",
+		"the data folder was copied, or [restored](../running/backups.md#backups) while the peers were offline. The node continues with a new key",
 	"respond-failed":
-		"a function of `--respond` threw an error, timed out or returned something that is not an action, or a new version of its file cannot be loaded (the previous one then stays in use). `at` gives the file and line",
+		"a `--respond` function threw an error, timed out or returned something that is not an action, or a new version of its file cannot be loaded (the previous one then stays in use). `at` gives the file and line",
 	"first-fault":
 		"a peer violated the protocol; logged once for each link, then only counted. If that peer is your own program, test it with `gimps-node judge`",
 	banned: "a host violated the protocol too often and is refused for an hour",
@@ -26,31 +26,33 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"peers-remembered":
 		"the [addresses from earlier runs](../running/networks.md#remembered-peers) that the node may dial",
 	"outsider-refused": "a connection was refused because the two ends do not have the same network key",
-	"visitor-refused": "a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) it met",
+	"visitor-refused":
+		"a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) was reached",
 	"open-to-all": "anyone who can reach the node can join; to prevent that, use `--network-key`",
 	"not-reachable":
 		"other machines cannot connect, because of `--host`, `--http-host` or `--advertise`; `hint` gives the remedy",
 	"proxy-misconfigured":
-		"a browser was refused at the page for visitors, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
+		"a browser was refused at the visitor page, or the [proxy](../course/classroom.md#the-link) hides its address; `hint` says what to do",
 	"wrong-password":
 		"a request had a wrong [password](http.md#access); at most one line a minute for each address, and six for all",
-	"table-missed": "with `--join`: the DHT in which nodes find each other does not answer",
+	"table-missed": "with `--join`: the DHT used for peer discovery is not responding",
 	"folder-away":
-		"its disk is absent, or the folder was deleted. The node holds its writes, and continues if the folder comes back in time",
+		"the data folder was deleted or its disk is unavailable. The node suspends writes, and resumes if the folder comes back in time",
 	"folder-locked":
-		"a process on another host has locked the folder, and shows no sign of life. The node [takes the folder over](files.md#the-lock) soon",
+		"a process on another host has locked the folder but is not renewing the lock. The node will [take over the folder](files.md#the-lock) soon",
 	"only-copy":
 		"after `leave` or with `--exit-when-done`, the node exits with `results` and `proofs` that no peer is known to have; `what` names them",
 	"tests-left-behind":
-		"this is the first start of a node, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has saved tests in `folder`",
+		"a node is starting for the first time, for example with [another `--port`](../running/backups.md#moving-and-copying), while a stopped node has saved tests in `folder`",
 	"new-prime":
 		"this node has found or verified a prime that is not in its list of known ones ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
-	"on-prime-failed": "the command of `--on-prime` could not start, or ended with an error",
+	"on-prime-failed": "the `--on-prime` command failed to start or exited with an error",
 	"club-moved-on":
 		"this node or another member is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
 	"members-idle":
 		"this node or another member is idle, because it has [an earlier range](../hunting/club.md#move-on-to-another-range)",
-	"range-apart": "all other nodes work below half of this node's range, or above twice it",
+	"range-apart":
+		"all other nodes are working on exponents less than half, or more than twice, the size of those in this node's range",
 	"nobody-found": "with `--join`: the DHT has no other node with this network name and key",
 	engine:
 		"for example, a computation error was detected and corrected, a compute process died, or a save or a proof cannot be written. `kind` is `save-failed` or `process-died` where that applies. If errors are frequent, test the machine with `gimps-node torture`",
@@ -62,7 +64,7 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"results-dropped":
 		"the node has [no room for more keys](constants.md), and deleted the `results` of some untrusted `keys`",
 	"residue-contradicted":
-		"a test on this node ended with a residue that differs from the one in an imported list: one of the two is wrong",
+		"a test on this node produced a residue that differs from the one in an imported list: one of the two is wrong",
 	"page-refused": "another node sent an invalid batch of results, factor or proof",
 	"factor-refused": "another node sent an invalid batch of results, factor or proof",
 	"proof-refused": "another node sent an invalid batch of results, factor or proof",
@@ -71,50 +73,50 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"proofs-over-limit":
 		"`--proof-disk` is full: the node deleted a proof that was not exported (`foreign`: another member's), or [keeps](../hunting/graphics-cards.md#disk-and-results) unchecked `proofs` beyond it",
 	"program-paused":
-		"a `--program` [waits after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card does not compute, only failures 1, 2, 4, 8 and so on are logged",
-	"processor-behind": "factoring or the checks of proofs cannot keep up with a `program`; at most once a day",
+		"a `--program` [is paused after a failure](../hunting/graphics-cards.md#failures); `reason` is the last one. While a card keeps failing, only failures 1, 2, 4, 8 and so on are logged",
+	"processor-behind": "factoring or proof verification cannot keep up with a `program`; logged at most once a day",
 	"proof-failed": "a proof could not be stored or checked on this node; `reason` says why",
 	"log-withheld":
-		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many of [`gossip`](../running/monitoring.md#follow-a-prime); `lines` says how many were left out",
+		"peers caused more than 100 lines of one kind in a minute (400 about links and peers), or too many [`gossip`](../running/monitoring.md#follow-a-prime) lines; `lines` says how many were suppressed",
 	"log-lost":
 		"the disk was full, or nobody read the log and 8 MiB of it were waiting; the field `lines` says how many lines are missing before this one",
 	"routines-chosen":
-		"the file of `--respond` defines routines. `send_pings_to_everyone` and `evict_stale_peers` say whether that of the `file` or of the `node` runs, and `reason` why one of the file's does not",
-	"respond-reloaded":
-		"the file of `--respond`, or one that it imports, was saved, and the node now uses its new version",
+		"the `--respond` file defines routines. `send_pings_to_everyone` and `evict_stale_peers` say whether the routine in use comes from the `file` or the `node`, and `reason` explains why a routine in the file is not used",
+	"respond-reloaded": "the `--respond` file, or one that it imports, was saved, and the node now uses its new version",
 	gossip:
-		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` sent it with this `ttl` (null: it is the node's own), and it went on to the peers in `sent_to`",
+		"a [new PRIME](../running/monitoring.md#follow-a-prime): `forwarder` sent it with this `ttl` (null: it is the node's own), and it was forwarded to the peers in `sent_to`",
 	summary:
-		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since the start. Written at the start, after 15 s, and at doubling intervals of up to ten minutes",
+		"the largest prime (`exponent`, `finder`), the first 16 `peers` of `peer_count`, and `pings_sent`, `pings_received`, `pongs_sent`, `pongs_received` and `duplicates` since startup. Logged at startup, after 15 s, and at doubling intervals of up to ten minutes",
 	"rumour-started": "somebody started a test broadcast with this `msg_id`",
 	searching:
 		"progress of the search, once a minute, with `stage`, `percent` of that stage and `seconds_to_go` of one test; the other long tests get a line every ten minutes. `seconds_idle` means that the node has computed nothing for that long",
 	"test-progress":
 		"progress of the search, once a minute, with `stage`, `percent` of that stage and `seconds_to_go` of one test; the other long tests get a line every ten minutes. `seconds_idle` means that the node has computed nothing for that long",
-	"proof-planned": "the `power` of a test's proof and its `disk_mb`. It is below `wanted` if disk space is short",
+	"proof-planned":
+		"the `power` of a test's proof and its `disk_mb`. The power is lower than `wanted` if disk space is short",
 	"peer-missed":
 		"a configured peer cannot be reached, and `hint` explains `reason`; each cause is logged once until the peer is reached again",
 	"prime-found": "this node found a prime that no peer had announced",
 	"prime-confirmed":
-		"this node tested another node's prime, and agrees; `finder` is null if it does not know who found it",
+		"this node confirmed another node's prime by testing it; `finder` is null if it does not know who found it",
 	"largest-prime": "this node accepted a new largest prime from a peer; `originator` found it",
 	"finder-settled": "several nodes claim the same discovery; `originator` is credited from now on",
 	"claim-unverified": "a claim could be neither confirmed nor refuted",
-	"key-known": "enough results of a key were confirmed: it is trusted",
+	"key-known": "a key is now trusted because enough of its results were confirmed",
 	"checking-proof": "once a minute while another node's proof is checked: `exponent`, `percent` and `seconds_to_go`",
 	"proof-verified": "another node's proof of a test is valid",
 	"test-given-up":
-		"another node continues with the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",
-	"test-continued": "a test that was interrupted by a restart or Sleep continues; `done` as above",
+		"another node has taken over the exponent (`why` is `leased`) or has resolved it; `done` is the fraction of the test that this node had completed",
+	"test-continued": "a test that was interrupted by a restart or Sleep has resumed; `done` as above",
 	"member-named":
-		"`key` has signed a name, and is now called `member`. Later lines have that name as `member` beside `key`, and as `peer_name`, `originator_name` or `finder_name` beside the id of its node",
+		"`key` has signed a name, and is now called `member`. Later lines have that name as `member` alongside `key`, and as `peer_name`, `originator_name` or `finder_name` alongside the node's id",
 	"prime-proved":
 		"a prime was published with its proof; the Lucas-Lehmer test that followed has confirmed it ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"second-run-agrees":
 		"a prime was published with its proof; the Lucas-Lehmer test that followed has confirmed it ([what to do](../hunting/results.md#if-a-member-finds-a-prime))",
 	"range-settled": "every exponent from `--from` to `--to` has a result, and the node has done its final double checks",
-	"residue-confirmed": "a test on this node ended with the same residue as in an imported list (`gimps-node known`)",
-	"results-republished": "after a fork, the node has published `results` of its former `key` again",
+	"residue-confirmed": "a test on this node produced the same residue as in an imported list (`gimps-node known`)",
+	"results-republished": "after a fork, the node republished `results` from its previous `key`",
 	kernels: "the squaring kernels in use, and why faster ones are not",
 	"claim-dropped": "no longer written",
 	"link-closed": "`still_linked`: only one of two links to the peer was closed",

@@ -10,7 +10,7 @@ const LEVELS = {
 	error: "something failed on this node",
 	warn: "a peer misbehaved, or something needs your attention",
 	info: "the node's state changed",
-	debug: "single messages and other details",
+	debug: "individual messages and other details",
 };
 
 it("every warning and error has a note, and every note a line", () => {
@@ -30,8 +30,8 @@ it("the reference has every log line, with its fields", async () => {
 	};
 	await expectPage("logs", [
 		"# Log lines",
-		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. These texts and their fields stay the same from version to version, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead. [The library](library.md) gives the same fields under the name of the event.",
-		"A bug ends the process with the line `crashed` at the level `fatal`, whose field `err` has the stack.",
+		"Every line of [the JSON log](../running/monitoring.md) has `level`, `time`, `node` and `msg`. The messages and their fields are stable across versions, and [the glossary](glossary.md) explains their terms. A terminal shows the sentence in italics instead. [The library](library.md) emits the same fields under the event name.",
+		"A bug terminates the process with a `crashed` line at level `fatal`. Its `err` field contains the stack trace.",
 		...Object.entries(LEVELS).flatMap(([level, meaning]) => [
 			`## ${level}: ${meaning}`,
 			table(["msg", "event", "fields", "meaning"], LINES.filter(([, line]) => line.level === level).map(entryOf)),

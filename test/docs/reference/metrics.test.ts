@@ -10,14 +10,14 @@ const rowOf = (name: string, help: string, label?: string): string[] => [code(`g
 it("the reference has every metric", async () => {
 	await expectPage("metrics", [
 		"# Metrics",
-		"A node with `--http PORT` answers `GET /metrics` [for Prometheus](../running/monitoring.md). Every metric also has the labels `node` and `name`. Beyond 64 values of a label, further ones are counted as `other`. The usual `process_` and `nodejs_` metrics describe the daemon without its compute processes.",
+		"A node with `--http PORT` serves `GET /metrics` [for Prometheus](../running/monitoring.md). Every metric also has the labels `node` and `name`. Once a label has 64 distinct values, new ones are counted as `other`. The usual `process_` and `nodejs_` metrics describe the daemon, excluding its compute processes.",
 		"## Gauges",
 		table(
 			HEADER,
 			GAUGES.map(([name, help, , label]) => rowOf(name, help, label)),
 		),
 		"## Counters",
-		"They start at 0 with the process.",
+		"Counters reset to 0 when the process restarts.",
 		table(
 			HEADER,
 			Object.values(COUNTERS).map(([name, help, label]) => rowOf(name, help, label)),

@@ -71,7 +71,7 @@ test("status prints the state of a node as a table and as JSON", async () => {
 	expect((await table.ended).code).toBe(0);
 	expect((await json.ended).code).toBe(0);
 	expect(table.stdout).toMatch(
-		new RegExp(`^Largest prime +none found yet\\nThis node +${node.port} Sophie Germain does not search`),
+		new RegExp(`^Largest prime +none found yet\\nThis node +${node.port} Sophie Germain is not searching`),
 	);
 	const state: NodeState = JSON.parse(json.stdout);
 	expect(state).toMatchObject({ id: node.port, biggest_prime: 2, awake: true });

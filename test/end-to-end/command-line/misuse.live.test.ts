@@ -65,7 +65,7 @@ describe.concurrent("wrong usage", () => {
 		["run --peers=5002 5003 --workers 0", /a space ends the list in "5002 5003": write --peers 5002,5003/],
 		["statsu --json", /unknown command statsu \(did you mean status\?\)/],
 		["cluster --nods 3", /--nods \(did you mean --nodes\?\); see gimps-node cluster --help/],
-		["judge --level 1 python3 node.py {port}", /judge: give the command that starts your node after --/],
+		["judge --level 1 python3 node.py {port}", /judge: put the command that starts your node after --/],
 		["cluster --port 6000", /--port \(did you mean --base-port\?\); see gimps-node cluster --help/],
 		["results --from 30000 --to 20000", /--to 20000 is below --from 30000/],
 		["test 61 --typ prp", /--typ \(did you mean --type\?\); see gimps-node test --help/],
@@ -256,7 +256,7 @@ describe.concurrent("a command that the system refuses", () => {
 				];
 				return [...options, "--", "no-such-program"];
 			},
-			/^gimps-node: port \d+ is in use: give another first port with --base-port \d+$/,
+			/^gimps-node: port \d+ is in use: choose another first port with --base-port \d+$/,
 		],
 		[
 			"with its dashboard on a port in use",
@@ -271,7 +271,7 @@ describe.concurrent("a command that the system refuses", () => {
 		[
 			"with a data folder in /proc",
 			async () => ["--http", "0", "--data-dir", "/proc/none"],
-			/data folder.*\/proc\/none: give another/,
+			/data folder.*\/proc\/none: choose another/,
 		],
 	];
 	// A cluster prints further lines on stderr.
@@ -299,11 +299,7 @@ describe.concurrent("a command that the system refuses", () => {
 	});
 
 	test("the status if no node is running", async () =>
-		expectOneLine(
-			["status", "--http", String(await freePorts())],
-			FAILED,
-			/nothing answers at http:\/\/127\.0\.0\.1:/,
-		));
+		expectOneLine(["status", "--http", String(await freePorts())], FAILED, /no response from http:\/\/127\.0\.0\.1:/));
 
 	test("the dashboard on a port in use", () =>
 		expectOneLine(["dashboard", "--nodes", "1", "--http", busyPort], FAILED, new RegExp(busyPort)));

@@ -55,7 +55,7 @@ describe("on the command line", () => {
 
 test.each([
 	["/nodes", '{"nodes": []}', "another program"],
-	["/nodes", "[null, 5]", "no node answers"],
+	["/nodes", "[null, 5]", "no node is responding"],
 	["/state", "<html>", "another program"],
 	["/state", "[]", "another program"],
 ])("status explains the answer of another program to %s: %s", async (path, body, pattern) => {
@@ -132,7 +132,7 @@ test("a client that offers HTTP/2 gets its answer, and a dashboard has /healthz"
 const hasCompiler = process.platform === "linux" && spawnSync("cc", ["--version"]).status === 0;
 
 test.each([
-	["NO_LOCKS", "has no locks"],
+	["NO_LOCKS", "does not support locking"],
 	["NO_MAPS", "cannot map files"],
 ])(
 	"on a file system with %s the message names it, every time",

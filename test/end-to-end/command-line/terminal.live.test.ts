@@ -142,7 +142,7 @@ test("a node writes coloured lines, or JSON with --log-format json", async ({ sk
 test("status --watch runs until Ctrl-C, also if no node answers yet", async ({ skip }) => {
 	skip(!hasScript, "needs `script` from util-linux");
 	const watched = onTerminal(["status", "--watch", "--http", String(await freePorts())]);
-	await untilShown(watched, /nothing answers/);
+	await untilShown(watched, /no response/);
 	watched.child.stdin!.write(CTRL_C);
 	await watched.ended;
 	expect(watched.stdout.split(LEAVE_ALTERNATE_SCREEN)[1]).toMatch(/^ended with 0/);
@@ -159,7 +159,7 @@ test("--log-format pretty writes sentences to a pipe", async () => {
 		"--log-format",
 		"pretty",
 	]);
-	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ listens on port \d+, with its data in .*\n.* started$/m);
+	await untilShown(node, /^\d\d:\d\d:\d\d \d+ \w+ is listening on port \d+, with its data in .*\n.* started$/m);
 	expect(await node.end("SIGTERM")).toEqual({ code: 0, signal: null });
 });
 

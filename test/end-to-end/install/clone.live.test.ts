@@ -54,7 +54,7 @@ const USER_SCRIPTS = {
 	build: /^$/,
 	page: /gossip\.html/,
 	start: /"msg":"listening"/,
-	assignment: /wrote a starter to respond\.py/,
+	assignment: /wrote starter code to respond\.py/,
 };
 /** These need a registry or another platform, or are the tests themselves. */
 const CHECKED_ELSEWHERE = /^(archives|docs|simulate|test|verify:.*)$/;

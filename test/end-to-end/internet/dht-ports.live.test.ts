@@ -34,7 +34,7 @@ test(
 	async () => {
 		await openHost("49738 49745");
 		for (let start = 0; start < 6; start++) {
-			const dht = await startDht().printed("DHT bootstrap node on the UDP ports 49737 to 49740");
+			const dht = await startDht().printed("DHT bootstrap node on UDP ports 49737 to 49740");
 			expect(await dht.end("SIGTERM")).toEqual({ code: 0, signal: null });
 		}
 	},
@@ -45,7 +45,7 @@ test("gimps-node dht ends if only its last port is in use", skipIf(skipReason !=
 	await startDht().printed("DHT bootstrap node on");
 	const second = startDht("--port", "49734");
 	expect(await second.ended).toEqual({ code: 1, signal: null });
-	expect(second.stderr).toBe("gimps-node: one of the UDP ports 49734 to 49737 is in use: give others with --port\n");
+	expect(second.stderr).toBe("gimps-node: one of the UDP ports 49734 to 49737 is in use: choose others with --port\n");
 });
 
 test(
@@ -56,7 +56,7 @@ test(
 		const dht = startDht();
 		await until("it has ended", () => dht.hasEnded);
 		expect(await dht.ended).toEqual({ code: 1, signal: null });
-		expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: end a program that holds many\n");
+		expect(dht.stderr).toBe("gimps-node: cannot get enough UDP ports: stop a program that is using many of them\n");
 	},
 );
 

@@ -153,7 +153,7 @@ test(
 		const later = await freePorts();
 		const node = await bed.node(["--join", "lab", "--dht-bootstrap", `127.0.0.1:${later}`]);
 		await node.logged("table unreachable", { join: "lab" });
-		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("the DHT does not answer")]);
+		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("the DHT is not responding")]);
 		const close = await openDht({ package: dht!, host: "127.0.0.1", port: later });
 		await node.logged("table reached", { join: "lab" });
 		expect((await node.state()).hunt!.warnings).toEqual([expect.stringContaining("looking for others")]);

@@ -124,7 +124,7 @@ describe("a teacher and a student", skipIf(skipReason !== undefined, skipReason)
 			expect(link.address).toMatch(/^10\.77\.0\.2:/);
 			const stranger = visit("http://other.example");
 			await until("a page of another site is refused", () => stranger.stdout.includes("403"));
-			await until("the operator is told what to do", () => node.stdout.includes("give it with --public-url"));
+			await until("the operator is told what to do", () => node.stdout.includes("pass it with --public-url"));
 		},
 	);
 });

@@ -39,10 +39,10 @@ describe("on a machine whose name is a loopback address", skipIf(skipReason !== 
 	test("--host NAME warns that nobody can connect", async () => {
 		const node = run("lab1", "--host lab1 --port 5011 --advertise [fd00::1]:5011");
 		await node.logged("not reachable", {
-			hint: "lab1 is 127.0.1.1 here, which is a loopback address; give --host 0.0.0.0",
+			hint: "lab1 is 127.0.1.1 here, which is a loopback address; pass --host 0.0.0.0",
 		});
 		await node.logged("not reachable", {
-			hint: "it advertises the IPv6 address fd00::1, but listens only on IPv4; give --host ::",
+			hint: "it advertises the IPv6 address fd00::1, but listens only on IPv4; pass --host ::",
 		});
 		expect(node.log.map(({ msg }) => msg)).not.toContain("open to all");
 	});

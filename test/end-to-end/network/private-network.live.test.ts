@@ -45,7 +45,7 @@ test("an invalid key file, and an existing file for a new key, are refused in on
 	const file = newKey(folder, "one.key");
 	const again = bed.run(["key", file]);
 	expect(await again.ended).toMatchObject({ code: 1 });
-	expect(again.stderr).toBe(`gimps-node: ${file} exists already: give another name\n`);
+	expect(again.stderr).toBe(`gimps-node: ${file} already exists: choose another name\n`);
 	const missing = bed.run(["run", "--network-key", join(folder, "none.key")]);
 	expect(await missing.ended).toMatchObject({ code: 2 });
 	expect(missing.stderr).toMatch(

@@ -90,7 +90,7 @@ it("names a test at which the program crashes, and how to drop it", async () => 
 	const { standIn, start } = await prepare();
 	standIn.setFault("crash");
 	const node = await start();
-	const warning = new RegExp(`^M${PRIME} waits after .*gimps-node drop ${PRIME}`, "m");
+	const warning = new RegExp(`^M${PRIME} is on hold after .*gimps-node drop ${PRIME}`, "m");
 	await until("it warns", async () => warning.test((await node.state()).hunt!.warnings.join("\n")));
 	standIn.setFault("");
 	await node.logged("second run agrees", { exponent: PRIME });
@@ -102,7 +102,7 @@ it("resume tries a paused program, and a result waits until its proof can be sto
 	standIn.setFault("no device");
 	const node = await start();
 	await node.logged("program paused");
-	expect(await command("resume")).toBe("the node tries PrMers again\n");
+	expect(await command("resume")).toBe("the node is retrying PrMers\n");
 
 	const nodeFolder = readdirSync(dataDir).find((name) => name.startsWith("node-"))!;
 	const proofs = join(dataDir, nodeFolder, "proofs");

@@ -122,7 +122,7 @@ test("a club finishes two ranges, loses two members, and reports every result on
 		/Warning: Idle since the end of the range from 9660 to 9730: (\w+, ){2}\w+\..*Ben +finished, in the range from 9,660 to 9,730/s,
 	);
 	await Promise.all([anna.node.logged("members idle"), ben.node.logged("club moved on", { member: "Anna" })]);
-	expect(await ben.run("status")).toContain("range is done, but Anna searches from 21500 to 21800");
+	expect(await ben.run("status")).toContain("range is done, but Anna is searching from 21500 to 21800");
 
 	// They follow. Ben's node stays paused, and the other two are slow.
 	await ben.run("pause");

@@ -65,7 +65,7 @@ describe("a take-over", { ...skipIf(skipReason !== undefined, skipReason), tags:
 			await Promise.all([drop.end("SIGKILL"), killed.end("SIGKILL")]);
 
 			const heir = await startJob(hunt, 2).listening();
-			if (!isAnswered) expect(await command(hunt, TAKE_OVER)).toMatch(/continues at|has M\d+ already/);
+			if (!isAnswered) expect(await command(hunt, TAKE_OVER)).toMatch(/resumes at|already has M\d+/);
 			await command(hunt, "resume");
 			await finish(heir);
 			expect(await exportedResult(hunt), `after a kill before operation ${at}`).toEqual(expected);
@@ -84,7 +84,7 @@ describe("a take-over", { ...skipIf(skipReason !== undefined, skipReason), tags:
 		const names = readdirSync(folder).filter((name) => name.endsWith(kind === "save" ? "prp.save" : ".residue"));
 		truncateSync(join(folder, names[0]!), 0);
 		const heir = await startJob(hunt, 2).listening();
-		expect(await command(hunt, TAKE_OVER)).toContain("continues at");
+		expect(await command(hunt, TAKE_OVER)).toContain("resumes at");
 		await command(hunt, "resume");
 		await finish(heir);
 		expect(await exportedResult(hunt)).toMatchObject({ res64: expected.res64, proof: expected.proof });

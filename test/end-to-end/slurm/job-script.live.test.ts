@@ -217,7 +217,7 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		await until("it takes commands", () => existsSync(join(folder, "gimps-data/node-4/control")));
 		expect(await command("drop node-3 --take-over")).toMatch(/^1 .*job 3 is in the queue/);
 		setQueue(4);
-		expect(await command("drop node-3 --take-over")).toContain(`M${SHORT} continues at`);
+		expect(await command("drop node-3 --take-over")).toContain(`M${SHORT} resumes at`);
 		expect(await savedShare("gimps-data/node-4")).toBe(await savedShare("gimps-data/node-3"));
 		await command("resume");
 		await until("the prime has its proof", () =>

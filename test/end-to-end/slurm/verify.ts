@@ -120,7 +120,7 @@ async function cancelAndTakeOver(array: string): Promise<number> {
 	await step("that job has ended", async () => !(await slurm.run(queue)).includes(String(cancelled)));
 	assert.match(await type("gimps-node status"), new RegExp(`No job will continue .*M${exponent}`));
 	const answer = await type(`gimps-node drop job-${cancelled} --take-over`);
-	assert(answer.includes(`M${exponent} continues at`));
+	assert(answer.includes(`M${exponent} resumes at`));
 	const heirs = JOBS.filter((job) => lines(job, "test taken over").length > 0);
 	assert.equal(heirs.length, 1);
 	const shareOf = async (job: number): Promise<number> =>

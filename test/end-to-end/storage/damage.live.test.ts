@@ -59,7 +59,7 @@ test(
 		writeFileSync(identity, truncated);
 		const keyless = start();
 		expect(await keyless.ended).toMatchObject({ code: 1 });
-		const remedy = "restore it from a backup, or move it away to continue with a new key";
+		const remedy = "restore it from a backup, or move it elsewhere to continue with a new key";
 		expect(keyless.stderr).toBe(`gimps-node: cannot use the key ${identity}: it is damaged; ${remedy}\n`);
 		expect(readFileSync(identity, "utf8")).toBe(truncated);
 	},

@@ -107,6 +107,6 @@ test("results names the folder of a job that it may not read", async ({ skip }) 
 	for (const args of [[], ["--export", "for-gimps"]]) {
 		const results = bed.run(["results", "--data-dir", folder, "--all", ...args], options);
 		expect((await results.ended).code).toBe(1);
-		expect(results.stderr).toMatch(/is left out: .*node-1\b/);
+		expect(results.stderr).toMatch(/skipped (a|the) folder.*node-1\b/);
 	}
 });

@@ -107,7 +107,7 @@ describe.concurrent("a folder on a shared disk", skipIf(skipReason !== undefined
 		const first = node(withSharedLocks("n1"));
 		const { key } = await first.logged("listening");
 		const second = node({ ...withSharedLocks("n2"), env: { SLURM_RESTART_COUNT: "1" } });
-		await until("it waits", () => second.stdout.includes("this requeued job waits"));
+		await until("it waits", () => second.stdout.includes("this requeued job will wait"));
 		const wake = await suspend(first.pid);
 		await second.logged("folder locked");
 		await second.logged("listening", { key });

@@ -184,7 +184,7 @@ test("a killed node stays stopped until it is started, and then joins again", as
 	expect(await post(`start/${node}`)).toBe(200);
 	await until("it is back", async () => (await peersOf(node)).length === 2);
 	expect(await post(`start/${node}`)).toBe(409);
-	await until("the cluster reports the restart", () => cluster.stderr.includes(`node ${node}: started again, pid`));
+	await until("the cluster reports the restart", () => cluster.stderr.includes(`node ${node}: restarted, pid`));
 });
 
 test("a new node joins, receives a test broadcast from others, and the dashboard shows its path", async () => {

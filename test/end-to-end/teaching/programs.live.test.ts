@@ -142,7 +142,7 @@ test("an unknown command and a port in use are each reported in one line", async
 		...PROGRAM,
 	]);
 	expect((await taken.ended).code).toBe(1);
-	expect(taken.stderr).toMatch(/^gimps-node: port \d+ is in use: give another first port with --base-port \d+$/m);
+	expect(taken.stderr).toMatch(/^gimps-node: port \d+ is in use: choose another first port with --base-port \d+$/m);
 });
 
 test("all programs end if their cluster is killed", async () => {

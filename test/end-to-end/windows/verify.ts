@@ -243,7 +243,7 @@ async function work(): Promise<void> {
 	const { status: code, stderr } = await machine.run(args, { folder: CLONE });
 	check(code === 0, stderr.slice(-2_000));
 	check(
-		stderr.includes(`M${long} PRP continues from iteration`),
+		stderr.includes(`M${long} PRP resumes from iteration`),
 		`it started from the beginning: ${stderr.slice(0, 500)}`,
 	);
 	const results = readFileSync(machine.path(folder, "results.json.txt"), "utf8").trimEnd().split("\n");

@@ -625,7 +625,7 @@ describe("the reservation of another key", () => {
 		expect(node.shared.reservations).toEqual([]);
 	});
 
-	it.for(["this node has begun", "is disputed"])("counts outside the range for an exponent that %s", (cause) => {
+	it.for(["this node has started", "is disputed"])("counts outside the range for an exponent that %s", (cause) => {
 		const node = cause === "is disputed" ? waiting() : testing(0.1);
 		node.restart({ from: B, to: B, searches: false });
 		if (cause === "is disputed") {

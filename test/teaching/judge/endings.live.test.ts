@@ -190,12 +190,12 @@ test("each check belongs to one trial only: otherwise one that ends first would 
 });
 
 test.each([
-	[["judge"], /give the command that starts your node after --/],
+	[["judge"], /put the command that starts your node after --/],
 	[["judge", "--level", "9", "--", "node"], /--level.*from 1 to 7/],
 	[["judge", "--check", "redails", "--", "node"], /--check: must be redials, not "redails"/],
 	[
 		["judge", "--", "node", "node.js", "-encodedCommand", "cABvAHIAdAA="],
-		/PowerShell has replaced the braces: write them in quotes/,
+		/PowerShell replaced the braces: put them in quotes/,
 	],
 	[["status", "--", "node"], /unknown argument node after --/],
 ])("wrong usage gives one line: %j", async (args, expected) => {

@@ -52,9 +52,9 @@ for (const engine of ENGINES) {
 			await tab.resize(1_280, 720);
 			await save("student-laptop-class");
 
-			const joinsBefore = teacher.stderr.split(`node ${id}: started again`).length;
+			const joinsBefore = teacher.stderr.split(`node ${id}: restarted`).length;
 			room.lab.run("ip -n phone address flush dev eth0; ip -n phone address add 10.77.0.22/24 dev eth0");
-			await until("she has joined again", () => teacher.stderr.split(`node ${id}: started again`).length > joinsBefore);
+			await until("she has joined again", () => teacher.stderr.split(`node ${id}: restarted`).length > joinsBefore);
 			await until("her results are back", async () => (await ada()).condition === "judged");
 			expect(await students()).toHaveLength(5);
 			// Firefox lists the lost WebSocket among the page's errors.

@@ -120,7 +120,7 @@ export class Dispatcher<Program extends Worker> {
 	warnings(): string[] {
 		const warnings = this.#slots.flatMap((slot) => this.#warningsAbout(slot));
 		if (!this.#wasBehindToday()) return warnings;
-		return [...warnings, `The processor cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
+		return [...warnings, `The CPU cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
 	}
 
 	/** Tries again at once whatever waits after a failure. Returns the names of the paused programs. */
@@ -347,12 +347,14 @@ export class Dispatcher<Program extends Worker> {
 
 	#warningsAbout({ program: { name }, pause, backOff }: Slot<Program>): string[] {
 		if (pause !== null) {
-			return [`${name} is paused after ${countFailures(pause)} (gimps-node resume tries it at once): ${pause.reason}`];
+			return [
+				`${name} is paused after ${countFailures(pause)} (gimps-node resume retries it immediately): ${pause.reason}`,
+			];
 		}
 		return [...this.#waiting].flatMap(({ steps: { exponent } }) => {
 			const wait = backOff.failureOf(exponent);
 			if (wait === undefined) return [];
-			return `M${exponent} waits after ${countFailures(wait)} (gimps-node drop ${exponent} ends it): ${wait.reason}`;
+			return `M${exponent} is on hold after ${countFailures(wait)} (gimps-node drop ${exponent} cancels it): ${wait.reason}`;
 		});
 	}
 

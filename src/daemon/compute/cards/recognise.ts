@@ -36,11 +36,13 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 	if (kind === undefined) {
 		const lastLines = new LastLines();
 		for (const line of help) lastLines.add(line);
-		throw new UsageError(`--program: ${path} does not answer -h like PRPLL, PrMers or mprime; ${lastLines.quote()}`);
+		throw new UsageError(
+			`--program: ${path} does not respond to -h like PRPLL, PrMers or mprime; ${lastLines.quote()}`,
+		);
 	}
 	const refused = args.find((word) => kind.refused.test(word));
 	if (refused !== undefined) {
-		throw new UsageError(`--program: leave out ${refused}: the node chooses the work and the folder of ${kind.name}`);
+		throw new UsageError(`--program: omit ${refused}: the node chooses the work and the folder for ${kind.name}`);
 	}
 	const isEngine = (word: string): boolean => kind.engines?.any.test(word) === true;
 	if (kind.engines !== undefined && !args.some(isEngine)) args.push(kind.engines.preferred);
@@ -55,7 +57,7 @@ export function splitCommand(command: string): { path: string; args: string[] } 
 		if (path !== undefined) return { path, args: words.slice(index + 1).map(([text]) => parse.withoutQuotes(text)) };
 	}
 	throw new UsageError(
-		`--program: there is no file ${command.split(" -")[0]}: give the path of PRPLL, PrMers or mprime`,
+		`--program: there is no file ${command.split(" -")[0]}: pass the path of PRPLL, PrMers or mprime`,
 	);
 }
 
@@ -72,12 +74,12 @@ function checkExecutable(path: string): void {
 	try {
 		accessSync(path, constants.X_OK);
 	} catch {
-		throw new UsageError(`--program: this user may not run ${path}: allow it with chmod +x`);
+		throw new UsageError(`--program: this user is not allowed to run ${path}: make it executable with chmod +x`);
 	}
 	// Without our arguments, mprime would go online with its owner's settings and assignments.
 	const text = statSync(path).size > MAX_SCRIPT_BYTES ? "" : attempt(() => readFileSync(path, "utf8"), "");
 	if (/^#!.*\b(ba|da|k|z)?sh\b/.test(text) && !/"\$(@|\{@\})"/.test(text)) {
-		throw new UsageError(`--program: the script ${path} must pass its arguments on: add "$@", with the quotes`);
+		throw new UsageError(`--program: the script ${path} must forward its arguments: add "$@", with the quotes`);
 	}
 }
 

@@ -108,7 +108,7 @@ export async function stepsOfTest(
 	}
 
 	async function discardSaves({ message }: RunError): Promise<void> {
-		const reason = `M${exponent} begins again, because its save fails on a card that can begin new tests`;
+		const reason = `M${exponent} is restarting, because its save fails on a card that can start new tests`;
 		emit("search-failed", { err: new ProgramError(`${reason}: ${message}`) });
 		await folder.remove();
 		({ isBegun, suitable, doneBefore } = readProgress(folder, programs));

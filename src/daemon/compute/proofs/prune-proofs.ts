@@ -12,7 +12,7 @@ import { readHeader } from "./proof-header.ts";
 
 /** The content of a .own file. It is empty for a proof by our own engine. */
 export const BY_PROGRAM = "program";
-export const EXPORT_HINT = "run gimps-node results --export FOLDER regularly, or provide more disk and --proof-disk";
+export const EXPORT_HINT = "run gimps-node results --export FOLDER regularly, or add disk space and raise --proof-disk";
 const CLUB_HINT =
 	"if you report for all members, run gimps-node results --export FOLDER --all more often, or raise --proof-disk";
 const MAX_SHARE_OF_FREE_DISK = 0.9;

@@ -32,12 +32,12 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		reasons.push("this node has not verified that");
 	}
 	if (!status.isInRange) reasons.push("it is outside this node's range");
-	if (isListed) reasons.push("an imported list calls it composite");
+	if (isListed) reasons.push("an imported list marks it as composite");
 	if (status.isLeftToOthers) reasons.push("this node has left its test to another node, and keeps its save");
 	else if (begunFor !== undefined) {
-		reasons.push(`this node has begun to ${begunFor === "own-block" ? "test" : "check"} it`);
+		reasons.push(`this node has started to ${begunFor === "own-block" ? "test" : "check"} it`);
 	}
-	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo takes that back`);
+	if (status.isDropped) reasons.push(`you have dropped it; gimps-node drop ${exponent} --undo reverses this`);
 	for (const { key, done, expiresAt } of reservations) {
 		reasons.push(
 			`reserved by ${nameOf(key)}, who last reported ${formatShare(done)}; that expires on ${formatTime(expiresAt / 1_000)} unless it is renewed`,
@@ -53,10 +53,10 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		reasons.push(
 			status.isProofMissing
 				? "waiting for its proof, which no peer has delivered"
-				: "a proof is on offer, which this node has not checked",
+				: "a proof is available, but this node has not verified it",
 		);
 	}
-	if (isOpen && reasons.length === 0) reasons.push("this node knows of nobody who has begun it");
+	if (isOpen && reasons.length === 0) reasons.push("as far as this node knows, nobody has started it");
 	const isHearsay = state === "double-checked" && !status.isVerifiedHere;
 	return [
 		`M${exponent} ${isHearsay ? "is composite, according to several other nodes" : STATES[state]}`,

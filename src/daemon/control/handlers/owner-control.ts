@@ -15,11 +15,11 @@ import { createPauses, type Pauses } from "../pauses.ts";
 import { noteJob } from "../slurm-queue.ts";
 
 const NOT_SHARED = refuse(
-	"this node has --search alone, and so no reservations: stop it with Ctrl-C, which saves its tests",
+	"this node uses --search alone, so it has no reservations: stop it with Ctrl-C, which saves its tests",
 );
 
 const CANNOT_STORE =
-	"the node cannot write to its database now: until it can, it stores and announces no change, and does not exit by itself";
+	"the node cannot write to its database now: until it can, it will not store or announce changes, or exit on its own";
 
 export class OwnerControl {
 	readonly #node: DaemonNode;
@@ -106,7 +106,7 @@ export class OwnerControl {
 		const outcome = `the node ${await this.#pauses.obey("resume")}`;
 		const retried = this.pauseReason === null ? (this.#node.programs?.resume() ?? []) : [];
 		if (retried.length === 0) return say(outcome);
-		return say(...(wasPaused ? [outcome] : []), `the node tries ${retried.join(", ")} again`);
+		return say(...(wasPaused ? [outcome] : []), `the node is retrying ${retried.join(", ")}`);
 	}
 
 	async #answer(request: Request): Promise<Answer> {
@@ -135,7 +135,7 @@ export class OwnerControl {
 			case "explain":
 				return this.#explain(request.exponent, readNodeState());
 			default:
-				return refuse("the running node does not know this command: restart it");
+				return refuse("the running node does not support this command: restart it");
 		}
 	}
 
@@ -150,19 +150,19 @@ export class OwnerControl {
 		if (!this.#isShared) return NOT_SHARED;
 		if (!isLeaving && !core.isLeaving) return say("the node was not leaving");
 		const refusal = setMarker(this.#folder, "leaving", isLeaving);
-		const caveats = refusal === undefined ? [] : [`a restart undoes that, because ${refusal}`];
+		const caveats = refusal === undefined ? [] : [`a restart will undo this, because ${refusal}`];
 		feed({ type: "leave", isLeaving });
-		if (!isLeaving) return say("the node stays", ...caveats);
+		if (!isLeaving) return say("the node is no longer leaving", ...caveats);
 		const begun = core.sharedStatus(clock.now())!.begun.map(({ exponent }) => `M${exponent}`);
 		const copies = [...(await this.#describeSoleCopies()), ...(await this.#describeCopiesOfClub(club))];
 		const ends = this.#staysAfterLeave ? "stays idle" : "exits";
 		if (begun.length === 0) {
-			return say(`the node takes no new tests, has none to finish, and ${ends}`, ...copies, ...caveats);
+			return say(`the node accepts no new tests, has none to finish, and ${ends}`, ...copies, ...caveats);
 		}
 		return say(
-			`the node takes no new tests, and ${ends} after ${begun.join(", ")}; gimps-node leave --undo takes that back`,
+			`the node accepts no new tests, and ${ends} after ${begun.join(", ")}; gimps-node leave --undo reverses this`,
 			...(this.pauseReason === null ? [] : [`it is paused now: ${this.pauseReason}`]),
-			"gimps-node drop EXPONENT ends a test at once",
+			"gimps-node drop EXPONENT cancels a test immediately",
 			...copies,
 			...caveats,
 		);
@@ -175,7 +175,7 @@ export class OwnerControl {
 		const outlook =
 			core.status().links.length === 0
 				? `no peer is connected: ${soleCopies.remedy}`
-				: 'it first offers them to its peers; keep its folder if its log ends with the warning "only copy"';
+				: 'it will first offer them to its peers; keep its folder if its log ends with the warning "only copy"';
 		return [`warning: no peer is known to have ${undelivered.what}`, outlook];
 	}
 
@@ -184,7 +184,7 @@ export class OwnerControl {
 		const kept = await soleCopies.findOfClub(club.invitedMachines());
 		if (kept === null) return [];
 		return [
-			`warning: other members have gone, so this node may have the last copy of ${kept.what}`,
+			`warning: other members have left, so this node may have the last copy of ${kept.what}`,
 			soleCopies.clubRemedy,
 		];
 	}
@@ -196,39 +196,43 @@ export class OwnerControl {
 		if (!isDropped) {
 			if (!status.isDropped) return refuse(`M${exponent} was not dropped`);
 			feed({ type: "drop-test", exponent, isDropped });
-			return say(`the node may test M${exponent} again; a restart continues it from its save, if it has one`);
+			return say(`the node may test M${exponent} again; a restart resumes it from its save, if it has one`);
 		}
-		if (status.isDropped) return say(`the node had dropped M${exponent} already`);
+		if (status.isDropped) return say(`the node had already dropped M${exponent}`);
 		if (status.begunFor === "confirmation") {
 			return refuse(`M${exponent} is a probable prime, whose second run cannot be dropped`);
 		}
 		if (status.begunFor === undefined) {
 			const isProof = proofs.running().some((check) => check.exponent === exponent);
 			if (isProof) {
-				return refuse(`the node only checks a proof for M${exponent}, which reserves nothing and cannot be dropped`);
+				return refuse(
+					`the node is only verifying a proof for M${exponent}, which reserves nothing and cannot be dropped`,
+				);
 			}
 			if (status.reservations.length > 0) {
 				return refuse(
-					`another member reserves M${exponent}: if it has gone, add --take-over to test the exponent here`,
+					`another member has reserved M${exponent}: if that member is gone, add --take-over to test the exponent here`,
 				);
 			}
-			return refuse(`the node has not begun M${exponent}: gimps-node status lists its tests`);
+			return refuse(`the node has not started M${exponent}: gimps-node status lists its tests`);
 		}
 		feed({ type: "drop-test", exponent, isDropped });
 		recorder.write("test-dropped", { exponent });
 		return say(
-			`the node has dropped M${exponent} and released it; gimps-node drop ${exponent} --undo takes that back`,
-			...(core.status().links.length > 0 ? [] : ["no peer is connected: the others learn of it once one is"]),
+			`the node has dropped M${exponent} and released it; gimps-node drop ${exponent} --undo reverses this`,
+			...(core.status().links.length > 0
+				? []
+				: ["no peer is connected: the others will be notified when one connects"]),
 			...(core.isLeaving || this.pauseReason !== null
 				? []
-				: ["it goes on searching; to end that too, run gimps-node leave, and drop the tests that it names"]),
+				: ["it is still searching; to stop that too, run gimps-node leave, and drop the tests that it lists"]),
 		);
 	}
 
 	async #takeOver(target: number | string, club: Club): Promise<Answer> {
 		const view = club.observe();
 		if (view === null) return NOT_SHARED;
-		if (!this.#hasWorkers) return refuse("this node has no workers: run the command on a machine that tests");
+		if (!this.#hasWorkers) return refuse("this node has no workers: run the command on a machine that runs tests");
 		if (this.#node.core.isLeaving) return refuse("the node is leaving: run gimps-node leave --undo first");
 		return this.#takeOvers.request(target, view);
 	}
@@ -236,7 +240,8 @@ export class OwnerControl {
 	#explain(exponent: number, state: NodeState): Answer {
 		const { clock, core, lists } = this.#node;
 		const status = core.exponentStatus(clock.now(), exponent);
-		if (status === null) return refuse("this node has --search alone, and keeps no results for single exponents");
+		if (status === null)
+			return refuse("this node uses --search alone, so it stores no results for individual exponents");
 		const labelOf = (key: string): string =>
 			state.members?.find((member) => key.startsWith(member.key))?.label ?? memberNames()(key);
 		const nameOf = (key: string): string => (key === state.key ? "this node" : labelOf(key));

@@ -22,7 +22,7 @@ import type { PauseGate } from "./pause-gate.ts";
 /** Longer than it takes to notice a dead host, and shorter than the command waits. */
 const ANSWER_WITHIN_MS = 16_000;
 const STILL_BUSY = say(
-	'the node is still reading the other folder: keep that until the node logs "test taken over", or repeat this command to see the outcome',
+	'the node is still reading the other folder: keep it until the node logs "test taken over", or repeat this command to see the outcome',
 );
 
 /** The folder of another node in the same data folder. */
@@ -73,8 +73,8 @@ export class TakeOver {
 		if (wanted.size === 0) {
 			const what =
 				typeof target === "number"
-					? `no other member reserves M${target}`
-					: `no member called ${target} reserves anything`;
+					? `no other member has reserved M${target}`
+					: `no member called ${target} has reserved anything`;
 			return refuse(`${what} in this node's range: gimps-node status lists the reservations`);
 		}
 		const answers = await Promise.all(Array.from(wanted, (exponent) => this.#take(exponent, view, neighbours)));
@@ -82,7 +82,7 @@ export class TakeOver {
 		if (answers.every(({ isRefused }) => isRefused === true)) return { lines, isRefused: true, isFinal: true };
 		return say(
 			...lines,
-			"such a test runs as soon as a worker is free; if its member returns, whoever is further continues",
+			"testing starts as soon as a worker is free; if the member returns, whoever is further along continues",
 		);
 	}
 
@@ -90,7 +90,7 @@ export class TakeOver {
 		const { feed, recorder } = this.#node;
 		const isBegun = this.#has(exponent);
 		const whyKept = isBegun ? await this.#reasonToKeep(exponent, neighbours) : undefined;
-		if (whyKept !== undefined) return refuse(`the node has M${exponent} already, ${whyKept}`);
+		if (whyKept !== undefined) return refuse(`the node already has M${exponent}, ${whyKept}`);
 		const nameOf = machineNames(view.machines);
 		const rivals = reservationsOfOthers(view).filter((each) => each.exponent === exponent);
 		const holders = rivals.map(({ key }) => view.machines.find((machine) => machine.key === key)!);
@@ -117,12 +117,10 @@ export class TakeOver {
 			if (!isSystemError(error)) throw error;
 			return refuse(`cannot copy the test of M${exponent}: ${explainFileError(error)}; then repeat this command`);
 		}
-		if (isBegun && !start.isAdopted) return refuse(`the node has M${exponent} already; ${start.description}`);
+		if (isBegun && !start.isAdopted) return refuse(`the node already has M${exponent}; ${start.description}`);
 		feed({ type: "take-over", exponent, savedShare: start.savedShare });
 		if (!this.#has(exponent)) {
-			return refuse(
-				`the node does not wait for the reservation of M${exponent}, and tests it in its turn; ${start.description}`,
-			);
+			return refuse(`the node will ignore the reservation of M${exponent} and test it in turn; ${start.description}`);
 		}
 		const member = holders[0] === undefined ? sources[0]!.name : nameOf(holders[0]);
 		recorder.write("test-taken-over", { exponent, member });
@@ -142,7 +140,7 @@ export class TakeOver {
 		const folder = nodeFolder(this.#config);
 		const ownShare = (await savedShares(folder)).get(exponent) ?? 0;
 		const isBehind = neighbours.some(({ saves }) => (saves.get(exponent) ?? 0) > ownShare);
-		if (!isBehind) return "and no other folder has a save that is further";
+		if (!isBehind) return "and no other folder has a save that is further along";
 		if (core.exponentStatus(clock.now(), exponent)!.begunFor !== "own-block") return "to check a result";
 		if (this.#gate.isTestingWithoutProof(exponent) || existsSync(programFolder(folder, exponent))) {
 			return `in a test that cannot use another save: run gimps-node drop ${exponent}, and repeat this command`;
@@ -157,7 +155,7 @@ export class TakeOver {
 		const ownShare = (await savedShares(to)).get(exponent) ?? 0;
 		const shareIn = ({ saves }: Neighbour): number => saves.get(exponent) ?? 0;
 		const continuing = (share: number, name: string): string =>
-			`M${exponent} continues at ${formatShare(share)}, from the save in ${name}`;
+			`M${exponent} resumes at ${formatShare(share)}, from the save in ${name}`;
 		let obstacle: string | undefined;
 		for (const source of sources.toSorted((a, b) => shareIn(b) - shareIn(a))) {
 			if (ownShare > 0 && shareIn(source) <= ownShare) break;
@@ -168,14 +166,14 @@ export class TakeOver {
 			obstacle ??= adoption.obstacle;
 		}
 		if (ownShare > 0) {
-			const remark = obstacle === undefined ? "" : `; the other test is further, but ${obstacle}`;
+			const remark = obstacle === undefined ? "" : `; the other test is further along, but ${obstacle}`;
 			return { isAdopted: false, savedShare: ownShare, description: continuing(ownShare, basename(to)) + remark };
 		}
 		obstacle ??= `no folder node-* in ${dirname(to)} has a save of it`;
 		return {
 			isAdopted: false,
 			savedShare: 0,
-			description: `M${exponent} starts again from the beginning: ${obstacle}`,
+			description: `M${exponent} starts over from the beginning: ${obstacle}`,
 		};
 	}
 }

@@ -103,7 +103,7 @@ export class Club {
 		const [searching] = searchingElsewhere(machines, range);
 		if (searching !== undefined) {
 			const name = machineNames(machines)(searching.machine);
-			return [`This node's range is done, but ${name} searches ${searching.range}: ${MOVED_ON_HINT}.`];
+			return [`This node's range is done, but ${name} is searching ${searching.range}: ${MOVED_ON_HINT}.`];
 		}
 		return Array.from(
 			Map.groupBy(idleElsewhere(machines, range), (each) => each.range),

@@ -67,7 +67,7 @@ export class Members {
 		const distant = this.#hasWarned || this.#config.workers === 0 ? null : distantWork(shared, this.#config);
 		if (distant === null) return;
 		this.#hasWarned = true;
-		const hint = "to search together, all need the same --from and --to, or the same invitation";
+		const hint = "to search together, all nodes need the same --from and --to, or the same invitation";
 		this.#node.recorder.write("range-apart", { from: this.#config.from, others: distant, hint });
 	}
 

@@ -40,7 +40,7 @@ export function warningsOf(observed: Observations): string[] {
 	const { recent, distantWork } = observed;
 	const warnings: string[] = [];
 	if (observed.isIsolated) {
-		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine meanwhile.`);
+		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine for now.`);
 	}
 	if (observed.isStorageFailing) {
 		warnings.push(`Results cannot be stored: ${recent.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
@@ -49,14 +49,16 @@ export function warningsOf(observed: Observations): string[] {
 		warnings.push("The search has stopped after several wrong results: check this machine with gimps-node torture.");
 	}
 	if (isStalled(observed)) {
-		warnings.push("Nothing was computed for over half an hour: if other programs use all cores, lower --nice.");
+		warnings.push(
+			"Nothing has been computed for over half an hour: if other programs are using all cores, lower --nice.",
+		);
 	}
 	warnings.push(...observed.ofClub);
 	if (distantWork !== null && observed.ofClub.length === 0) {
-		warnings.push(`The other nodes search far away, near ${distantWork}: check --from and --to.`);
+		warnings.push(`The other nodes are searching a distant range, near ${distantWork}: check --from and --to.`);
 	}
 	for (const exponent of observed.listedTests) {
-		warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} ends its test.`);
+		warnings.push(`An imported list has a result for M${exponent}: gimps-node drop ${exponent} cancels its test.`);
 	}
 	if (observed.proofsOverLimit > 0) {
 		warnings.push(
@@ -69,8 +71,8 @@ export function warningsOf(observed: Observations): string[] {
 /** Summarizes the diagnoses of the addresses. Those that the user has asked for come first. */
 function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observations): string {
 	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
-		if (dhtBootstrap === null) return "the DHT does not answer; check the internet connection";
-		return `the DHT does not answer; check that gimps-node dht runs at ${dhtBootstrap.join(" or ")}`;
+		if (dhtBootstrap === null) return "the DHT is not responding; check the internet connection";
+		return `the DHT is not responding; check that gimps-node dht is running at ${dhtBootstrap.join(" or ")}`;
 	}
 	const others = addresses.filter(({ cause }) => cause !== "self");
 	const configured = others.filter(({ source }) => source === "configured");

@@ -39,7 +39,7 @@ export function clubSummary(state: ShownState, now: number | null) {
 	facts.push(unreportedFact(state));
 	const notes: string[] = [];
 	if (unverified > 0) {
-		notes.push(`For ${formatCount(unverified)} of the results, this node has only the word of others.`);
+		notes.push(`This node has accepted ${formatCount(unverified)} of the results without verifying them.`);
 	}
 	if (listed !== null) notes.push(`Imported lists: ${listed}.`);
 	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
@@ -87,7 +87,7 @@ function describeEnd({ club, search }: ShownState, now: number | null): string {
 		range === null && machines.some(({ activity }) => activity === "working");
 	if (club.ends === null) return club.members.some(isWorking) ? "not measured yet" : "unknown: nobody is working on it";
 	const end = formatEstimate(club.ends, now) ?? "unknown";
-	return club.is_first_guess ? `${end} (a first guess)` : end;
+	return club.is_first_guess ? `${end} (rough estimate)` : end;
 }
 
 export function memberTable(state: ShownState, now: number | null): OverviewTable {
@@ -100,7 +100,7 @@ export function memberTable(state: ShownState, now: number | null): OverviewTabl
 		title: "Members",
 		columns: ["Name", "State", "Tests", "Factors", "Checks", "Last contact"],
 		rows: members.map((member) => memberRow(member, state.started, now)),
-		notes: [...withOmitted(omitted, "machines that are given the same --name share one row"), ...uncounted],
+		notes: [...withOmitted(omitted, "machines with the same --name share one row"), ...uncounted],
 	};
 }
 

@@ -31,7 +31,7 @@ export function overviewOf(state: ShownState, now: number | null) {
 		missingPeers: describeMissingPeers(state).map((line) => `Not connected to ${line}.`),
 		members: memberTable(state, now),
 		reserved: reservationTable(state),
-		headline: `${state.label} ${now === null ? "does not answer; this is its last report" : describeActivity(state, now).sentence}`,
+		headline: `${state.label} ${now === null ? "is not responding; this is its last report" : describeActivity(state, now).sentence}`,
 		tone: toneOf(state, now),
 		tests: {
 			title: "My exponents",
@@ -93,7 +93,7 @@ function describeEnd(
 	if (end === null) return "unknown";
 	const hours = hoursPerDay < 24 ? `, at ${hoursPerDay} h a day` : "";
 	// Trial factoring says little about the speed of the squarings, which take nearly all the time.
-	return `${end}${hours}${test.stage === "TF" ? " (a first guess)" : ""}`;
+	return `${end}${hours}${test.stage === "TF" ? " (rough estimate)" : ""}`;
 }
 
 function resultRow({

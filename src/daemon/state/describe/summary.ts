@@ -34,22 +34,23 @@ export function describeActivity(
 	const says = (sentence: string, brief = sentence) => ({ sentence, brief });
 	if (!awake) return says("is asleep", "sleeping");
 	if (hunt?.paused != null) {
-		const leaving = hunt.is_leaving ? ", and leaves after its begun tests" : "";
+		const leaving = hunt.is_leaving ? ", and will leave once its current tests finish" : "";
 		return says(`is paused (${hunt.paused})${leaving}`, `paused: ${hunt.paused}`);
 	}
-	if (hunt?.is_leaving === true) return says("leaves after its begun tests", "leaving");
+	if (hunt?.is_leaving === true) return says("will leave once its current tests finish", "leaving");
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {
 		// The search of a user's program cannot be observed. A cluster reports it without a key.
 		return key === ""
 			? says("is awake", "not reported")
-			: says("does not search, but passes on results", "not searching");
+			: says("is not searching, but relays results", "not searching");
 	}
 	if (search.testing.length + search.proof_checks.length > 0) return says("is searching", "short tests");
 	if (search.frontier === null && reported.has("search.frontier")) {
 		return says("has nothing left to test in its range", "nothing left to test");
 	}
-	if (search.next_look !== null) return says(`searches again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
+	if (search.next_look !== null)
+		return says(`will search again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
 	// Short tests end too soon to be seen running.
 	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
 	if (hasShortTests) return says("is searching", "short tests");

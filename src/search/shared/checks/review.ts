@@ -32,7 +32,7 @@ interface Dependencies extends Pick<PartDependencies, "emit" | "journals" | "opt
 
 const DROPPED_HINTS = {
 	public: "a private network (--network-key) has room for more keys",
-	private: "export the results, continue in a new club, and give each machine a folder that lasts",
+	private: "export the results, continue in a new club, and give each machine a persistent folder",
 };
 
 export class Review {

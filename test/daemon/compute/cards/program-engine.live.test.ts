@@ -222,7 +222,7 @@ describe("a value of --program", () => {
 
 	it("cannot make mprime use its owner's settings", async () => {
 		const { path } = install("mprime");
-		await expect(recognise(`${path} -W/home`, signal)).rejects.toThrow("leave out -W/home");
+		await expect(recognise(`${path} -W/home`, signal)).rejects.toThrow("omit -W/home");
 		writeFileSync(path, readFileSync(path, "utf8").replace('"$@"', "$@"));
 		await expect(recognise(path, signal)).rejects.toThrow('add "$@"');
 	});
@@ -231,6 +231,6 @@ describe("a value of --program", () => {
 		const path = join(bed.folder(), "other");
 		await expect(recognise(dirname(path), signal)).rejects.toThrow("there is no file");
 		writeFileSync(path, '#!/bin/sh\necho cannot use "$@"\n', { mode: 0o755 });
-		await expect(recognise(path, signal)).rejects.toThrow(/does not answer -h.*cannot use -h/);
+		await expect(recognise(path, signal)).rejects.toThrow(/does not respond to -h.*cannot use -h/);
 	});
 });

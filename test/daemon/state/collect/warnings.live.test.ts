@@ -83,14 +83,14 @@ it("says that the other nodes search far away", async () => {
 	const other = await bed.node([...SLOW_TEST, "--stale-after", "600"]);
 	const range = ["--workers", "1", "--throttle", "5", "--from", "3021377", "--to", "3021377"];
 	const node = await bed.node([...range, "--peers", String(other.port), "--stale-after", "600"]);
-	await untilWarns(node, /The other nodes search far away, near 21\d{4}/);
+	await untilWarns(node, /The other nodes are searching a distant range, near 21\d{4}/);
 });
 
 it("says that another member still searches when its own range is done", async () => {
 	const done = await bed.node([...testOf(4_253), ...keyArgs(1), "--name", "Ada", "--stale-after", "600"]);
 	const peers = [...keyArgs(1), "--peers", String(done.port), "--stale-after", "600"];
 	await bed.node([..."--workers 1 --from 3021377 --to 3021377 --throttle 5 --name Bob".split(" "), ...peers]);
-	await untilWarns(done, /This node's range is done, but Bob searches from 3021377/);
+	await untilWarns(done, /This node's range is done, but Bob is searching from 3021377/);
 });
 
 it("shows a failed save, as does the answer to pause, whatever the engine reports afterwards", async ({ skip }) => {
@@ -145,7 +145,7 @@ it("says that a test gets no processor time, but not during a pause", async ({ s
 	try {
 		await until("it warns", async () => {
 			advance(10);
-			return (await warningsOf(node)).startsWith("Nothing was computed for over half an hour");
+			return (await warningsOf(node)).startsWith("Nothing has been computed for over half an hour");
 		});
 		writeFileSync(join(await folderOf(node), "paused"), "");
 		await untilCalm(node);

@@ -32,11 +32,14 @@ function observe(usual: Partial<Observations> = {}) {
 it.each([
 	[{ isStorageFailing: true }, /^Results cannot be stored: disk full$/],
 	[{ hasGivenUp: true }, /^The search has stopped.*$/],
-	[{ distantWork: 9_000 }, /^The other nodes search far away, near 9000.*$/],
+	[{ distantWork: 9_000 }, /^The other nodes are searching a distant range, near 9000.*$/],
 	[{ proofsOverLimit: 2 }, /^When the last proof was stored.*--export.*$/],
 	[{ listedTests: [11] }, /^An imported list has a result for M11.*$/],
-	[{ isIsolated: true }, /^No peer is connected: the DHT does not answer.*$/],
-	[{ isIsolated: true, dhtBootstrap: ["lab1:49737"] }, /answer; check that gimps-node dht runs at lab1:49737\./],
+	[{ isIsolated: true }, /^No peer is connected: the DHT is not responding.*$/],
+	[
+		{ isIsolated: true, dhtBootstrap: ["lab1:49737"] },
+		/responding; check that gimps-node dht is running at lab1:49737\./,
+	],
 ])("warns of %j only while it lasts", (problem, text) => {
 	const { write, warnings } = observe();
 	write("keeping-failed", { reason: "disk full" });
@@ -81,7 +84,7 @@ it("takes neither a pause nor an outside program for a stalled test", () => {
 	const { write, warnings } = observe();
 	const progress = { above: 2, exponent: 11, tests_running: 1, tests_done: 0, squarings: 0 };
 	write("searching", { ...progress, seconds_idle: 3_600 });
-	expect(warnings()).toContain("Nothing was computed");
+	expect(warnings()).toContain("Nothing has been computed");
 	expect([{ paused: "until 22:00" }, { testing: [] }, { testing: [{ program: "PRPLL" }] }].map(warnings)).toEqual([
 		"",
 		"",
