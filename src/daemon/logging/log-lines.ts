@@ -92,7 +92,7 @@ export const LOG_LINES = {
 		started: { text: "node started", sentence: "started[ with peers {peers}]" },
 		"peers-remembered": { sentence: "remembers peers from an earlier run ({peer_count}): {addresses}; {hint}" },
 		stopped: { text: "node stopped", tone: "gone", sentence: "ended" },
-		paused: { text: "node paused", tone: "gone", sentence: "pauses: {reason}" },
+		paused: { text: "node paused", tone: "gone", sentence: "paused: {reason}" },
 		resumed: { text: "node resumed", tone: "peer", sentence: "resumed" },
 		"test-dropped": { sentence: "dropped its test of 2^{exponent} - 1 on request" },
 		"test-taken-over": { sentence: "took over the test of 2^{exponent} - 1 from {member} on request" },
