@@ -98,8 +98,9 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
 		if (error.code !== "EADDRINUSE") throw error;
 		// hyperdht's errors name no port. They come after the chosen ports were found to be free.
-		if (!("port" in error))
+		if (!("port" in error)) {
 			throw new CommandError("cannot get enough UDP ports: stop a program that is using many of them");
+		}
 		throw new CommandError(`one of the UDP ports ${describePorts(port)} is in use: choose others with --port`);
 	});
 	const instruction = `start each node with --join NAME --dht-bootstrap ${host}:${port}`;

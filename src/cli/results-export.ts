@@ -77,8 +77,9 @@ export async function exportForGimps(nodeFolders: NodeFolders, folder: string, c
 		for (const each of nodeFolders.own) noteExported(each, exponents);
 		log(`added ${describe(target.added.results.length, target.added.proofs)} to ${folder}`);
 		if (config.all) logMembers(target.added.results);
-		else if (stored.own.length === 0)
+		else if (stored.own.length === 0) {
 			log("only this node's own results are exported; pass --all to include other members' results");
+		}
 		if (isComplete) await upload(folder, credit, config);
 		else log("interrupted; run the same command to resume");
 	} catch (error) {

@@ -87,8 +87,9 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			systemctl("daemon-reload");
 		},
 		describeStart() {
-			if (isRoot)
+			if (isRoot) {
 				return "It starts at boot, as root; if an ordinary user installs it, it has only that user's permissions.";
+			}
 			const problem = findStartProblem();
 			if (problem !== undefined) return `It ${problem}`;
 			if (hasLateHome()) {

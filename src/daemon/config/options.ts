@@ -323,8 +323,9 @@ export function checkCluster(config: ClusterConfig): void {
 	}
 	const first = config["base-port"];
 	const last = clusterPort(config, config.nodes - 1);
-	if (last > 65_535)
+	if (last > 65_535) {
 		throw new UsageError(`--base-port ${first} leaves too few ports for all nodes: choose a lower one`);
+	}
 	if (config.http >= first && config.http <= last) {
 		throw new UsageError(
 			`--http is ${config.http}, but the nodes use ports ${first} to ${last}: choose another --http or --base-port`,

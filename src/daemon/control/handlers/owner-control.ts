@@ -240,8 +240,9 @@ export class OwnerControl {
 	#explain(exponent: number, state: NodeState): Answer {
 		const { clock, core, lists } = this.#node;
 		const status = core.exponentStatus(clock.now(), exponent);
-		if (status === null)
+		if (status === null) {
 			return refuse("this node uses --search alone, so it stores no results for individual exponents");
+		}
 		const labelOf = (key: string): string =>
 			state.members?.find((member) => key.startsWith(member.key))?.label ?? memberNames()(key);
 		const nameOf = (key: string): string => (key === state.key ? "this node" : labelOf(key));

@@ -49,8 +49,9 @@ export function describeActivity(
 	if (search.frontier === null && reported.has("search.frontier")) {
 		return says("has nothing left to test in its range", "nothing left to test");
 	}
-	if (search.next_look !== null)
+	if (search.next_look !== null) {
 		return says(`will search again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
+	}
 	// Short tests end too soon to be seen running.
 	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
 	if (hasShortTests) return says("is searching", "short tests");
