@@ -1,6 +1,6 @@
-// The one loop in which every core runs, in a daemon, in a simulation and in a browser:
+// The event loop that runs a core, whether in a daemon, a simulation or a browser:
 //
-//	an input happens -> core.handle() -> its outputs are performed in their order -> a timer is set for core.timerAt()
+//	an input happens -> core.handle() -> its outputs are performed in order -> a timer is set for core.timerAt()
 //
 // What differs between these environments is passed in: the clock, and the functions that perform
 // the outputs. Writes, and the messages that must wait for them, go through write-queue.ts.
@@ -57,7 +57,7 @@ interface Dependencies<Output extends AnyOutput> {
 	readonly connections: Handlers<ConnectionOutput>;
 	/** Without storage nothing is stored, and messages need not wait. */
 	readonly storage?: Storage | undefined;
-	/** For all other outputs. One without a handler is ignored. */
+	/** Handlers for all other outputs. An output without a handler is ignored. */
 	readonly handlers: Partial<Handlers<Output>>;
 	readonly observer: Observer<Output>;
 	/** Called when the outputs for an input have been performed. */

@@ -14,7 +14,7 @@ export type Log = (event: string, fields: object) => void;
 export interface GossipEvents {
 	/**
 	 * A PRIME that this node had not seen before. `forwarder` sent it with this `ttl`, and is null for
-	 * the node's own. `sent_to` are the peers to which it went on.
+	 * the node's own. `sent_to` are the peers it was forwarded to.
 	 */
 	readonly gossip: {
 		readonly exponent: number;
@@ -29,7 +29,7 @@ export interface GossipEvents {
 		readonly exponent: number;
 		readonly finder: number | null;
 		readonly peer_count: number;
-		/** The ids of the first 16. */
+		/** The ids of the first 16 peers. */
 		readonly peers: readonly number[];
 	};
 }
@@ -60,7 +60,7 @@ export class GossipLog {
 	readonly #limit: TokenBucket;
 	#linesWithheld = 0;
 	#largestLogged = 2;
-	/** "ORIGINATOR MSG_ID" of the latest PRIMEs that have a line. */
+	/** "ORIGINATOR MSG_ID" of the latest PRIMEs that were logged. */
 	readonly #logged = new Set<string>();
 	/** The driver may hold a message back, so a line waits for the last output that sends its PRIME. */
 	readonly #waiting = new WeakMap<AnyOutput, GossipEvents["gossip"]>();
@@ -110,7 +110,7 @@ export class GossipLog {
 		if (line !== undefined) this.#dependencies.log("gossip", line);
 	}
 
-	/** `first` is the output that reports the PRIME's arrival or, for an own PRIME, first sends it. */
+	/** `first` is the output that reports the PRIME's arrival or, for this node's own PRIME, first sends it. */
 	#onNewPrime(now: number, prime: Prime, first: NodeOutput, outputs: readonly NodeOutput[]): void {
 		const { data: exponent, msg_originator: originator, msg_id, ttl } = prime;
 		if (ttl === 0 && this.#logged.has(`${originator} ${msg_id}`)) return;

@@ -1,4 +1,4 @@
-// Simulates network conditions for a node of a cluster. On the cluster's page a user can delay all
+// Simulates network conditions for a node of a cluster. On the dashboard, a user can delay all
 // messages, pause them and step through them, or cut the link between two nodes. All outgoing
 // messages of the node pass through here, and keep their order on each link; normally they are sent
 // immediately. A pause also suspends the node's timer, so that it does not evict its silent peers

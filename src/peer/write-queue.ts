@@ -60,7 +60,7 @@ export class WriteQueue {
 	#queue: (Write | Send | Read)[] = [];
 	#currentWrite: Write | null = null;
 	#isWaitingForRetry = false;
-	/** Guards #workOffQueue() against storage that calls back synchronously. */
+	/** Guards #drainQueue() against storage that calls back synchronously. */
 	#isWorking = false;
 	#isFailing = false;
 	#droppedMessages = 0;
@@ -121,11 +121,11 @@ export class WriteQueue {
 
 	#enqueue(item: Write | Send | Read): void {
 		this.#queue.push(item);
-		this.#workOffQueue();
+		this.#drainQueue();
 	}
 
 	/** Performs what is queued, in order, until a write has to be waited for. */
-	#workOffQueue(): void {
+	#drainQueue(): void {
 		if (this.#isWorking) return;
 		const { send, storage, log, onChange } = this.#dependencies;
 		this.#isWorking = true;
@@ -144,8 +144,8 @@ export class WriteQueue {
 	}
 
 	/**
-	 * A failed write is repeated until it succeeds. No later one starts meanwhile, or the repetition
-	 * could replace a newer value by an older one.
+	 * A failed write is retried until it succeeds. Later writes wait, or the retry
+	 * could overwrite a newer value with an older one.
 	 */
 	#write(write: Write): void {
 		const { storage, after, log, onChange } = this.#dependencies;
@@ -156,7 +156,7 @@ export class WriteQueue {
 			if (error === null) {
 				this.#currentWrite = null;
 				this.#writesDone++;
-				return this.#workOffQueue();
+				return this.#drainQueue();
 			}
 			this.#isWaitingForRetry = true;
 			after(WRITE_RETRY_INTERVAL_MS, () => this.#write(write));
