@@ -2,6 +2,7 @@
 // work of a test, and how fast it tries factors. Prints a table or JSON on stdout, and stores
 // nothing.
 import { availableParallelism, cpus } from "node:os";
+import { plural } from "../common/plural.ts";
 import { SHARED_OPTIONS } from "../daemon/config/options.ts";
 import { optionGroup } from "../daemon/config/reading.ts";
 import type { BenchRow, KernelReport } from "../engine/engine.ts";
@@ -9,7 +10,7 @@ import { MAX_TRANSFORM_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../engine/limits
 import { bench, BENCH_EXPONENTS, BENCH_FLAGS } from "../engine/measure.ts";
 import { CommandError } from "../platform/shutdown.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { duration, plural } from "./terminal/format.ts";
+import { duration } from "./terminal/format.ts";
 
 const BENCH_OPTIONS = optionGroup("Bench:", {
 	exponents: {

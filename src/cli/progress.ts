@@ -1,8 +1,9 @@
 // Shows the progress of tests and of searches for factors: on a terminal as one line that is
 // updated in place, otherwise as a new line every 30 s.
+import { plural } from "../common/plural.ts";
 import { RemainingTime } from "../common/remaining-time.ts";
 import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
-import { duration, plural } from "./terminal/format.ts";
+import { duration } from "./terminal/format.ts";
 import { canDraw } from "./terminal/style.ts";
 import { isBacklogged } from "../platform/output.ts";
 

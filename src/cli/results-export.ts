@@ -3,6 +3,7 @@
 // AutoPrimeNet upload that folder.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
+import { plural } from "../common/plural.ts";
 import { type Config, flagOption, optionGroup, UsageError } from "../daemon/config/reading.ts";
 import { path } from "../daemon/config/values.ts";
 import { AutoPrimeNet } from "../gimps/autoprimenet.ts";
@@ -20,7 +21,6 @@ import { computerOf, MembersExport } from "./export/members-export.ts";
 import type { NodeFolders } from "./export/own-folders.ts";
 import { ProofSource } from "./export/proof-source.ts";
 import type { Selection, StoredResult } from "./export/stored-results.ts";
-import { plural } from "./terminal/format.ts";
 import { type Credit, creditFor } from "./work/credit.ts";
 import { DATA_DIR } from "../daemon/control/work-files.ts";
 import { WORK_OPTIONS } from "./work/options.ts";

@@ -1,5 +1,6 @@
 // The command torture: a stress test that checks whether this machine computes reliably. Prints a
 // report on stdout and progress on stderr, and stores nothing.
+import { plural } from "../common/plural.ts";
 import { SHARED_OPTIONS } from "../daemon/config/options.ts";
 import { optionGroup } from "../daemon/config/reading.ts";
 import { decimal, workerCount } from "../daemon/config/values.ts";
@@ -8,7 +9,7 @@ import { torture } from "../engine/measure.ts";
 import { logicalCores } from "../platform/resources.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
 import { defineCommand, switchOption } from "./command.ts";
-import { duration, plural } from "./terminal/format.ts";
+import { duration } from "./terminal/format.ts";
 
 const PROGRESS_INTERVAL_MS = 30_000;
 

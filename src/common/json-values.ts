@@ -1,10 +1,5 @@
 // Checks of values in untrusted JSON, for the readers of messages and of stored data.
 
-/** The fields of a JSON object; none for null or a primitive value. */
-export function fieldsOf(value: unknown): { readonly [name: string]: unknown } {
-	return typeof value === "object" && value !== null ? { ...value } : {};
-}
-
 /** Whether the value is an integer from 0 up that JSON.parse has not rounded. */
 export function isCount(value: unknown): value is number {
 	return typeof value === "number" && Number.isSafeInteger(value) && value >= 0;

@@ -2,6 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { processExists } from "../platform/process-exists.ts";
 import { isLocked, lockHolder } from "./data-folder.ts";
 import { remoteHolder } from "./folder-lease.ts";
 
@@ -15,16 +16,6 @@ export function nodeFoldersIn(dataDir: string): string[] {
 export function isInUse(folder: string): boolean {
 	if (remoteHolder(folder) !== undefined) return true;
 	return isLocked(folder) ?? processExists(lockHolder(folder));
-}
-
-function processExists(pid: number): boolean {
-	try {
-		// Signal 0 is not sent. The system only checks whether it could be.
-		return pid > 0 && process.kill(pid, 0);
-	} catch (error) {
-		// EPERM means that the process belongs to another user.
-		return (error as NodeJS.ErrnoException).code === "EPERM";
-	}
 }
 
 function namesIn(folder: string): string[] {

@@ -4,7 +4,8 @@
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { keyOfAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
-import { fieldsOf, isCount, isKey } from "../common/json-values.ts";
+import { isCount, isKey } from "../common/json-values.ts";
+import { fieldsOf } from "../common/loose-json.ts";
 import type { StoredPeer } from "../protocol/events.ts";
 import { isWireRecord } from "../protocol/messages/shared.ts";
 import type { WireRecord } from "../search/record.ts";

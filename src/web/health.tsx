@@ -1,8 +1,9 @@
 // The line at the top of the live page that says whether all is well, and if not, what is wrong.
 import { useEffect } from "preact/hooks";
+import { sum } from "../common/sum.ts";
 import { isClubMember } from "../daemon/state/describe/overview.ts";
 import type { ShownState } from "../daemon/state/reading.ts";
-import { formatDate, joinNames, plural, sum } from "./common/format.ts";
+import { formatDate, joinNames, plural } from "./common/format.ts";
 import { shownAssignment } from "./model/assignment.ts";
 import { type Condition, network } from "./model/network.ts";
 import type { NodeRecord } from "./model/node-record.ts";

@@ -3,12 +3,13 @@
 // somebody else, so only the fields below are read, and none of them is a command or a path.
 import { gunzipSync, gzipSync } from "node:zlib";
 import { attempt } from "../../common/attempt.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import * as parse from "../../daemon/config/values.ts";
 import type { Fact } from "../../gimps/known/list-parser.ts";
 import { formatNetworkKey, parseNetworkKey } from "../../net/network-key.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";
 import { CommandError } from "../../platform/shutdown.ts";
-import { fieldsOf, isCount } from "../../common/json-values.ts";
+import { isCount } from "../../common/json-values.ts";
 import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { readSavedText } from "./saved-mail.ts";

@@ -2,6 +2,7 @@
 // word: a factor is verified by division, and a test by its proof. Each result is written as soon as
 // it is verified, so an interrupted export loses no work. What is left out is reported with its reason.
 import { join } from "node:path";
+import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { type ExportedResult, ExportFolder, identityOfLine, identityOfRecord } from "../../gimps/export-folder.ts";
 import { parseResult } from "../../gimps/result.ts";
@@ -9,7 +10,6 @@ import { toByteString } from "../../gimps/byte-string.ts";
 import { KINDS } from "../../daemon/compute/cards/kinds.ts";
 import { dividesMersenne } from "../../search/exponents.ts";
 import { claimsPrime } from "../../search/record.ts";
-import { plural } from "../terminal/format.ts";
 import { type Credit, creditFor } from "../work/credit.ts";
 import type { ProofProblem, ProofSource } from "./proof-source.ts";
 import type { StoredResult, StoredResults } from "./stored-results.ts";

@@ -5,11 +5,12 @@
 //
 //   12:00:00  2^127 - 1  Cole  Robinson ●  Riesel ◐  Hurwitz ○  1 of 3 agree
 import stringWidth from "string-width";
+import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../daemon/http/contract.ts";
 import type { NodeState } from "../../daemon/state/node-state.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { duration, plural } from "./format.ts";
+import { duration } from "./format.ts";
 import type { EventLog } from "./event-log.ts";
 import { describeEvent, timeOfDay } from "./log-sentences.ts";
 import { pad, type Size, truncate, wrap } from "./screen.ts";

@@ -1,10 +1,5 @@
 // Formats durations and counts for users. Pure.
 
-/** Returns "1 node" or "2 nodes". */
-export function plural(count: number, noun: string): string {
-	return `${count} ${noun}${count === 1 ? "" : "s"}`;
-}
-
 /** Returns the largest unit and, unless its count is 0, the next one: "3 h 12 min". */
 export function duration(seconds: number): string {
 	const whole = Math.round(seconds);

@@ -1,21 +1,16 @@
 // Lays out the states of nodes for `gimps-node status`. Values that a node does not report, because
 // it is an older release or another program, are shown as "?".
 import stringWidth from "string-width";
+import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { addressTable, describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
+import { bestInformed, otherReservations } from "../../daemon/state/describe/other-nodes.ts";
 import { formatCount, formatTime } from "../../daemon/state/describe/overview-parts.ts";
 import { isClubMember } from "../../daemon/state/describe/overview.ts";
+import { describeStage, formatShare, longTests } from "../../daemon/state/describe/running-tests.ts";
 import { describeActivity, describeLargest, describePeers, finderLabel } from "../../daemon/state/describe/summary.ts";
-import {
-	bestInformed,
-	describeStage,
-	formatShare,
-	longTests,
-	otherReservations,
-	readState,
-	type ShownState,
-} from "../../daemon/state/reading.ts";
-import { duration, plural } from "./format.ts";
+import { readState, type ShownState } from "../../daemon/state/reading.ts";
+import { duration } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";
 

@@ -1,13 +1,13 @@
 // Applies --cores to `gimps-node work`: finds out what kind of work lies ahead, and lets the engine
 // choose workers and threads for it.
 import { join } from "node:path";
+import { plural } from "../../common/plural.ts";
 import { checkCores } from "../../daemon/config/cores.ts";
 import type { Config } from "../../daemon/config/reading.ts";
 import { divideCores } from "../../engine/cores.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { Worktodo } from "../../gimps/worktodo.ts";
-import { plural } from "../terminal/format.ts";
 import { DATA_DIR } from "../../daemon/control/work-files.ts";
 import { type WORK_OPTIONS } from "./options.ts";
 

@@ -4,6 +4,7 @@
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
+import { plural } from "../../common/plural.ts";
 import { excerpt } from "../../common/printable-name.ts";
 import { UsageError } from "../../daemon/config/reading.ts";
 import { hasChannel } from "../../daemon/control/channel.ts";
@@ -21,7 +22,7 @@ import { obstacleAt } from "../../platform/file-error.ts";
 import { remoteHolder } from "../../storage/folder-lease.ts";
 import { isInUse } from "../../storage/idle-folders.ts";
 import { ask } from "../local-nodes.ts";
-import { duration, plural } from "../terminal/format.ts";
+import { duration } from "../terminal/format.ts";
 import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
 import { formatBytes } from "../proof-choice.ts";
 import { findLeftovers, type Leftover } from "./leftovers.ts";

@@ -7,7 +7,8 @@ import type { TestProgress } from "../../engine/engine.ts";
 import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
-import { explainFileError, isSystemError } from "../../platform/file-error.ts";
+import { explainFileError } from "../../platform/file-error.ts";
+import { processExists } from "../../platform/process-exists.ts";
 import { VERSION } from "../../platform/version.ts";
 import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
@@ -86,18 +87,6 @@ export function isStillRunning(status: WorkStatus): boolean {
 /** Names the machine, and on Linux the container, in which this process's id is valid. */
 function pidScope(): string {
 	return `${hostname()} ${attempt(() => readlinkSync("/proc/self/ns/pid"), "")}`.trim();
-}
-
-/**
- * Signal 0 only tests whether a signal could be sent. EPERM means that the process belongs to
- * another user, as a service usually does.
- */
-function processExists(pid: number): boolean {
-	try {
-		return process.kill(pid, 0);
-	} catch (error) {
-		return isSystemError(error) && error.code === "EPERM";
-	}
 }
 
 function statusOf(options: StatusFileOptions, running: boolean) {

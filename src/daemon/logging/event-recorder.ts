@@ -4,6 +4,7 @@
 import { sourceOf } from "../../common/address.ts";
 import type { ConnectionInfo } from "../../common/connection.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
+import { plural } from "../../common/plural.ts";
 import type { MessageEntry } from "./observations.ts";
 import { KEY_REASONS } from "../../net/handshake.ts";
 import type { Output } from "../../search/core/events.ts";
@@ -212,8 +213,4 @@ function aboutOf(message: AnyMessage): string | undefined {
 function describeList<Item>(items: readonly Item[], describe: (item: Item) => string): string {
 	if (items[0] === undefined) return "nothing";
 	return items.length > 1 ? `${describe(items[0])}, and ${items.length - 1} more` : describe(items[0]);
-}
-
-function plural(number: number, noun: string): string {
-	return `${number} ${noun}${number === 1 ? "" : "s"}`;
 }

@@ -9,7 +9,7 @@
 import { stat } from "node:fs/promises";
 import { join } from "node:path";
 import { writerPidOf } from "../../platform/atomic-file.ts";
-import { isSystemError } from "../../platform/file-error.ts";
+import { processExists } from "../../platform/process-exists.ts";
 import { rm } from "../../platform/retrying-files.ts";
 import { namesIn, readSummary } from "./saved-tests.ts";
 import { VERIFICATION_PREFIX } from "./saves.ts";
@@ -30,7 +30,7 @@ export async function removeOldFiles(folder: string): Promise<void> {
 	for (const name of await namesIn(folder)) {
 		const path = join(folder, name);
 		const writer = writerPidOf(name);
-		if (writer !== undefined && (!isRunning(writer) || (await ageMs(path)) > MAX_WRITE_MS)) {
+		if (writer !== undefined && (!processExists(writer) || (await ageMs(path)) > MAX_WRITE_MS)) {
 			await rm(path, { force: true, recursive: true });
 		}
 	}
@@ -94,16 +94,6 @@ export async function removeSuperseded(folder: string, isSuperseded: (exponent: 
 		const seconds = Math.max(0, ...saves.map((save) => save?.seconds ?? 0));
 		if (youngestMs < Math.min(1_000 * RETENTION_PER_WORK * seconds, MAX_RETENTION_MS)) continue;
 		for (const path of paths) await rm(path, { force: true, recursive: true });
-	}
-}
-
-function isRunning(pid: number): boolean {
-	try {
-		// Signal 0 is not sent. The system only checks whether it could be.
-		return process.kill(pid, 0);
-	} catch (error) {
-		// EPERM means that the process exists but belongs to another user.
-		return isSystemError(error) && error.code === "EPERM";
 	}
 }
 

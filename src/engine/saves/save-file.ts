@@ -6,7 +6,8 @@
 // docs/design/engine.md has an example.
 import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
-import { fieldsOf, isCount } from "../../common/json-values.ts";
+import { isCount } from "../../common/json-values.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import { isIntact, type Point } from "../checksums.ts";
 import type { History, RunKind } from "../engine.ts";
 import { isResidue } from "../integers/residue-bytes.ts";

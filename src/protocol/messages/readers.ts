@@ -1,7 +1,8 @@
 // One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and
 // ttl) is valid, and the reader validates the rest. Only known fields are copied, so unknown fields
 // are not forwarded.
-import { fieldsOf, isCount, isKey, isSignature } from "../../common/json-values.ts";
+import { isCount, isKey, isSignature } from "../../common/json-values.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import { MAX_LISTED_PEERS } from "../limits.ts";
 import { readBatches, readHave, readLeases, readProofPiece, readWants } from "./shared.ts";
 import {

@@ -3,7 +3,8 @@
 // its results in a journal, a signed log of numbered batches: HAVE, WANT and RESULT replicate the
 // journals. LEASE reserves blocks of exponents, and PIECE transfers proof files. Each read function
 // takes untrusted JSON, copies the fields that it knows, and returns undefined if it is malformed.
-import { fieldsOf, isCount, isHash, isKey, isSignature } from "../../common/json-values.ts";
+import { isCount, isHash, isKey, isSignature } from "../../common/json-values.ts";
+import { fieldsOf } from "../../common/loose-json.ts";
 import * as limits from "../limits.ts";
 
 export type SharedPayload = JournalsPayload | { readonly msg_type: "LEASE"; readonly data: readonly SignedLease[] };

@@ -1,5 +1,6 @@
 // Formats numbers, times and names for display. Also has a few related helpers: the current time, a
 // sum, and the colour of a node.
+import { plural as pluralWith } from "../../common/plural.ts";
 
 /** Created once, since toLocaleString() would create one at each call. */
 const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
@@ -73,12 +74,7 @@ export function formatDate(at: number, now: number = nowSeconds()): string {
 
 /** "1 node", "12 nodes" */
 export function plural(count: number, noun: string): string {
-	return `${formatInt(count)} ${noun}${count === 1 ? "" : "s"}`;
-}
-
-/** Missing values count as 0. */
-export function sum(values: readonly (number | null)[]): number {
-	return values.reduce<number>((total, value) => total + (value ?? 0), 0);
+	return pluralWith(count, noun, formatInt);
 }
 
 /** "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */

@@ -1,5 +1,6 @@
 // The headline of the exercise: what the student's code did to the network.
-import { formatInt, plural, sum } from "../common/format.ts";
+import { sum } from "../../common/sum.ts";
+import { formatInt, plural } from "../common/format.ts";
 import { CHURN } from "../../teaching/exercise/base-network.ts";
 import { CHALLENGE } from "../../teaching/exercise/challenge.ts";
 import type { Outcome, Result } from "../../teaching/exercise/evaluate.ts";

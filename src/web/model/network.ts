@@ -5,14 +5,17 @@
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A
 // foreign node, such as a student's program or a phone, has no HTTP interface that the server
 // follows, so the page knows only what the watched nodes report about it (ForeignNode).
+import { sum } from "../../common/sum.ts";
 import type { ClusterState } from "../../daemon/http/contract.ts";
 import { findKey, readFind } from "../../daemon/logging/finds.ts";
 import type { PaceSample } from "../../daemon/http/history.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { type LogLine, nameOfPeer, type ShownState } from "../../daemon/state/reading.ts";
+import { nameOfPeer } from "../../daemon/state/describe/other-nodes.ts";
+import type { LogLine } from "../../daemon/state/message-entries.ts";
+import type { ShownState } from "../../daemon/state/reading.ts";
 import * as s from "../../common/lenient.ts";
 import { fieldsOf, listOf, numberOf, textOf } from "../../common/loose-json.ts";
-import { joinNames, sum } from "../common/format.ts";
+import { joinNames } from "../common/format.ts";
 import { NodeRecord } from "./node-record.ts";
 import { serverUrl } from "../common/server-url.ts";
 

@@ -1,14 +1,8 @@
 // What the page knows about one node: its last state, its latest messages, and whether it responds.
 // Network (network.ts) updates it from the server's events. The lists of messages and violations
 // have a maximum length, whatever the node sends.
-import {
-	type Violation,
-	type LogLine,
-	type Message,
-	readLine,
-	readState,
-	type ShownState,
-} from "../../daemon/state/reading.ts";
+import { type Violation, type LogLine, type Message, readLine } from "../../daemon/state/message-entries.ts";
+import { readState, type ShownState } from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { isRoutine } from "./routine-messages.ts";
 

@@ -1,7 +1,7 @@
 // Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar
 // routine messages all the time, which would bury the interesting ones, so a run of routine
 // messages is collapsed into one summary row.
-import type { Message } from "../../daemon/state/reading.ts";
+import type { Message } from "../../daemon/state/message-entries.ts";
 
 const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
 /** This many of the latest routine messages still get a row of their own. */

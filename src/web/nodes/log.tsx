@@ -3,7 +3,7 @@
 // one Tab stop, and arrow keys move within it. It is frozen while the user is reading it; see
 // useFreezing().
 import { useMemo, useRef, useState } from "preact/hooks";
-import type { LogLine, Message } from "../../daemon/state/reading.ts";
+import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatInt, plural } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";

@@ -1,9 +1,10 @@
 // The parts of a node's card (nodes.tsx) that show its state, as GET /state reports it: a summary
 // at the top, and further fields at the bottom.
 import { describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
+import { describeStage, formatShare, longTests } from "../../daemon/state/describe/running-tests.ts";
 import { describeActivity } from "../../daemon/state/describe/summary.ts";
 import type { Standing } from "../../daemon/state/node-state.ts";
-import { describeStage, formatShare, longTests, type ShownState } from "../../daemon/state/reading.ts";
+import type { ShownState } from "../../daemon/state/reading.ts";
 import { useClipboard } from "../common/clipboard.ts";
 import { formatClock, formatDuration, formatInt, nowSeconds, plural, timeSince, truncate } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";

@@ -3,7 +3,8 @@
 // student's program, for example), so its card shows what the other nodes report about it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";
-import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, sum, timeSince } from "../common/format.ts";
+import { sum } from "../../common/sum.ts";
+import { formatClock, formatDate, formatInt, nodeColour, secondsUntil, timeSince } from "../common/format.ts";
 import { Mersenne, TableHead, useRedraw } from "../common/ui.tsx";
 import { type ForeignNode, network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";

@@ -2,9 +2,12 @@
 // each node is working on, and charts of the progress. The "frontier" of a search is its lowest
 // exponent that has no accepted result yet.
 import { useRef } from "preact/hooks";
-import { bestInformed, longTests, type ShownSearch, type ShownState } from "../../daemon/state/reading.ts";
+import { sum } from "../../common/sum.ts";
+import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
+import { longTests } from "../../daemon/state/describe/running-tests.ts";
+import type { ShownSearch, ShownState } from "../../daemon/state/reading.ts";
 import * as s from "../../common/lenient.ts";
-import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural, sum } from "../common/format.ts";
+import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural } from "../common/format.ts";
 import { Memo, Mersenne, useRedraw } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { Strip } from "./strip.tsx";

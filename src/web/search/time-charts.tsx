@@ -1,7 +1,8 @@
 // The two charts at the bottom of the view "Search": when primes were found, and the speed of each
 // node over time. All times are Unix seconds.
 import type { ComponentChild } from "preact";
-import { formatCompact, formatDate, formatInt, nodeColour, nowSeconds, plural, sum } from "../common/format.ts";
+import { sum } from "../../common/sum.ts";
+import { formatCompact, formatDate, formatInt, nodeColour, nowSeconds, plural } from "../common/format.ts";
 import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { roundStep, timeAxis } from "./geometry.ts";

@@ -88,7 +88,9 @@ test("advertises the address that reaches its peers, and follows a new one", asy
 });
 
 test("dead names delay neither a slow name nor the shutdown", async () => {
-	await bed.run(["-e", NAME_SERVER], { tied: false, program: [...lab!.on("lab2"), process.execPath] }).printed("ready");
+	await bed
+		.run(["-e", NAME_SERVER], { tied: false, program: [...lab!.onNetworkOf("lab2"), process.execPath] })
+		.printed("ready");
 	await start("lab1", "--lan --id 1 --http-host 0.0.0.0 --http-allow slow.test");
 	const dead = Array.from({ length: 40 }, (_, index) => `dead${index}.test:5001`).join();
 	const node = await start("lab2", `--lan --peers ${dead},slow.test:5001 --http-peers dead.test:8080,slow.test:8080`);
@@ -97,5 +99,4 @@ test("dead names delay neither a slow name nor the shutdown", async () => {
 	await expect.poll(() => client.json("http://127.0.0.1:8080/1/state")).toMatchObject({ id: 1 });
 	node.child.kill("SIGTERM");
 	await expect.poll(() => node.child.exitCode).toBe(0);
-	await lab!.close();
 });

@@ -1,6 +1,7 @@
 // The engine of a node with --program. It consists of the user's programs and three pools of compute
 // processes, so that none waits for another: the node's own workers, factoring, and checks.
 import { statSync } from "node:fs";
+import { sum } from "../../../common/sum.ts";
 import { createEngine } from "../../../engine/create-engine.ts";
 import { type Engine, EngineError, type EngineOptions, type TestResult } from "../../../engine/engine.ts";
 import { programExponents, programFolder } from "../../../engine/proof-space.ts";
@@ -164,8 +165,4 @@ function nameOf(program: Program, all: readonly Program[]): string {
 function hasRecentProof(folder: TestFolder): boolean {
 	const file = folder.findProof();
 	return file !== undefined && Date.now() - statSync(file).mtimeMs < KEEP_PROOF_MS;
-}
-
-function sum(numbers: readonly number[]): number {
-	return numbers.reduce((total, number) => total + number, 0);
 }

@@ -1,7 +1,7 @@
 // The answer to `status --exponent`: the state of an exponent, and the reasons for it.
 import { formatTime } from "../../state/describe/overview-parts.ts";
-import { formatShare } from "../../state/reading.ts";
 import type { ExponentStatus } from "../../../search/shared/exponent-status.ts";
+import { formatShare } from "../../state/describe/running-tests.ts";
 
 const STATES: Readonly<Record<ExponentStatus["state"], string>> = {
 	none: "needs no test: its exponent is not prime",

@@ -1,6 +1,7 @@
 // Estimates how long a club needs for the rest of its range. Its pace is that of its latest results,
 // which allows for nights, checks and exponents that end with a factor. Until there are enough of
 // them, it is the pace of the running tests. Pure.
+import { sum } from "../../../common/sum.ts";
 import type { ResultBatch } from "../../../search/journal-summaries.ts";
 
 /** The time of a test grows approximately with this power of the exponent. */
@@ -56,4 +57,3 @@ function paceOfResults({ now, batches, workingMachines }: Progress): number | nu
 }
 
 const workOf = (exponent: number): number => exponent ** TEST_TIME_POWER;
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);

@@ -2,6 +2,7 @@
 // fast it is, who works where, and which keys are trusted. ../node-state.ts defines the fields.
 // Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells"
 // in the API), and reserve blocks by announcing a lease.
+import { sum } from "../../../common/sum.ts";
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../../search/limits.ts";
 import type { KeyStatus, SharedStatus } from "../../../search/shared/status.ts";
@@ -176,5 +177,4 @@ function keyState({ key, trust, batches, records, confirmed }: KeyStatus): Stand
 	return trust === "untrusted" ? { ...fields, confirmed, confirmed_needed: CONFIRMATIONS_FOR_TRUST } : fields;
 }
 
-const sum = (numbers: readonly number[]): number => numbers.reduce((a, b) => a + b, 0);
 export const toThreeDigits = (value: number): number => Number(value.toPrecision(3));

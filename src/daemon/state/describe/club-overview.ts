@@ -12,7 +12,8 @@ import {
 	type Tone,
 	withOmitted,
 } from "./overview-parts.ts";
-import { formatShare, type ShownState } from "../reading.ts";
+import type { ShownState } from "../reading.ts";
+import { formatShare } from "./running-tests.ts";
 
 type ClubMember = NonNullable<ShownState["club"]>["members"][number];
 

@@ -4,9 +4,10 @@ import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
+import { describeStage, formatShare } from "./running-tests.ts";
 import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
-import { describeStage, formatShare, type ShownState, type ShownTest } from "../reading.ts";
+import type { ShownState, ShownTest } from "../reading.ts";
 
 /** A worker runs several short tests side by side. */
 const MAX_TEST_ROWS = 16;

@@ -2,7 +2,8 @@
 // banner says "found" only if this node has verified the prime itself.
 import type { HuntState } from "../node-state.ts";
 import { formatCount } from "./overview-parts.ts";
-import { formatShare, type ShownState } from "../reading.ts";
+import type { ShownState } from "../reading.ts";
+import { formatShare } from "./running-tests.ts";
 
 type Claim = HuntState["claims"][number];
 

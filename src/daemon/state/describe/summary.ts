@@ -2,7 +2,8 @@
 // and its peers. A node may be another program, so nothing is said about what it has not reported.
 import { nodeLabel } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
-import { nameOfPeer, type ShownState } from "../reading.ts";
+import type { ShownState } from "../reading.ts";
+import { nameOfPeer } from "./other-nodes.ts";
 import { formatCount, type OverviewTable, withOmitted } from "./overview-parts.ts";
 
 const MAX_NAMED_PEERS = 6;

@@ -1,0 +1,34 @@
+// Describes the running tests of a node, for `gimps-node status` and the dashboard.
+import { asShare, type ShownState, type ShownTest } from "../reading.ts";
+
+/** A shorter test ends before a user has read about it. */
+const LONG_TEST_SECONDS = 15;
+
+/**
+ * The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 -
+ * done, which gives the total duration.
+ */
+export function longTests({ search: { testing } }: ShownState): ShownTest[] {
+	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
+}
+
+/**
+ * Rounds down, so that 100 % means done. With two decimals, even a test of months moves several
+ * times an hour.
+ */
+export function formatShare(share: number): string {
+	return `${(Math.floor(10_000 * asShare(share) + 1e-6) / 100).toFixed(2)} %`;
+}
+
+/** Returns the current stage and its progress, as in "PRP 12.34 %". */
+export function describeStage({ stage, step, stage_done, program = "" }: ShownTest): string {
+	if (step === "waiting") return step;
+	return `${step ?? stage} ${formatShare(stage_done)}${program === "" ? "" : ` on ${program}`}`;
+}
+
+/** Returns the verb for what a node does with an exponent, as in "tests 2^521 - 1". */
+export function stageVerb({ stage, purpose }: ShownTest): string {
+	if (stage === "TF" || stage === "P-1" || stage === "P-1 stage 2") return "searches for a factor of";
+	if (stage === "confirmation") return "confirms";
+	return purpose === "search" ? "tests" : "checks";
+}
