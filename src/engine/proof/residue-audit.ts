@@ -64,7 +64,7 @@ export class ResidueAudit {
 			if (refusal !== undefined) onWarning(`M${this.#exponent}: cannot save: ${refusal}`, "save-failed");
 		}
 		const { iteration } = save.state.current;
-		onWarning(`M${this.#exponent}: its stored residues are correct up to iteration ${iteration} of ${this.#exponent}`);
+		onWarning(`M${this.#exponent}: its stored residues are right up to iteration ${iteration} of ${this.#exponent}`);
 		return save;
 	}
 

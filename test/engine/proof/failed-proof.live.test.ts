@@ -95,7 +95,7 @@ it.each([0, 13, 30])("a test that went wrong after its stored residue %d continu
 	const result = await runTest();
 	await expectPrimeWithProof(result);
 	expect(result.failedChecks).toBe(1);
-	expect(log.at(-1)).toContain(`correct up to iteration ${POINTS[index + 1]} of`);
+	expect(log.at(-1)).toContain(`right up to iteration ${POINTS[index + 1]} of`);
 });
 
 it("wrong stored residues are computed again, and the test is not", async () => {
@@ -105,7 +105,7 @@ it("wrong stored residues are computed again, and the test is not", async () => 
 	await expectPrimeWithProof(await runTest());
 	expect(log.slice(1)).toEqual([
 		...wrong.map((iteration) => expect.stringContaining(`iteration ${iteration} was recomputed`)),
-		expect.stringContaining(`correct up to iteration ${EXPONENT} of`),
+		expect.stringContaining(`right up to iteration ${EXPONENT} of`),
 	]);
 });
 
