@@ -9,6 +9,7 @@ import { TestBed } from "../helpers/test-bed.ts";
 import { FakeNode } from "../daemon/http/fake-node.ts";
 import { accessibilityViolations, launch, noBrowser, openPage } from "../web/browser.ts";
 import { runGimpsNode } from "./gimps-node.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const LIMIT = { timeout: 180_000 };
 /** A known prime, so that no factor ends its test. */
@@ -158,7 +159,7 @@ it("tells a suspended node from a killed one", LIMIT, async () => {
 	expect(existsSync(join(data, "paused"))).toBe(true);
 });
 
-it.skipIf(noBrowser)("the page says healthy only while the node and its peer answer", LIMIT, async () => {
+it("the page says healthy only while the node and its peer answer", { ...skipFor(noBrowser), ...LIMIT }, async () => {
 	const name = "<img src=x onerror=alert(1)>WWWWWWWWWWWWWWWWWWWWWWWWWWWWWW";
 	const bob = await start(bed.folder(), { ...HUNT, id: 2, name, workers: 0 });
 	const options = `--name Ada --from ${EXPONENT} --to ${EXPONENT} --workers 1 --throttle 10 --stale-after 600`;

@@ -10,7 +10,7 @@ import { CLI, type ProcessOptions } from "../helpers/daemon-process.ts";
 import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
 
@@ -36,7 +36,7 @@ async function openDisk(): Promise<[SmallDisk, ProcessOptions]> {
 	return [disk, { program: [...disk.program, "env", "-C", disk.folder, process.execPath, CLI] }];
 }
 
-it("status, pause, drop and leave work on a full disk", skipIf(skipReason !== undefined, skipReason), async () => {
+it("status, pause, drop and leave work on a full disk", skipFor(skipReason), async () => {
 	const [small, onDisk] = await openDisk();
 	const hunt = `--data-dir gimps-data --workers 1 --from ${EXPONENT} --to ${EXPONENT} --throttle 5 --prove-above 0`;
 	const node = await bed.node(hunt.split(" "), onDisk);
@@ -51,7 +51,7 @@ it("status, pause, drop and leave work on a full disk", skipIf(skipReason !== un
 	expect(await node.ended).toMatchObject({ code: 0 });
 });
 
-it("status shows work that cannot write its status file", skipIf(skipReason !== undefined, skipReason), async () => {
+it("status shows work that cannot write its status file", skipFor(skipReason), async () => {
 	const [small, onDisk] = await openDisk();
 	const work = bed.run(["work", "--nice", "0"], onDisk);
 	await until("it waits for assignments", () => work.stderr.includes("worktodo.txt"));
@@ -66,21 +66,17 @@ it("status shows work that cannot write its status file", skipIf(skipReason !== 
 	expect(shown).toMatch(/^0 folder +\.: paused until gimps-node resume/);
 });
 
-it(
-	"a pause that cannot be stored holds, and the answer says how long",
-	skipIf(skipReason !== undefined, skipReason),
-	async () => {
-		const [small, onDisk] = await openDisk();
-		const node = await bed.node(["--data-dir", join(small.folder, "gimps-data")], onDisk);
-		await node.logged("node started");
-		small.setReadOnly();
-		expect(await command("pause", onDisk)).toMatch(
-			/^0 the node has paused; a restart will undo this, because .*read-only/,
-		);
-		expect((await node.state()).hunt?.paused).toContain("resume");
-		expect(await command("resume", onDisk)).toBe("0 the node continues\n");
-	},
-);
+it("a pause that cannot be stored holds, and the answer says how long", skipFor(skipReason), async () => {
+	const [small, onDisk] = await openDisk();
+	const node = await bed.node(["--data-dir", join(small.folder, "gimps-data")], onDisk);
+	await node.logged("node started");
+	small.setReadOnly();
+	expect(await command("pause", onDisk)).toMatch(
+		/^0 the node has paused; a restart will undo this, because .*read-only/,
+	);
+	expect((await node.state()).hunt?.paused).toContain("resume");
+	expect(await command("resume", onDisk)).toBe("0 the node continues\n");
+});
 
 it("obeys the request files and the marker of version 1.1.0, and no stranger at its socket", async () => {
 	const dir = bed.folder();

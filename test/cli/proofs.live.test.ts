@@ -12,7 +12,7 @@ import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../engine/proof/reference-proof.ts";
 import { powerResidue } from "../engine/reference.ts";
 import { ENVIRONMENT, type Outcome, runGimpsNode } from "./gimps-node.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const F14 = fileURLToPath(new URL("../engine/vectors/F14.proof", import.meta.url));
 let dataDir = "";
@@ -78,7 +78,7 @@ describe("proofs on the command line", () => {
 
 	it(
 		"the power depends on the disk of the data folder, also if the folder does not exist yet",
-		skipIf(obstacle !== undefined, obstacle),
+		skipFor(obstacle),
 		async () => {
 			const disk = await SmallDisk.open(await mkdtemp(join(dataDir, "disk-")), 300);
 			try {

@@ -9,7 +9,7 @@ import { labSkipReason, NetworkLab } from "../helpers/network-lab.ts";
 import { SystemdMachine, systemdSkipReason } from "../helpers/systemd-machine.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -32,7 +32,7 @@ test("every guide is followed here, or has a reason why not", () => {
 	expect(readdirSync(`${ROOT}docs/running`).toSorted()).toEqual(known.toSorted());
 });
 
-describe("the commands of", skipIf(skipReason !== undefined, skipReason), () => {
+describe("the commands of", skipFor(skipReason), () => {
 	test("cluster.md start four nodes, and a fifth that status shows too", async () => {
 		const { find, start, run } = await openGuide("cluster");
 		await start(find("gimps-node cluster")).prints("localhost:8080");

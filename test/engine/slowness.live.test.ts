@@ -2,11 +2,9 @@
 import { afterEach, expect, it, vi } from "vitest";
 import { createEngine } from "../../src/engine/create-engine.ts";
 import type { EngineOptions } from "../../src/engine/engine.ts";
+import { skipIf } from "../helpers/skip.ts";
 
 const hasMachineCode = process.arch === "x64" && ["linux", "win32"].includes(process.platform);
-if (!hasMachineCode) {
-	process.stderr.write("the warning about machine code is not tested: there is none for this platform\n");
-}
 afterEach(() => void vi.unstubAllEnvs());
 
 /**
@@ -34,13 +32,21 @@ async function logsWithoutFfi(options: Pick<EngineOptions, "kernel">): Promise<s
 	}
 }
 
-it.runIf(hasMachineCode)("long work without machine code warns once, and short work does not", async () => {
-	expect(await logsWithoutFfi({})).toEqual([
-		[],
-		[expect.stringMatching(/longer than it could.*has no node:ffi.*koffi.*: use Node 26/)],
-	]);
-});
+it(
+	"long work without machine code warns once, and short work does not",
+	skipIf(!hasMachineCode, "there are no native kernels for this platform"),
+	async () => {
+		expect(await logsWithoutFfi({})).toEqual([
+			[],
+			[expect.stringMatching(/longer than it could.*has no node:ffi.*koffi.*: use Node 26/)],
+		]);
+	},
+);
 
-it.runIf(hasMachineCode)("there is no warning if the user has chosen the kernel", async () => {
-	expect(await logsWithoutFfi({ kernel: "wasm-fma-128" })).toEqual([[], []]);
-});
+it(
+	"there is no warning if the user has chosen the kernel",
+	skipIf(!hasMachineCode, "there are no native kernels for this platform"),
+	async () => {
+		expect(await logsWithoutFfi({ kernel: "wasm-fma-128" })).toEqual([[], []]);
+	},
+);

@@ -3,11 +3,11 @@
 import { describe, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { eventsSkipReason, runSeed } from "./run-seed.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = eventsSkipReason();
 
-describe.concurrent("real daemons live through ordinary events", skipIf(skipReason !== undefined, skipReason), () => {
+describe.concurrent("real daemons live through ordinary events", skipFor(skipReason), () => {
 	test.for([
 		[
 			1,

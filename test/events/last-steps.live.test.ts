@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { ROOT } from "../helpers/daemon-process.ts";
 import { EXPONENTS, hitLastSteps, lastStepsSkipReason } from "./last-steps.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = lastStepsSkipReason();
 
@@ -13,7 +13,7 @@ test.for([
 	["absent-disk", "work", /^rename .*(proof|worktodo)|^open .*results\.json\.txt$|worktodo\.txt\.lck$/],
 ] as const)(
 	"the fault %s at the end of a test costs %s only time",
-	skipIf(skipReason !== undefined, skipReason),
+	skipFor(skipReason),
 	async ([fault, command, only]) => {
 		const { hits, faults } = await hitLastSteps({
 			command,

@@ -13,14 +13,14 @@ import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
 import { openTerminal } from "./outputs.ts";
 import { eventsSkipReason } from "./run-seed.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = eventsSkipReason() ?? sharedDiskSkipReason();
 
 const bed = new TestBed();
 afterAll(() => bed.close());
 
-describe.concurrent("rare events", skipIf(skipReason !== undefined, skipReason), () => {
+describe.concurrent("rare events", skipFor(skipReason), () => {
 	test("a node whose folder is deleted says how long it waits, and then ends with 1", async ({ expect }) => {
 		const dataDir = bed.folder();
 		const node = await bed.node(["--data-dir", dataDir]);

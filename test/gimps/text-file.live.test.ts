@@ -20,7 +20,7 @@ import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { diskSkipReason } from "../helpers/small-disk.ts";
 import { fromByteString, toByteString } from "../../src/gimps/byte-string.ts";
 import { appendText, truncateText, finishReplacing, readText, replaceText } from "../../src/gimps/text-file.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
 
@@ -102,7 +102,7 @@ describe("a text file that others change too", () => {
 		expect(await readdir(folder)).toEqual(["a"]);
 	});
 
-	it("that is a mount point is overwritten", skipIf(skipReason !== undefined, skipReason), async () => {
+	it("that is a mount point is overwritten", skipFor(skipReason), async () => {
 		await writeFile(path("a"), "Test=61\nTest=89\n");
 		const module = new URL("../../src/gimps/text-file.ts", import.meta.url).href;
 		const replace = `import { replaceText } from "${module}"; replaceText("a", "Test=89\\n", "redo-log");`;

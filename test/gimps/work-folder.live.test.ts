@@ -13,7 +13,7 @@ import { until } from "../helpers/until.ts";
 import { SEED } from "../helpers/seed.ts";
 import { isLong } from "../helpers/long.ts";
 import { seeded } from "../engine/reference.ts";
-import { skipIf } from "../helpers/skip.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
 
@@ -168,7 +168,7 @@ describe("a folder with work", () => {
 
 	it(
 		"empties a worktodo.add that is a mount point, also if its process was killed after copying it",
-		skipIf(skipReason !== undefined, skipReason),
+		skipFor(skipReason),
 		async () => {
 			await put("worktodo.add", "Test=61\nTest=89\n");
 			await put("worktodo.adding", "Test=61\nTest=89\n");

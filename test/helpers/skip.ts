@@ -11,3 +11,6 @@ declare module "vitest" {
 export function skipIf(condition: boolean, reason: string | undefined): Pick<TestOptions, "skip" | "meta"> {
 	return condition ? { skip: true, meta: { skipReason: reason ?? "" } } : {};
 }
+
+/** Skips if there is a reason to. */
+export const skipFor = (reason: string | undefined) => skipIf(reason !== undefined, reason);

@@ -54,7 +54,7 @@ for (const variant of [...VARIANTS, ...LANE_VARIANTS]) {
 	const library = isNative(variant.name) ? openNativeLibrary(variant.name) : {};
 	const isInterpreted = "reason" in library;
 	if (isInterpreted && variant.lanes !== 8) {
-		process.stderr.write(`${variant.name} is not tested: ${String(library.reason)}\n`);
+		test(variant.name, ({ skip }) => skip(String(library.reason)));
 		continue;
 	}
 	describe(`${variant.name}${isInterpreted ? ", interpreted" : ""}, seed ${SEED}`, { tags: "long" }, () => {

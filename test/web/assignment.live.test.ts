@@ -13,7 +13,8 @@ const NODES = 4;
 const VIEWPORT = { width: 1_366, height: 620 };
 const PATIENCE_MS = 120_000;
 
-test.skipIf(noBrowser !== null)("the advice and all nodes are on the first screen", { timeout: 300_000 }, async () => {
+test("the advice and all nodes are on the first screen", { timeout: 300_000 }, async ({ skip }) => {
+	skip(noBrowser !== undefined, noBrowser);
 	const first = await createPortAllocator(NODES + 1, { lowest: 20_000, highest: 30_000 }).row();
 	const file = join(bed.folder(), "respond.ts");
 	const cluster = bed.run(["cluster", "--respond", file, "--base-port", `${first}`, "--http", "0"], {

@@ -12,11 +12,12 @@ import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 /** The browser needs the processors too. At the lowest priority the nodes would find nothing. */
 const FAST = ["--generate-every", "3", "--ping-every", "1", "--stale-after", "4", "--throttle", "10", "--nice", "0"];
 
-describe.skipIf(noBrowser !== null)("the page of a running cluster", () => {
+describe("the page of a running cluster", skipFor(noBrowser), () => {
 	let browser: Browser;
 	let folder: string;
 	let cluster: DaemonProcess;

@@ -9,11 +9,10 @@ export const CHROMIUM = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 /** Generous, for busy machines. Only a failing test waits this long. */
 const TIMEOUT_MS = Number(process.env["PATIENCE"] ?? 100_000);
 
-/** Why the browser tests are skipped; null if they run. */
-export const noBrowser: string | null = existsSync(CHROMIUM)
-	? null
-	: `tests of the page in a browser are skipped: there is no ${CHROMIUM} (install Debian's chromium, or name another in CHROMIUM)`;
-if (noBrowser !== null) process.stderr.write(`${noBrowser}\n`);
+/** Why the browser tests are skipped; undefined if they run. */
+export const noBrowser = existsSync(CHROMIUM)
+	? undefined
+	: `${CHROMIUM} is not installed (set CHROMIUM to use another path)`;
 
 export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
 	return chromium.launch({

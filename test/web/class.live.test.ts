@@ -15,8 +15,9 @@ import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
-describe.skipIf(noBrowser !== null)("a class in browsers", () => {
+describe("a class in browsers", skipFor(noBrowser), () => {
 	let folder: string;
 	let teacher: DaemonProcess;
 	let browser: Browser;

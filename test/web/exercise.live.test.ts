@@ -9,6 +9,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { startClusterHttp } from "../../src/daemon/http/serve.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
 const file = join(folder, "gossip.html");
@@ -18,7 +19,7 @@ const SOLUTION = readFileSync(new URL("../teaching/judge/solutions/respond.ts", 
 	.replaceAll(/: (State|Message|Action\[\])/g, "");
 const lineOf = (text: string) => SOLUTION.split("\n").findIndex((line) => line.includes(text)) + 1;
 
-describe.skipIf(noBrowser !== null)("the exercise", () => {
+describe("the exercise", skipFor(noBrowser), () => {
 	let browser: Browser;
 	let page: Page;
 	const problemsByPage: string[][] = [];

@@ -11,8 +11,9 @@ import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../teaching/grading/handed-in.ts";
 import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
-describe.skipIf(noBrowser !== null)("grading in the page", () => {
+describe("grading in the page", skipFor(noBrowser), () => {
 	const bed = new TestBed();
 	const folder = bed.folder();
 	let browser: Browser;

@@ -10,10 +10,11 @@ import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const PHONE = { viewport: { width: 390, height: 800 } };
 
-describe.skipIf(noBrowser !== null)("a browser as a node", () => {
+describe("a browser as a node", skipFor(noBrowser), () => {
 	let folder: string;
 	let cluster: DaemonProcess;
 	let browser: Browser;

@@ -10,6 +10,7 @@ import { freePorts } from "../helpers/ports.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
 import { startFakeNetwork, type FakeNetwork } from "../daemon/http/fake-network.ts";
 import { IDLE, linkTo, acquaintance, pingEntry, FakeNode } from "../daemon/http/fake-node.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 /**
  * A timestamp in the future. The page shows some notices only for seconds after their event; with
@@ -64,7 +65,7 @@ test("the page is smaller than 60 KB when compressed", async () => {
 	expect(bytes).toBeLessThan(60_000);
 });
 
-describe.skipIf(noBrowser !== null)("the page", () => {
+describe("the page", skipFor(noBrowser), () => {
 	let browser: Browser;
 	let network: FakeNetwork;
 	let page: Page;

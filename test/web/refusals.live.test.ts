@@ -9,8 +9,9 @@ import { startNodeHttp } from "../../src/daemon/http/serve.ts";
 import { FakeNode } from "../daemon/http/fake-node.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { launch, noBrowser, openPage } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
-describe.skipIf(noBrowser !== null)("a refused page", () => {
+describe("a refused page", skipFor(noBrowser), () => {
 	let browser: Browser;
 	beforeAll(async () => void (browser = await launch()));
 	afterAll(() => browser.close());

@@ -9,6 +9,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { launch, noBrowser, openPage, accessibilityViolations } from "./browser.ts";
+import { skipFor } from "../helpers/skip.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-standalone-"));
 const file = join(folder, "gossip.html");
@@ -39,7 +40,7 @@ test("beside somebody else's pyodide.js, the page is written and has no Python",
 	expect(readFileSync(join(site, "gossip.html"), "utf8")).toBe(readFileSync(file, "utf8"));
 });
 
-describe.skipIf(noBrowser !== null)("the page, opened from the disk,", () => {
+describe("the page, opened from the disk,", skipFor(noBrowser), () => {
 	let browser: Browser;
 	let page: Page;
 	let problems: string[];

@@ -33,57 +33,55 @@ globalThis.addEventListener = (type, listener) => listen(type, (event) => {
 });
 `;
 
-test.skipIf(noBrowser !== null)(
-	"false results of a tampered tab are refuted, no node accepts its primes, and its key is rejected",
-	async () => {
-		const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
-		const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
-		const options = {
-			"base-port": first,
-			http,
-			visitors,
-			from: 4_200,
-			to: 6_000,
-			nodes: 2,
-			nice: 0,
-			"data-dir": folder,
-		};
-		// The browser starts first, so that the nodes do not finish the range before Mallory joins.
-		const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
-		const cluster = new DaemonProcess([
-			"cluster",
-			...Object.entries(options).map(([name, value]) => `--${name}=${value}`),
-		]);
-		const states = (): Promise<NodeState[]> =>
-			Promise.all(
-				[first, first + 1].map(
-					async (node) => (await (await fetch(`http://127.0.0.1:${http}/${node}/state`)).json()) as NodeState,
-				),
-			);
-		try {
-			await until("visitors are served", async () => (await fetch(tampered.url)).ok);
-			await openPage(browser, `${tampered.url}?name=Mallory`);
-			const key = await until("Mallory has joined", async () =>
-				(await states())
-					.flatMap(({ links }) => links)
-					.find(({ name }) => name === "Mallory")
-					?.key?.slice(0, 8),
-			);
-			await until("both nodes reject the key", async () =>
-				(await states()).every(({ search }) => search.standing.some((one) => one.key === key && one.state === "wrong")),
-			);
-			await until("the range is done", async () => (await states()).every(({ search }) => search.frontier === null));
-			for (const { discoveries, search } of await states()) {
-				expect(discoveries.map(({ exponent }) => exponent).toSorted((one, other) => one - other)).toEqual([
-					4_253, 4_423,
-				]);
-				expect(search.settled.disputed).toBe(0);
-			}
-		} finally {
-			await browser.close();
-			tampered.close();
-			await cluster.end("SIGTERM");
-			await rm(folder, { recursive: true, force: true });
+test("false results of a tampered tab are refuted, no node accepts its primes, and its key is rejected", async ({
+	skip,
+}) => {
+	skip(noBrowser !== undefined, noBrowser);
+	const folder = await mkdtemp(join(tmpdir(), "gimps-tampered-"));
+	const [first, http, visitors] = [await freePorts(2), await freePorts(), await freePorts()];
+	const options = {
+		"base-port": first,
+		http,
+		visitors,
+		from: 4_200,
+		to: 6_000,
+		nodes: 2,
+		nice: 0,
+		"data-dir": folder,
+	};
+	// The browser starts first, so that the nodes do not finish the range before Mallory joins.
+	const [browser, tampered] = [await launch(), await serveTampered(visitors, TAMPERED)];
+	const cluster = new DaemonProcess([
+		"cluster",
+		...Object.entries(options).map(([name, value]) => `--${name}=${value}`),
+	]);
+	const states = (): Promise<NodeState[]> =>
+		Promise.all(
+			[first, first + 1].map(
+				async (node) => (await (await fetch(`http://127.0.0.1:${http}/${node}/state`)).json()) as NodeState,
+			),
+		);
+	try {
+		await until("visitors are served", async () => (await fetch(tampered.url)).ok);
+		await openPage(browser, `${tampered.url}?name=Mallory`);
+		const key = await until("Mallory has joined", async () =>
+			(await states())
+				.flatMap(({ links }) => links)
+				.find(({ name }) => name === "Mallory")
+				?.key?.slice(0, 8),
+		);
+		await until("both nodes reject the key", async () =>
+			(await states()).every(({ search }) => search.standing.some((one) => one.key === key && one.state === "wrong")),
+		);
+		await until("the range is done", async () => (await states()).every(({ search }) => search.frontier === null));
+		for (const { discoveries, search } of await states()) {
+			expect(discoveries.map(({ exponent }) => exponent).toSorted((one, other) => one - other)).toEqual([4_253, 4_423]);
+			expect(search.settled.disputed).toBe(0);
 		}
-	},
-);
+	} finally {
+		await browser.close();
+		tampered.close();
+		await cluster.end("SIGTERM");
+		await rm(folder, { recursive: true, force: true });
+	}
+});

@@ -7,7 +7,8 @@ import { TestBed } from "../../helpers/test-bed.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-test.skipIf(!HAS_PROC)("a proof of made-up residues is built, sent and refused", { tags: "long" }, async () => {
+test("a proof of made-up residues is built, sent and refused", { tags: "long" }, async ({ skip }) => {
+	skip(!HAS_PROC, "needs /proc");
 	const program = [process.execPath, join(import.meta.dirname, "main.ts")] as const;
 	const bench = bed.run(["--exponent", "2976221", "--power", "5", "--middles", "3", "--squarings", "100"], { program });
 	expect((await bench.ended).code, bench.stderr).toBe(0);

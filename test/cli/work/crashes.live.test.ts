@@ -12,7 +12,7 @@ import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { certificateHash, littleEndian } from "../../engine/proof/reference-proof.ts";
 import { powerResidue, seeded } from "../../engine/reference.ts";
 import { SEED } from "../../helpers/seed.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 /**
  * Lines that search for factors before their test name a Mersenne prime, so that no factor ends the
@@ -158,6 +158,6 @@ it("neither loses nor duplicates a result, whenever it is killed", { timeout: 30
 const obstacle = diskSkipReason();
 it(
 	"neither loses nor duplicates a result with twelve kills and three full disks",
-	{ ...skipIf(obstacle !== undefined, obstacle), timeout: 600_000, tags: ["long"] },
+	{ ...skipFor(obstacle), timeout: 600_000, tags: ["long"] },
 	() => workWithFaults({ kills: 12, fills: 3 }),
 );

@@ -6,7 +6,7 @@ import { formatMeasurement, EXPENSIVE_EXPONENTS, measureUnderFlood } from "../..
 import { TestBed } from "../../helpers/test-bed.ts";
 import { labSkipReason } from "../../helpers/network-lab.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
 
@@ -100,7 +100,7 @@ const ANSWERED_WITHIN_MS = 1_000;
 /** The goal is 200 MB. */
 const MAX_MEMORY_BYTES = 230e6;
 
-describe("an attack", skipIf(skipReason !== undefined, skipReason), () => {
+describe("an attack", skipFor(skipReason), () => {
 	test("by one network that takes all links does not keep others out", async () => {
 		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
 		const node = await lab.node("node");

@@ -11,7 +11,7 @@ import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const { services, volumes } = readComposeFile();
 const image = readImage();
@@ -84,7 +84,7 @@ describe("the image", () => {
 const skipReason =
 	labSkipReason() ?? (existsSync(`${ROOT}dist/cli/main.js`) ? undefined : "the command line is not built");
 
-describe("the composed nodes on a network of their own", skipIf(skipReason !== undefined, skipReason), () => {
+describe("the composed nodes on a network of their own", skipFor(skipReason), () => {
 	const bed = new TestBed();
 	let lab: NetworkLab | undefined;
 	afterAll(async () => {

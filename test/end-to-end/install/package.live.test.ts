@@ -9,7 +9,7 @@ import { ROOT } from "../../helpers/daemon-process.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor, skipIf } from "../../helpers/skip.ts";
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -86,7 +86,7 @@ const examples = [...new Set(pages.flatMap(samplesOf))];
 
 test.each(examples.map((code, index) => [index, code.split("\n")[0]]))(
 	"runs example %i: %s",
-	skipIf(skipReason !== undefined, skipReason),
+	skipFor(skipReason),
 	async (index) => {
 		const first = await freePorts(2);
 		const code = examples[index]!.replaceAll(/\b500([12])\b/g, (_, n) => String(first + Number(n) - 1));

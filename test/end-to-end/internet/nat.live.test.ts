@@ -9,7 +9,7 @@ import { natSkipReason, HOSTS, PUBLIC_ADDRESS, moveFirstHome, openNatLab } from 
 import { HttpClient, type NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = natSkipReason();
 
@@ -44,7 +44,7 @@ function hasLinked(node: DaemonProcess, address: string): boolean {
 
 test(
 	"nodes behind two routers find each other by name, stay linked without the DHT, and reconnect when one home gets another address",
-	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
+	{ ...skipFor(skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["cone", "random"]);
 		const dht = await openDht();

@@ -12,7 +12,7 @@ import { natSkipReason, PUBLIC_ADDRESS, openNatLab } from "../../helpers/nat-lab
 import type { NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = natSkipReason();
 
@@ -45,7 +45,7 @@ function links(node: DaemonProcess): string[] {
 
 test(
 	"a private network's own DHT bootstrap node relays their link; they exchange batches, and reconnect after it has restarted",
-	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
+	{ ...skipFor(skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["random", "random"]);
 		const dhtCommand = [CLI, "dht", "--host", PUBLIC_ADDRESS];
@@ -83,7 +83,7 @@ test(
 
 test(
 	"in a DHT without relays, like the public one, a node of the public network relays their link, and counts it",
-	{ ...skipIf(skipReason !== undefined, skipReason), timeout: 600_000 },
+	{ ...skipFor(skipReason), timeout: 600_000 },
 	async () => {
 		lab = await openNatLab(join(bed.folder(), "hosts"), ["random", "random"]);
 		await openDht(`${ROOT}test/helpers/plain-dht.ts`, PUBLIC_ADDRESS);

@@ -11,12 +11,12 @@ import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab
 import { descendants } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor, skipIf } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
 const hasNginx = spawnSync("nginx", ["-v"]).error === undefined;
 
-describe("a teacher and a student", skipIf(skipReason !== undefined, skipReason), () => {
+describe("a teacher and a student", skipFor(skipReason), () => {
 	const bed = new TestBed();
 	let lab: NetworkLab;
 	let client: HttpClient;

@@ -8,7 +8,7 @@ import { CLI, ROOT } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor, skipIf } from "../../helpers/skip.ts";
 
 const hasDht = existsSync(`${ROOT}node_modules/hyperdht`);
 const skipReason = hasDht ? labSkipReason() : "the optional package hyperdht is not installed";
@@ -24,7 +24,7 @@ afterEach(async () => {
 
 test(
 	"gimps-node dht uses an address that appears later, and the next one after a change",
-	skipIf(skipReason !== undefined, skipReason),
+	skipFor(skipReason),
 	async () => {
 		lab = await NetworkLab.open(["early"], join(bed.folder(), "hosts"));
 		lab.run("ip -n early address flush dev eth0");

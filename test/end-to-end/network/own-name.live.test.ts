@@ -5,11 +5,11 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
 
-describe("on a machine whose name is a loopback address", skipIf(skipReason !== undefined, skipReason), () => {
+describe("on a machine whose name is a loopback address", skipFor(skipReason), () => {
 	const bed = new TestBed();
 	let lab: NetworkLab;
 	let debianHosts = "";

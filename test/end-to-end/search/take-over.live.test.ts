@@ -10,7 +10,7 @@ import { type DaemonProcess, type ProcessOptions, ROOT } from "../../helpers/dae
 import { freePorts } from "../../helpers/ports.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const EXPONENT = 50_069;
 /** This hits the mark, a residue, the save and the database. 1 tries every operation. */
@@ -24,7 +24,7 @@ const skipReason = lastStepsSkipReason();
 const bed = new TestBed();
 afterAll(() => bed.close());
 
-describe("a take-over", { ...skipIf(skipReason !== undefined, skipReason), tags: "long" }, () => {
+describe("a take-over", { ...skipFor(skipReason), tags: "long" }, () => {
 	/** A hunt in which job 1 has stopped in the middle of its test, and job 2 is paused. */
 	let template = "";
 	/** What job 1 reports if it finishes the test itself. */

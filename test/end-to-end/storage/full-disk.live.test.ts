@@ -12,14 +12,14 @@ import { freePorts } from "../../helpers/ports.ts";
 import { suspend } from "../../helpers/process-tree.ts";
 import { SmallDisk, diskSkipReason } from "../../helpers/small-disk.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
 
 const TIMEOUT_MS = 100_000;
 vi.setConfig({ testTimeout: 2 * TIMEOUT_MS });
 
-describe("a disk", skipIf(skipReason !== undefined, skipReason), () => {
+describe("a disk", skipFor(skipReason), () => {
 	const bed = new TestBed();
 	let disk: SmallDisk;
 	let port = 0;

@@ -7,7 +7,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 /** An unused user id, because root may read and write everything. */
 const USER = 61_234;
@@ -26,7 +26,7 @@ const skipReason = findSkipReason();
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-describe("a node", skipIf(skipReason !== undefined, skipReason), () => {
+describe("a node", skipFor(skipReason), () => {
 	test("obeys its owner and root, and no other user", async () => {
 		const folder = bed.folder();
 		chownSync(folder, USER, USER);
@@ -79,7 +79,7 @@ test.each([
 	["saves", "gimps-data", /permission denied.*gimps-data belongs to user 0.*sudo chown -R \d+ /],
 ])(
 	"work reports before its first test that its %s belong to root, for example after a run with sudo",
-	skipIf(skipReason !== undefined, skipReason),
+	skipFor(skipReason),
 	async (_, owned, message) => {
 		const folder = bed.folder();
 		writeFileSync(join(folder, "worktodo.txt"), "DoubleCheck=9941\n");

@@ -8,7 +8,7 @@ import { suspend } from "../../helpers/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../../helpers/shared-disk.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
-import { skipIf } from "../../helpers/skip.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = sharedDiskSkipReason();
 
@@ -61,7 +61,7 @@ function filesIn(folder: string): string[] {
 		.map(({ name, stats }) => `${name} ${stats.ino} ${stats.mtimeNs}`);
 }
 
-describe.concurrent("a folder on a shared disk", skipIf(skipReason !== undefined, skipReason), () => {
+describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 	test("refuses other hosts by name, and is free at once after an orderly stop", async (context) => {
 		const { disk, node } = setUp(context);
 		const first = await node(await disk.host("n1")).listening();

@@ -11,9 +11,9 @@ import { CLI, DaemonProcess } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { until } from "../../helpers/until.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
-if (skipReason !== undefined) process.stderr.write(`skipped: a class on several machines, because ${skipReason}\n`);
 const STUDENTS = ["anna", "ben", "clara"];
 /** Longer than the restart of the teacher's program takes. */
 const WAIT_SECONDS = "20";
@@ -46,9 +46,9 @@ afterAll(async () => {
 	if (folder !== undefined) await rm(folder, { recursive: true, force: true });
 });
 
-test.skipIf(skipReason !== undefined)(
+test(
 	"three machines join with the printed command, get different numbers, and rejoin after they or the teacher have restarted",
-	{ tags: "long" },
+	{ ...skipFor(skipReason), tags: "long" },
 	async () => {
 		const teach = (): DaemonProcess => on("teacher", ["class", "--data-dir", join(folder, "class")]);
 		let teacher = teach();

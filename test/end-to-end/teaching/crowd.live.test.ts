@@ -6,13 +6,13 @@ import { LAPTOP, Room } from "../../web/engines/room.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { labSkipReason } from "../../helpers/network-lab.ts";
 import { until } from "../../helpers/until.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const PHONES = fileURLToPath(new URL("../../helpers/scripted-phones.ts", import.meta.url));
 const SECONDS = process.env["CROWD_SECONDS"] ?? "3";
 const skipReason = labSkipReason();
-if (skipReason !== undefined) process.stderr.write(`tests with a crowd of phones are skipped: ${skipReason}\n`);
 
-describe.skipIf(skipReason !== undefined)("a crowd of phones", () => {
+describe("a crowd of phones", skipFor(skipReason), () => {
 	let room: Room;
 	beforeEach(async () => void (room = await Room.open()));
 	afterEach(() => room.close());

@@ -11,7 +11,7 @@ import { openNativeLibrary } from "../../../src/engine/native/native-library.ts"
 const kernels = FACTOR_VARIANTS.flatMap(({ name }) => {
 	const library = isNative(name) ? openNativeLibrary(name) : {};
 	if (!("reason" in library)) return new FactorKernel(name);
-	process.stderr.write(`${name} left out: ${String(library.reason)}\n`);
+	it(name, ({ skip }) => skip(String(library.reason)));
 	return [];
 });
 const [kernel] = kernels as [FactorKernel];

@@ -147,11 +147,15 @@ test.each(laneVariants)(
 	},
 );
 
-function canOpen(name: KernelName | LaneKernelName): boolean {
-	if (!isNative(name)) return true;
+it.for(VARIANTS.map(({ name }) => name).filter(isNative))("loads %s", (name, { skip }) => {
 	const library = openNativeLibrary(name);
-	if ("reason" in library) process.stderr.write(`${name} is not tested: ${library.reason}\n`);
-	return !("reason" in library);
+	if ("reason" in library) return skip(library.reason);
+	expect(Object.keys(library.entries)).not.toEqual([]);
+});
+
+/** The test above reports the kernels that this machine cannot run. */
+function canOpen(name: KernelName | LaneKernelName): boolean {
+	return !isNative(name) || !("reason" in openNativeLibrary(name));
 }
 
 function checkAgainstBigInt(

@@ -11,6 +11,7 @@ import { EngineError } from "../../../src/engine/engine.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 import { chosenFirst } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { hex64, lucasLehmerResidue } from "../reference.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 /** Node 24 has neither node:ffi nor this flag. */
 const WITHOUT_BUILTIN_FFI = ["--no-experimental-ffi"].filter((flag) => process.allowedNodeEnvironmentFlags.has(flag));
@@ -22,10 +23,6 @@ const KERNELS = [
 	{ kernel: "native-512", needs: "AVX-512", check: [0x48, 0x81, 0xe3, 0x00, 0x00, 0x03, 0x80] },
 ] as const;
 const library = openNativeLibrary("native-256");
-for (const { kernel } of KERNELS) {
-	const opened = openNativeLibrary(kernel);
-	if ("reason" in opened) process.stderr.write(`${kernel} is not run: ${opened.reason}\n`);
-}
 
 /** Opens the library in a process with these flags. Returns what the process prints. */
 function openWith(flags: readonly string[]): { readonly out: string; readonly err: string } {
@@ -37,7 +34,7 @@ function openWith(flags: readonly string[]): { readonly out: string; readonly er
 	return { out: stdout.trim(), err: stderr };
 }
 
-describe.skipIf(!isLinux)("the library", () => {
+describe("the library", skipIf(!isLinux, "needs Linux"), () => {
 	it("opens or is refused with a reason, without any other output", () => {
 		const { out, err } = openWith([]);
 		expect(out).toBe("reason" in library ? library.reason : "opened");
@@ -70,7 +67,8 @@ describe.skipIf(!isLinux)("the library", () => {
 		expect(lines).toEqual([]);
 	});
 
-	it.skipIf("reason" in library)("has no page that is both writable and executable", () => {
+	it("has no page that is both writable and executable", ({ skip }) => {
+		skip("reason" in library, "reason" in library ? library.reason : undefined);
 		const maps = readFileSync("/proc/self/maps", "utf8").split("\n");
 		const rights = maps.filter((line) => line.endsWith("/native-256.so")).map((line) => line.split(" ")[1] ?? "");
 		expect(rights.some((each) => each.includes("x"))).toBe(true);
@@ -111,7 +109,8 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 
 	const findKernels = `import { findKernels } from "./src/engine/squaring/kernels.ts";`;
 
-	it.skipIf("reason" in library)("is refused where the processor lacks its instructions", () => {
+	it("is refused where the processor lacks its instructions", ({ skip }) => {
+		skip("reason" in library, "reason" in library ? library.reason : undefined);
 		// Every feature bit of CPUID's answer is cleared before the comparison.
 		const hideFeatures = (code: Buffer): void => {
 			const offset = code.indexOf(Buffer.from(check));
@@ -128,7 +127,8 @@ describe.each(KERNELS)("$kernel with a changed file", ({ kernel, needs, check })
 		});
 	});
 
-	it.skipIf(!isAvailable)("is not used for transforms that a wrong bit in a constant would affect", () => {
+	it("is not used for transforms that a wrong bit in a constant would affect", ({ skip }) => {
+		skip(!isAvailable, "there are no native kernels for this platform");
 		/** sin 60 degrees, which only the transforms of 3 points use. */
 		const constant = Buffer.from(Float64Array.of(0.8660254037844386).buffer);
 		const corrupt = (code: Buffer): void => {

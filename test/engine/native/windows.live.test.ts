@@ -14,16 +14,13 @@ import { sharedObject } from "../../../src/kernels/compiler/elf-file.ts";
 import { compileModule } from "../../../src/kernels/compiler/module.ts";
 import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const SETS = [
 	{ name: "AVX2", vectors: AVX2, library: openNativeLibrary("native-256") },
 	{ name: "AVX-512", vectors: AVX512, library: openNativeLibrary("native-512") },
 ] as const;
-for (const { name, library } of SETS) {
-	if ("reason" in library) process.stderr.write(`Windows entries for ${name} are not called: ${library.reason}\n`);
-}
 const hasDisassembler = spawnSync("objdump", ["--version"]).status === 0;
-if (!hasDisassembler) process.stderr.write("libraries for Windows are not read: binutils (objdump) is missing\n");
 
 const VECTORS = Array.from({ length: 20 }, (_, i) => i);
 /** Subtracts its second argument from the first, after it has used all vector registers. */
@@ -53,60 +50,65 @@ const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
 afterAll(() => rmSync(folder, { recursive: true }));
 
 describe.each(SETS)("an entry for Windows, $name", ({ vectors, library }) => {
-	it.skipIf("reason" in library)("takes arguments and preserves registers by Windows' calling convention", () => {
-		const { bytes, functions } = compileModule(SOURCE, vectors);
-		const x = new Assembler(vectors);
-		x.data(bytes);
-		const entry = new Label();
-		entry.offset = functions.find(({ name }) => name === "windows_run")?.offset;
-		// The caller takes the globals and a record. It loads ten vectors and two integers from the
-		// record into registers, calls the entry, and writes the registers to the second half of the
-		// record.
-		const caller = { name: "caller", offset: x.length };
-		const line = (i: number) => ({ base: rbx, displacement: 64 * i });
-		for (const register of [rbx, rdi]) x.push(register);
-		x.mov(rbx, rsi);
-		x.arithmetic("sub", rsp, { value: 40 });
-		for (let i = 0; i < 10; i++) x.loadVector(6 + i, line(i));
-		x.mov(rcx, rdi);
-		x.mov(rdi, line(10));
-		x.mov(rsi, line(11));
-		x.mov(rdx, { value: 50 });
-		x.mov(r8, { value: 8 });
-		x.call(entry);
-		for (let i = 0; i < 10; i++) x.storeVector(line(12 + i), 6 + i);
-		x.store(line(22), rdi);
-		x.store(line(23), rsi);
-		x.arithmetic("add", rsp, { value: 40 });
-		for (const register of [rdi, rbx]) x.pop(register);
-		x.mov(rax, rax);
-		x.emit(Code.Retnq);
+	it(
+		"takes arguments and preserves registers by Windows' calling convention",
+		skipIf("reason" in library, "reason" in library ? library.reason : undefined),
+		() => {
+			const { bytes, functions } = compileModule(SOURCE, vectors);
+			const x = new Assembler(vectors);
+			x.data(bytes);
+			const entry = new Label();
+			entry.offset = functions.find(({ name }) => name === "windows_run")?.offset;
+			// The caller takes the globals and a record. It loads ten vectors and two integers from the
+			// record into registers, calls the entry, and writes the registers to the second half of the
+			// record.
+			const caller = { name: "caller", offset: x.length };
+			const line = (i: number) => ({ base: rbx, displacement: 64 * i });
+			for (const register of [rbx, rdi]) x.push(register);
+			x.mov(rbx, rsi);
+			x.arithmetic("sub", rsp, { value: 40 });
+			for (let i = 0; i < 10; i++) x.loadVector(6 + i, line(i));
+			x.mov(rcx, rdi);
+			x.mov(rdi, line(10));
+			x.mov(rsi, line(11));
+			x.mov(rdx, { value: 50 });
+			x.mov(r8, { value: 8 });
+			x.call(entry);
+			for (let i = 0; i < 10; i++) x.storeVector(line(12 + i), 6 + i);
+			x.store(line(22), rdi);
+			x.store(line(23), rsi);
+			x.arithmetic("add", rsp, { value: 40 });
+			for (const register of [rdi, rbx]) x.pop(register);
+			x.mov(rax, rax);
+			x.emit(Code.Retnq);
 
-		const file = join(folder, "caller.so");
-		writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));
-		const ffi = loadFfi() as Ffi;
-		const loaded = ffi.open(file);
-		const call = loaded.getFunction("caller", ["pointer", "pointer"]);
-		const record = Float64Array.from({ length: 24 * 8 }, (_, i) => i + 1);
-		const place = Float64Array.from({ length: 8 * VECTORS.length }, (_, i) => i >> 3);
-		const globals = BigUint64Array.of(ffi.addressOf(place.buffer), ...Array.from({ length: 63 }, () => 0n));
-		expect(call(ffi.addressOf(globals.buffer), ffi.addressOf(record.buffer))).toBe(42);
-		loaded.close();
-		// Raw pointers do not keep their arrays from being collected, but these uses do.
-		expect(place[0]).toEqual(VECTORS.length - 1);
-		expect(globals[0]).toEqual(ffi.addressOf(place.buffer));
-		for (let i = 0; i < 12; i++) {
-			// Windows preserves only the lowest 128 bits of a vector.
-			const preserved = i < 10 ? 2 : 1;
-			expect(record.subarray(8 * (12 + i), 8 * (12 + i) + preserved), `line ${i}`).toEqual(
-				record.subarray(8 * i, 8 * i + preserved),
-			);
-		}
-	});
+			const file = join(folder, "caller.so");
+			writeFileSync(file, sharedObject(x.finish(), [...functions, caller]));
+			const ffi = loadFfi() as Ffi;
+			const loaded = ffi.open(file);
+			const call = loaded.getFunction("caller", ["pointer", "pointer"]);
+			const record = Float64Array.from({ length: 24 * 8 }, (_, i) => i + 1);
+			const place = Float64Array.from({ length: 8 * VECTORS.length }, (_, i) => i >> 3);
+			const globals = BigUint64Array.of(ffi.addressOf(place.buffer), ...Array.from({ length: 63 }, () => 0n));
+			expect(call(ffi.addressOf(globals.buffer), ffi.addressOf(record.buffer))).toBe(42);
+			loaded.close();
+			// Raw pointers do not keep their arrays from being collected, but these uses do.
+			expect(place[0]).toEqual(VECTORS.length - 1);
+			expect(globals[0]).toEqual(ffi.addressOf(place.buffer));
+			for (let i = 0; i < 12; i++) {
+				// Windows preserves only the lowest 128 bits of a vector.
+				const preserved = i < 10 ? 2 : 1;
+				expect(record.subarray(8 * (12 + i), 8 * (12 + i) + preserved), `line ${i}`).toEqual(
+					record.subarray(8 * i, 8 * i + preserved),
+				);
+			}
+		},
+	);
 });
 
-it.skipIf(!hasDisassembler)(
+it(
 	"a library for Windows has the functions of the one for Linux, found by their names",
+	skipIf(!hasDisassembler, "objdump is not installed"),
 	() => {
 		const { bytes, functions } = compileModule(SOURCE, AVX2);
 		const file = join(folder, "library.dll");

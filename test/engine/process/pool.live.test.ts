@@ -21,6 +21,7 @@ import { openNativeLibrary } from "../../../src/engine/native/native-library.ts"
 import { isPrime } from "../../../src/engine/integers/primes.ts";
 import { PROGRESS_INTERVAL_MS } from "../../../src/engine/sequence/sequence-run.ts";
 import { hex64, lucasLehmerResidue, MERSENNE_EXPONENTS, powerResidue } from "../reference.ts";
+import { skipIf } from "../../helpers/skip.ts";
 
 const BIG = 132_049;
 /** Keeps a short test from ending before an abort arrives. */
@@ -326,19 +327,22 @@ describe("the pool", () => {
 	});
 
 	const library = openNativeLibrary("native-256");
-	if ("reason" in library) process.stderr.write(`machine code does not crash here: ${library.reason}\n`);
 
-	it.skipIf("reason" in library)("continues without machine code after a crash", async () => {
-		const ready: KernelReport[] = [];
-		const onReady = (report: KernelReport): void => {
-			if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
-		};
-		const pool = await startEngine({ workers: 1, kernel: "native", onReady });
-		expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
-		expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
-		expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
-		expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
-	});
+	it(
+		"continues without machine code after a crash",
+		skipIf("reason" in library, "reason" in library ? library.reason : undefined),
+		async () => {
+			const ready: KernelReport[] = [];
+			const onReady = (report: KernelReport): void => {
+				if (ready.push(report) === 1) for (const pid of computeProcesses()) process.kill(pid, "SIGSEGV");
+			};
+			const pool = await startEngine({ workers: 1, kernel: "native", onReady });
+			expect(residueOf(await pool.test(1_001_467, { iterations: 1_000 }))).toBe("BD99FD21F4136BFC");
+			expect(log).toEqual(["a compute process died (SIGSEGV) while testing M1001467"]);
+			expect(ready.map(({ kernels }) => kernels[0]?.split("-")[0])).toEqual(["native", "wasm"]);
+			expect(ready[1]?.refused).toEqual(["native-512: a process has crashed", "native-256: a process has crashed"]);
+		},
+	);
 
 	it("rejects a queued request at once when it is aborted, and all requests after close()", async () => {
 		const pool = await startEngine({ workers: 1 });

@@ -11,10 +11,10 @@ import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { savedBounds, SaveStore } from "../../../src/engine/saves/saves.ts";
 import { diskSkipReason, SmallDisk } from "../../helpers/small-disk.ts";
 import { powerResidue, residueBytes, seeded } from "../reference.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const EXPONENT = 521;
 const obstacle = diskSkipReason();
-if (obstacle !== undefined) console.log(`a full disk is not tested: ${obstacle}`);
 
 function save(iteration: number, seconds = 1.5): Save {
 	const residue = (at: number) => residueBytes(powerResidue(EXPONENT, at), EXPONENT);
@@ -215,7 +215,7 @@ describe("the saves of a test", () => {
 		expect(await readFile(path("a.save"), "utf8")).toBe("whole");
 	});
 
-	it.skipIf(obstacle !== undefined)("are still written on a full disk, by removing the older one", async () => {
+	it("are still written on a full disk, by removing the older one", skipFor(obstacle), async () => {
 		await mkdir(folder, { recursive: true });
 		const disk = await SmallDisk.open(folder, 96);
 		try {

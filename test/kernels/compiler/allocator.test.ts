@@ -26,7 +26,6 @@ const SETS = [
 	{ name: "AVX-512", vectors: AVX512, lanes: 8, library: openNativeLibrary("native-512") },
 ] as const;
 for (const { name, library } of SETS) {
-	if ("reason" in library) process.stderr.write(`random code for ${name} is not run: ${library.reason}\n`);
 }
 
 describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
@@ -49,50 +48,48 @@ describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 		}
 	});
 
-	it.skipIf("reason" in library)(
-		"computes the right results on the processor, in a loop, with variables that live across blocks",
-		() => {
-			const random = seeded(seed);
-			const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
-			const ffi = loadFfi() as Ffi;
-			try {
-				for (let round = 0; round < 60; round++) {
-					const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
-					const { bytes, functions } = compileModule(
-						parse({
-							items: [
-								...POINTERS.map((name) => `export let ${name}: i32 = 0;`),
-								"export function run(): void {",
-								...code.statements.slice(0, code.prelude),
-								"for (let i: i32 = 0; i < 2; i++) {",
-								...code.statements.slice(code.prelude),
-								"}",
-								"}",
-							],
-							constants: [],
-						}),
-						vectors,
-					);
-					const file = join(folder, `${round}.so`);
-					writeFileSync(file, sharedObject(bytes, functions));
-					const run = ffi.open(file).getFunction("kernel_run", ["pointer"]);
-					const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
-					const shared = arrays.map((array) => new Uint8Array(array.buffer));
-					run(
-						ffi.addressOf(
-							BigUint64Array.from([
-								...shared.map((each) => ffi.addressOf(each.buffer)),
-								...Array.from({ length: 12 }, () => 0n),
-							]).buffer,
-						),
-					);
-					expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
-				}
-			} finally {
-				rmSync(folder, { recursive: true });
+	it("computes the right results on the processor, in a loop, with variables that live across blocks", ({ skip }) => {
+		skip("reason" in library, "reason" in library ? library.reason : undefined);
+		const random = seeded(seed);
+		const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
+		const ffi = loadFfi() as Ffi;
+		try {
+			for (let round = 0; round < 60; round++) {
+				const code = randomCode(random, 20 + Math.floor(random() * 150), lanes);
+				const { bytes, functions } = compileModule(
+					parse({
+						items: [
+							...POINTERS.map((name) => `export let ${name}: i32 = 0;`),
+							"export function run(): void {",
+							...code.statements.slice(0, code.prelude),
+							"for (let i: i32 = 0; i < 2; i++) {",
+							...code.statements.slice(code.prelude),
+							"}",
+							"}",
+						],
+						constants: [],
+					}),
+					vectors,
+				);
+				const file = join(folder, `${round}.so`);
+				writeFileSync(file, sharedObject(bytes, functions));
+				const run = ffi.open(file).getFunction("kernel_run", ["pointer"]);
+				const arrays = [code.inputs, code.table, code.flags, new Float64Array(code.outputs.length)] as const;
+				const shared = arrays.map((array) => new Uint8Array(array.buffer));
+				run(
+					ffi.addressOf(
+						BigUint64Array.from([
+							...shared.map((each) => ffi.addressOf(each.buffer)),
+							...Array.from({ length: 12 }, () => 0n),
+						]).buffer,
+					),
+				);
+				expect(unsigned(arrays[3]), `seed ${seed}, round ${round}`).toEqual(unsigned(code.outputs));
 			}
-		},
-	);
+		} finally {
+			rmSync(folder, { recursive: true });
+		}
+	});
 });
 
 function withPointer(statement: RandomCode["statements"][0]): Step {

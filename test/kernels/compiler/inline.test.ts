@@ -13,7 +13,6 @@ import { type Ffi, loadFfi } from "../../../src/engine/native/ffi.ts";
 import { openNativeLibrary } from "../../../src/engine/native/native-library.ts";
 
 const library = openNativeLibrary("native-256");
-if ("reason" in library) process.stderr.write(`inlined functions are not run: ${library.reason}\n`);
 
 const SOURCE = `
 let total: i32 = 0;
@@ -29,7 +28,8 @@ export function run(n: i32): i32 {
 	return total + sumOfSquares(n, step) * 1000;
 }`;
 
-it.skipIf("reason" in library)("inlining preserves the results and the variables of the caller", () => {
+it("inlining preserves the results and the variables of the caller", ({ skip }) => {
+	skip("reason" in library, "reason" in library ? library.reason : undefined);
 	const { bytes, functions } = compileModule(parse({ items: [SOURCE], constants: [] }), AVX2);
 	expect(functions.map(({ name }) => name).filter((name) => !name.includes("_"))).toEqual(["halve", "run"]);
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));

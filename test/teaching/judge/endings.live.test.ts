@@ -36,14 +36,16 @@ if (process.argv[1] !== "child") {
 }`;
 
 describe("a node that hangs", { tags: "long" }, () => {
-	test.skipIf(!HAS_PROC)("is tested to the end, and then killed with its children", async () => {
+	test("is tested to the end, and then killed with its children", async ({ skip }) => {
+		skip(!HAS_PROC, "needs /proc");
 		const mark = `mark-${Math.random()}`;
 		const report = await runJudge(bed, [process.execPath, "-e", HANGS, "{port}", mark], ["--level", "1"]);
 		expect(failures(report)).toHaveProperty("pong");
 		await until("they are gone", () => countMarked(mark) === 0);
 	});
 
-	test.skipIf(!HAS_PROC)("is killed when the judge is interrupted", async () => {
+	test("is killed when the judge is interrupted", async ({ skip }) => {
+		skip(!HAS_PROC, "needs /proc");
 		const mark = `mark-${Math.random()}`;
 		const judge = bed.run(["judge", "--", process.execPath, "-e", HANGS, "{port}", mark], { env: QUICK_PERIODS });
 		await until("nodes run", () => countMarked(mark) > 10);
@@ -53,7 +55,8 @@ describe("a node that hangs", { tags: "long" }, () => {
 });
 
 describe("judge --network", () => {
-	test.skipIf(!HAS_PROC)("ends with all of its nodes on Ctrl-C", async () => {
+	test("ends with all of its nodes on Ctrl-C", async ({ skip }) => {
+		skip(!HAS_PROC, "needs /proc");
 		const node = [process.execPath, localPath("../classroom/flood-node.js"), "{port}", "{peers}"];
 		const judge = bed.run(["judge", "--network", "--", ...node]);
 		const nodes = await until("all nodes run", () => {

@@ -3,13 +3,13 @@
 import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
+import { skipIf } from "../../helpers/skip.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { failures, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
 
 const hasPython = spawnSync("python3", ["--version"]).status === 0;
-if (!hasPython) process.stderr.write("skipped: nodes in Python, because python3 is not installed\n");
 
-const inPython = hasPython ? test.concurrent : test.skip;
+const IN_PYTHON = skipIf(!hasPython, "python3 is not installed");
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -23,7 +23,7 @@ test.concurrent("the solution in JavaScript passes all levels", async () => {
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
-inPython("the solution in Python passes all levels", async () => {
+test.concurrent("the solution in Python passes all levels", IN_PYTHON, async () => {
 	const report = await runJudge(
 		bed,
 		["python3", localPath("solutions/node.py"), "{port}", "{peers}"],
@@ -32,12 +32,12 @@ inPython("the solution in Python passes all levels", async () => {
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
-inPython("a prime that was announced before the second peer joined is not a mistake", async () => {
+test.concurrent("a prime that was announced before the second peer joined is not a mistake", IN_PYTHON, async () => {
 	const report = await runJudge(bed, ["python3", localPath("nodes/finds-early.py"), "{port}", "{peers}"]);
 	expect(failures(report)).toEqual({});
 });
 
-inPython("a copy to a new peer whose PING was read before the PRIME is not a mistake", async () => {
+test.concurrent("a copy to a new peer whose PING was read before the PRIME is not a mistake", IN_PYTHON, async () => {
 	const report = await runJudge(
 		bed,
 		["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"],
@@ -46,7 +46,7 @@ inPython("a copy to a new peer whose PING was read before the PRIME is not a mis
 	expect(failures(report)).toEqual({});
 });
 
-inPython("what a node prints is shown, although Python buffers its output", async () => {
+test.concurrent("what a node prints is shown, although Python buffers its output", IN_PYTHON, async () => {
 	const program = "import runpy; print('my', 'node'); runpy.run_module('same-ttl', run_name='__main__')";
 	const judge = bed.run(["judge", "--check", "forward-ttl", "--", "python3", "-c", program, "{port}", "{peers}"], {
 		env: { ...QUICK_PERIODS, PYTHONUNBUFFERED: "", PYTHONPATH: localPath("nodes") },
@@ -68,7 +68,7 @@ const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonl
 	["tests-all", 7, ["long-claim"]],
 ];
 
-inPython.each(MISTAKES)("the judge finds the mistake %s", async (name, level, breaks) => {
+test.concurrent.each(MISTAKES)("the judge finds the mistake %s", IN_PYTHON, async (name, level, breaks) => {
 	const report = await runJudge(
 		bed,
 		["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"],

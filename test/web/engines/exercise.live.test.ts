@@ -5,7 +5,8 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { LANGUAGES } from "../../../src/teaching/exercise/languages.ts";
-import { cannotRun, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const SCREENSHOTS = process.env["SCREENSHOTS"];
 /** Each has its mistake in line 3. */
@@ -25,7 +26,7 @@ const MISTAKES = {
 };
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -2,10 +2,11 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { cannotRun, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -4,8 +4,9 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
-import { cannotRun, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, Room } from "./room.ts";
 import { zipOf } from "../../teaching/grading/handed-in.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const DOWNLOAD = await zipOf({
 	"a.js": solutionOf("js"),
@@ -21,7 +22,7 @@ const CHOOSE_FILES = `(() => {
 })()`;
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -1,10 +1,11 @@
 // The main path of a cluster's live view, in each browser engine.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../helpers/until.ts";
-import { cannotRun, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
-import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const NAMES = "Ada,Maximilian,Zo\u00eb,Priyanka,Li,Oluwaseun,Jos\u00e9,Wilhelmina-Charlotte,Noor,Tom".split(",");
 /** How many rules hold for each student in turn. The most frequent number is 4. */
@@ -12,7 +13,7 @@ const RULES_PASSED = [4, 9, 2, 4, 7, 0, 4, 5, 8];
 const screenshots = process.env["SCREENSHOTS"];
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

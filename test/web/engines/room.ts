@@ -19,11 +19,9 @@ type Host = (typeof HOSTS)[number];
 /** The laptop's address, as the phone sees it. */
 export const LAPTOP = "10.77.0.1";
 
-/** Whether tests with this engine must be skipped on this machine. If so, prints the reason. */
-export function cannotRun(engine: Engine): boolean {
-	const reason = labSkipReason() ?? missingProgram(engine);
-	if (reason !== undefined) process.stderr.write(`tests of the pages in ${engine} are skipped: ${reason}\n`);
-	return reason !== undefined;
+/** Why this machine cannot test the engine; undefined if it can. */
+export function engineSkipReason(engine: Engine): string | undefined {
+	return labSkipReason() ?? missingProgram(engine);
 }
 
 /**

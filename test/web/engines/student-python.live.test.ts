@@ -4,7 +4,8 @@ import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
 import { until } from "../../helpers/until.ts";
 import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
-import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 /** The node's own routines never send a PONG with ttl 3, so such a message comes from this one. */
 const ROUTINE = `def send_pings_to_everyone():
@@ -14,7 +15,7 @@ const ROUTINE = `def send_pings_to_everyone():
 `;
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -6,12 +6,13 @@ import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
-import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 const screenshots = process.env["SCREENSHOTS"];
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
 		afterEach(() => room.close());

@@ -3,10 +3,11 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { until } from "../../helpers/until.ts";
 import { importScript, VISITOR_ID } from "../../old-data/browser-profile.ts";
-import { cannotRun, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { skipFor } from "../../helpers/skip.ts";
 
 for (const engine of ENGINES) {
-	describe.skipIf(cannotRun(engine))(engine, () => {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		let [visitors, http, folder] = [0, 0, ""];
 		beforeEach(async () => {

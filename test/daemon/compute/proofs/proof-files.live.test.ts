@@ -12,7 +12,7 @@ import { encodeHeader } from "../../../../src/engine/proof/proof-file.ts";
 import { PROOF_PIECE_BYTES } from "../../../../src/search/limits.ts";
 import { diskSkipReason, SmallDisk } from "../../../helpers/small-disk.ts";
 import { until } from "../../../helpers/until.ts";
-import { skipIf } from "../../../helpers/skip.ts";
+import { skipFor } from "../../../helpers/skip.ts";
 
 const skipReason = diskSkipReason();
 
@@ -78,24 +78,20 @@ test("an own proof is published although another proof vanishes during the clean
 	expect(await addOwnProof(open())).toBe(HASH);
 });
 
-test(
-	"a disk that has just become full costs no unexported proof",
-	skipIf(skipReason !== undefined, skipReason),
-	async () => {
-		const mountPoint = folder;
-		const disk = await SmallDisk.open(mountPoint, 128);
-		onTestFinished(() => disk.close());
-		folder = disk.folderFromOutside;
-		const files = open();
-		try {
-			for (const power of [1, 2, 3]) await addOwnProof(files, proofOf(power, `M${EXPONENT}`));
-			expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toHaveLength(3);
-		} finally {
-			files.close();
-			folder = mountPoint;
-		}
-	},
-);
+test("a disk that has just become full costs no unexported proof", skipFor(skipReason), async () => {
+	const mountPoint = folder;
+	const disk = await SmallDisk.open(mountPoint, 128);
+	onTestFinished(() => disk.close());
+	folder = disk.folderFromOutside;
+	const files = open();
+	try {
+		for (const power of [1, 2, 3]) await addOwnProof(files, proofOf(power, `M${EXPONENT}`));
+		expect((await readdir(folder)).filter((name) => name.endsWith(".proof"))).toHaveLength(3);
+	} finally {
+		files.close();
+		folder = mountPoint;
+	}
+});
 
 test("the node's own proof is read in pieces; a missing one is empty", async () => {
 	const files = open();
