@@ -123,8 +123,9 @@ function nameFromPath(path: string, allSegments: readonly string[][], sharedDept
 		const isCommon = count === allSegments.length || count > Math.max(2, allSegments.length / 2);
 		return ownerIn(segment) !== "" && !isCommon;
 	};
-	const candidates = segments.slice(sharedDepth);
-	const name = candidates.findLast(isPersonal) ?? candidates.at(0) ?? segments.at(-1)!;
+	const candidates = segments.slice(Math.min(sharedDepth, segments.length - 1));
+	const fallback = candidates[0]!;
+	const name = candidates.findLast(isPersonal) ?? fallback;
 	return path.endsWith(name) || /\.zip$/i.test(name) ? withoutExtension(name) : name;
 }
 
