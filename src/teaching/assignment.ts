@@ -157,8 +157,8 @@ export class Assignment {
 	#state(): AssignmentState {
 		const { file, report, errors } = this;
 		if (report === null) return { file, report, errors };
-		const { statuses } = report;
-		const { heading, isError, details, hints } = adviceOf(report);
+		const { statuses, isError } = report;
+		const { heading, details, hints } = adviceOf(report);
 		const rules = ALL_RULES.filter(({ id }) => statuses[id] !== "absent").map((rule) => ({
 			id: rule.id,
 			text: rule.text,

@@ -40,6 +40,8 @@ export const FULL_PAUSE_MS = 600_000;
 export const NOT_A_NODE_PAUSE_MS = 600_000;
 /** The first pause after a failure that only a person can fix. It then doubles. */
 const MISCONFIGURED_PAUSE_MS = 2_500;
+/** The base protocol forbids a prompt redial of a node with our own id, but its user may correct the id. */
+const OWN_ID_PAUSE_MS = 20_000;
 /** A configured link replaces a learned one only after this time, because the peer may still reject it. */
 const PROBATION_MS = 3_000;
 /** The pause before each rotation. There are only five, so that the topology settles. */
@@ -491,7 +493,7 @@ export class TcpAddresses {
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);
 		if (entry?.kind !== "configured") return void this.entries.delete(address);
-		if (entry.history.failure?.cause === "duplicate-id") return;
+		if (entry.history.failure?.cause === "duplicate-id") return void (entry.dueAt = now + OWN_ID_PAUSE_MS);
 		const { host } = parseAddress(address)!;
 		const doubledMs = Math.min(Math.max(now - entry.absentSince, REDIAL_CAP.minMs), RECENT_MS);
 		entry.state = "spare";

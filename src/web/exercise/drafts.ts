@@ -151,4 +151,4 @@ export class Drafts {
 }
 
 /** The drafts of this page. */
-export const drafts = new Drafts(() => localStorage);
+export const drafts = new Drafts(() => window.localStorage);

@@ -14,5 +14,5 @@ export function shownAssignment(): ShownAssignment | undefined {
 		report.verdict === "not graded" ? report.verdict : `${passed.length} of ${required.length} rules pass`;
 	const shown = [report.heading, ...report.details.map(({ text }) => text)];
 	const unreported = errors.filter((error) => !shown.some((text) => reportsError(text, error)));
-	return { file, report: { ...report, verdict }, errors: unreported };
+	return { file, report: { ...report, verdict, is_error: report.is_error && !report.finished }, errors: unreported };
 }

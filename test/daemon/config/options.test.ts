@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, expect, test } from "vitest";
+import { afterAll, expect, onTestFinished, test, vi } from "vitest";
 import { checkCluster, checkNode, CLUSTER_OPTIONS, NODE_OPTIONS } from "../../../src/daemon/config/options.ts";
 import { environmentName, ignoredVariables, readConfig, UsageError } from "../../../src/daemon/config/reading.ts";
 import { workerCount } from "../../../src/daemon/config/values.ts";
@@ -254,13 +254,16 @@ test.each([
 	["UTF-16 without a byte-order mark", (text: string) => Buffer.from(text, "utf16le")],
 	["big-endian UTF-16", (text: string) => Buffer.from(`\uFEFF${text}`, "utf16le").swap16()],
 	["Windows-1252", (text: string) => Buffer.from(text, "latin1")],
-] as const)("a config file and a network key can be saved as %s, with Windows line ends", (_, encode) => {
+] as const)("a config file and a network key can be saved as %s, with Windows line ends", (encoding, encode) => {
+	const warn = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+	onTestFinished(() => warn.mockRestore());
 	const save = (name: string, text: string): string => {
 		writeFileSync(join(folder, name), encode(text.replaceAll("\n", "\r\n")));
 		return join(folder, name);
 	};
 	const config = save("saved.json", '{\n"port": 7003,\n"name": "M\u00fcller"\n}\n');
 	expect(readConfig(NODE_OPTIONS, { config }, {})).toMatchObject({ port: 7_003, name: "M\u00fcller" });
+	expect(warn).toHaveBeenCalledTimes(encoding === "Windows-1252" ? 1 : 0);
 	const key = Buffer.alloc(32, 7);
 	expect(
 		readConfig(NODE_OPTIONS, { "network-key": save("saved.key", `${formatNetworkKey(key)}\n`) }, {})["network-key"],

@@ -13,7 +13,7 @@ import { skipIf } from "../../helpers/skip.ts";
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-const skipReason = !(HAS_OLD_NODE && fetchedNode()) && "set-up has fetched no Node here";
+const skipReason = !(HAS_OLD_NODE && fetchedNode()) && "needs a Node below 24 and a fetched Node";
 
 const program = [OLD_NODE, `${ROOT}bin/gimps-node.js`] as const;
 

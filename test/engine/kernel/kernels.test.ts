@@ -147,7 +147,7 @@ test.each(laneVariants)(
 	},
 );
 
-it.for(VARIANTS.map(({ name }) => name).filter(isNative))("loads %s", (name, { skip }) => {
+test.for(VARIANTS.map(({ name }) => name).filter(isNative))("loads %s", (name, { skip }) => {
 	const library = openNativeLibrary(name);
 	if ("reason" in library) return skip(library.reason);
 	expect(Object.keys(library.entries)).not.toEqual([]);

@@ -25,8 +25,6 @@ const SETS = [
 	{ name: "AVX2", vectors: AVX2, lanes: 4, library: openNativeLibrary("native-256") },
 	{ name: "AVX-512", vectors: AVX512, lanes: 8, library: openNativeLibrary("native-512") },
 ] as const;
-for (const { name, library } of SETS) {
-}
 
 describe.each(SETS)("random code for $name", ({ vectors, lanes, library }) => {
 	const seed = SEED;
