@@ -1,4 +1,4 @@
-// The command class: a lesson on a LAN. The teacher's machine runs a network and its page; every
+// The command class: a lesson on a LAN. The teacher's machine runs a network and its dashboard; every
 // student's machine adds a node of its own.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";

@@ -28,7 +28,7 @@ interface ClassOptions {
 	readonly open: (cluster: Cluster, programs: Programs) => Promise<Classroom>;
 	/** The ports to try for the page for browsers, in place of --visitors. */
 	readonly visitorsPorts: readonly number[];
-	/** Called once all ports are open, with that of the page for browsers. */
+	/** Called once all ports are open, with the port that browsers join on. */
 	readonly onReady: (visitorsPort: number | null) => void;
 }
 

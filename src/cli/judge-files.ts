@@ -1,5 +1,5 @@
 // `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the
-// exercise's page. The exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
+// exercise page. The exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
 // it still reports the students who have been graded.
 import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";

@@ -17,7 +17,7 @@ const PAGE: BuiltFile = {
 	source: new URL("../../dist/standalone/standalone.html", import.meta.url),
 	marker: '<meta name="generator" content="gimps-node"',
 };
-/** A Python interpreter, which the page loads from its own folder for exercises in Python. */
+/** A Python interpreter, which the exercise page loads from its own folder for exercises in Python. */
 const PYTHON_NAME = "pyodide.js";
 const PYTHON: BuiltFile = {
 	source: new URL(`../../dist/python/${PYTHON_NAME}`, import.meta.url),

@@ -1,4 +1,4 @@
-// The base class of Cluster (cluster.ts). It holds what the dashboard page shows and changes: the
+// The base class of Cluster (cluster.ts). It holds what the dashboard shows and changes: the
 // list of nodes, and the simulated network conditions. Users can delay all messages, pause them and
 // step through them, and cut and reconnect links. This class only passes the conditions on; each
 // node, or the relay for a user's program, applies them to the node's messages
@@ -12,11 +12,11 @@ export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
 	readonly #subscribers = new Set<() => void>();
 	/**
-	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the page shows
+	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the dashboard shows
 	 * of the class: how to join, and each student's progress.
 	 */
 	lesson: (() => Lesson) | null = null;
-	/** Null without --respond. Returns what the page shows of the student's file. */
+	/** Null without --respond. Returns what the dashboard shows of the student's file. */
 	assignment: (() => AssignmentState) | null = null;
 	/** `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };

@@ -31,7 +31,7 @@ export interface Member {
 	/** Null while the node is down. */
 	process: NodeProcess | null;
 	/**
-	 * True after a user has killed the node from the page. It is then not restarted automatically.
+	 * True after a user has killed the node from the dashboard. It is then not restarted automatically.
 	 */
 	isKilled: boolean;
 	/**

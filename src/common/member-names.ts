@@ -1,5 +1,5 @@
-// What a member is called in `status`, `results`, the log and on the page. Anybody can sign any name,
-// so one that could be taken for another member's is followed by the start of its key. Pure.
+// What a member is called in `status`, `results`, the log and on the dashboard. Anybody can sign any
+// name, so one that could be taken for another member's is followed by the start of its key. Pure.
 import { defaultName } from "./node-names.ts";
 
 interface Member {

@@ -1,5 +1,5 @@
-// The password of the page and the HTTP API. An empty one is an error, so that a secret which failed
-// to arrive cannot leave the page open.
+// The password of the dashboard and the HTTP API. An empty one is an error, so that a secret which
+// failed to arrive cannot leave the dashboard open.
 
 /** Fits into the headers of any server and proxy. */
 const MAX_CHARACTERS = 1_000;

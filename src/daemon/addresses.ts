@@ -7,7 +7,7 @@ export interface NodeAddresses {
 	readonly port: number;
 	/** HOST:PORT, for the option `peers` of another node on this machine. */
 	readonly peer: string;
-	/** The URL of the node's page and HTTP API; null without the option `http`. */
+	/** The URL of the node's dashboard and HTTP API; null without the option `http`. */
 	readonly http: string | null;
 	/** The URL at which browsers join; null without the option `visitors`. */
 	readonly visitors: string | null;

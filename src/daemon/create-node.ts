@@ -53,7 +53,7 @@ export function createNode(config: NodeConfig, id: number, resources: Resources,
 	// before createNode() has returned.
 	const feed = (input: Input): void => peer.feed(input);
 
-	// 1. The recorder observes the node, for `status`, the metrics and the page.
+	// 1. The recorder observes the node, for `status`, the metrics and the dashboard.
 	const recorder = new EventRecorder(emit, clock.now, {
 		keepsMessages: config.http !== null,
 		emitsMessages: resources.emitsMessages,

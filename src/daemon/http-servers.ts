@@ -1,4 +1,4 @@
-// Opens the HTTP servers of a daemon: its own page and API (--http), and the page for visitors,
+// Opens the HTTP servers of a daemon: its own dashboard and API (--http), and the page for visitors,
 // whose browsers become peers of this node over WebSockets (--visitors). The modules for them are
 // imported only if the option is given, because loading them delays the start.
 import { join } from "node:path";
@@ -26,7 +26,7 @@ export class HttpServers {
 	}
 
 	/**
-	 * Returns the URL of the node's page; null without --http. Rejects with the system's error, such
+	 * Returns the URL of the node's dashboard; null without --http. Rejects with the system's error, such
 	 * as EADDRINUSE.
 	 */
 	async open(self: Host, view: NodeView, control: NodeControl): Promise<string | null> {

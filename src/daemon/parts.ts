@@ -32,7 +32,7 @@ export interface Lifetime {
 	stopping: Promise<void> | null;
 }
 
-/** What the node reports about itself and its club, to its page and to other members. */
+/** What the node reports about itself and its club, to its dashboard and to other members. */
 export interface Reports {
 	readonly view: NodeView;
 	readonly ownStatus: OwnStatus;

@@ -1,5 +1,6 @@
-// Keeps two hosts out of one folder on a shared disk. Many such disks grant locks on each host
-// separately, so the system's lock (data-folder.ts) is not enough. This is a lease with a heartbeat:
+// Prevents two hosts from using the same folder on a shared disk. Many such disks grant locks on each
+// host separately, so the system's lock (data-folder.ts) is not enough. This is a lease with a
+// heartbeat:
 //
 // - The holder creates the file lock.lease, and rewrites it every few seconds.
 // - Another host that wants the folder watches the file. If it changes, that host is refused. If it
@@ -7,7 +8,7 @@
 //   monotonic clock, so the clocks need not agree.
 // - The old holder may only have been suspended. It reads the file before each write
 //   (platform/write-fence.ts), and so finds out in time.
-// - A holder that cannot read the file writes nothing, and keeps looking: the disk may come back.
+// - A holder that cannot read the file writes nothing, and keeps polling: the disk may come back.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
 import { hostname } from "node:os";
@@ -130,12 +131,12 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 	}
 }
 
-/** Lets this process start again in a folder that it has lost, or has released while it was out of reach. */
+/** Lets this process reuse a folder after losing its lease, or releasing it during a disk outage. */
 export function forgetLostLease(folder: string): void {
 	removeFenceIfLost(leaseFileIn(folder));
 }
 
-/** Waits for a folder that was locked before, as long as a holder would. Then rejects with StorageError. */
+/** Waits up to OUTAGE_MS for a previously locked folder to reappear, then rejects with StorageError. */
 export async function untilFolderIsBack(folder: string, { onAway, onBack, signal }: LeaseOptions): Promise<void> {
 	// The folder itself may be an empty mount point.
 	const isThere = (): boolean => existsSync(join(folder, "lock.sqlite"));
@@ -212,7 +213,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 	let { device } = self;
 	let tenure: Tenure = "held";
 	let beats = 0;
-	/** Heartbeats are counted in place of time, so that a suspension does not use up the wait. */
+	/** Counts heartbeats instead of elapsed time, so that time spent suspended does not count toward the timeout. */
 	let missedBeats = 0;
 
 	const lose = (cause: string): void => {
@@ -242,7 +243,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 	};
 	const beat = (): void => {
 		if (look() === "held") {
-			// A disk can be mounted again between two looks.
+			// The disk may have been remounted since the last check.
 			if (currentDevice() !== device) reportReturn();
 			// If this keeps failing, another host may take the folder, which the fence then notices.
 			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
@@ -257,13 +258,13 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 		const isHeld = look() === "held";
 		attempt(() => rmSync(fence.leaseFile, { force: true }), undefined);
 		opened.close();
-		// Work that was under way may still try to write, so a folder that is lost or away keeps its fence.
+		// Pending work may still try to write, so writes to a lost or unreachable folder stay blocked.
 		tenure = "taken";
 		if (isHeld) removeFence(fence.leaseFile);
 	};
 }
 
-/** An open folder can still be examined when its path leads nowhere. Not every system can open one. */
+/** Holds the folder open to distinguish deletion from an outage. Not every OS can open a directory. */
 function openFolder(folder: string): { readonly showsDeletion: () => boolean; readonly close: () => void } {
 	const descriptor = attempt(() => openSync(folder, "r"), undefined);
 	if (descriptor === undefined) return { showsDeletion: () => false, close: () => {} };

@@ -1,4 +1,4 @@
-// The line at the top of the live page that says whether all is well, and if not, what is wrong.
+// The line at the top of the dashboard that says whether all is well, and if not, what is wrong.
 import { useEffect } from "preact/hooks";
 import { sum } from "../common/sum.ts";
 import { isClubMember } from "../daemon/state/describe/overview.ts";
@@ -12,7 +12,7 @@ import { PASSWORD_REFUSED, whyStreamIsRefused } from "./model/refusal.ts";
 /** The state of a hunter changes every two seconds, since it has the time of its own last contact. */
 const MAX_STATE_AGE_MS = 12_000;
 
-/** The state of the page's only node, if it is a member of a club. */
+/** The state of the dashboard's only node, if it is a member of a club. */
 export function hunterState(): ShownState | null {
 	const state = network.nodes.length === 1 ? network.nodes[0]!.state : null;
 	return state !== null && isClubMember(state) ? state : null;
@@ -31,7 +31,7 @@ export async function updateRefusal(isRefused: boolean): Promise<void> {
 	isAskingWhy = false;
 }
 
-/** A suspended machine does not close the page's connection, but only falls silent. */
+/** A suspended machine does not close the dashboard's connection, but only falls silent. */
 export function isServerLost(): boolean {
 	if (network.isServerLost) return true;
 	return hunterState() !== null && Date.now() - network.nodes[0]!.stateReceivedAt > MAX_STATE_AGE_MS;

@@ -1,5 +1,5 @@
 // Builds the server's pages into dist/page, with scripts and styles in separate files, as their
-// content security policy requires. With --mode standalone it builds the page without a server into
+// content security policy requires. With --mode standalone it builds the exercise page into
 // dist/standalone, as one file that contains its scripts and styles.
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";

@@ -1,5 +1,5 @@
-// All members of a club get the same invitation. If it names peers, each member still needs an
-// address and an id of its own, which these functions choose in place of --host, --advertise and --id.
+// All members of a club get the same invitation. If it lists TCP peers, each member still needs its
+// own address and id. These functions choose them, so users can omit --host, --advertise and --id.
 import { createHash } from "node:crypto";
 import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
@@ -14,7 +14,7 @@ import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";
 
 /** A service may start before the network is up. Without an address it can still dial its peers. */
 const NETWORK_WAIT_SECONDS = 30;
-/** Above all ports, and below the ids that come from a key alone. */
+/** Member ids are larger than any port number and smaller than the ids derived from a key alone. */
 const MIN_MEMBER_ID = 2 ** 40;
 
 /** Lets other machines reach the node if its peers are on other machines, and keeps it from dialling itself. */
@@ -32,8 +32,8 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 }
 
 /**
- * Whether the address is that of this node, and of no other. On Debian a machine's own name resolves
- * to a loopback address. Any other name may get the addresses of further members at any time.
+ * Whether the address refers only to this node. On Debian a machine's own name resolves to a loopback
+ * address. Other DNS names never count, because they may later resolve to other members as well.
  */
 async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 	const { host, port } = parseAddress(peer)!;
@@ -54,7 +54,7 @@ export function memberId(key: string, { advertise, port }: NodeConfig): number {
 	return MIN_MEMBER_ID + hash.digest().readUIntBE(0, 5);
 }
 
-/** Earlier versions of join drew an id of twelve digits, and named the node's folder after it. */
+/** Earlier versions of `join` chose a random twelve-digit id and named the node's folder after it. */
 export function adoptFolderOfRandomId({ "data-dir": dataDir, port, id, join: network }: NodeConfig): void {
 	const folder = join(dataDir, `node-${port}`);
 	if (id !== null || network !== null || existsSync(folder)) return;

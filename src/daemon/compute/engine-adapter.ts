@@ -48,7 +48,7 @@ interface Dependencies {
 	 * How far others have already looked for factors, according to imported lists of GIMPS results.
 	 */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
-	/** Whether the core has a result of this node's own test that shows a composite number. */
+	/** Whether the core already has a "composite" result from this node's own test. */
 	readonly isCompositeHere: (exponent: number) => boolean;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
@@ -70,8 +70,8 @@ export class EngineAdapter {
 	readonly #runs = new Set<SearchTest>();
 	readonly #failurePause = new FailurePause();
 	/**
-	 * The exponents of answered tests that have left their last save or their proof behind, so that a
-	 * crash before the result is stored loses neither.
+	 * Finished tests whose save file or proof is still on disk, by exponent. The files are kept until
+	 * the result is stored, so that a crash loses no work.
 	 */
 	readonly #answered = new Set<number>();
 
@@ -101,9 +101,9 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Deletes what the tests of these exponents have left behind; by default, what all have. Call it
-	 * once their results are stored. Otherwise the last save would answer a later test of the
-	 * exponent, and a wrong residue would confirm itself.
+	 * Deletes the leftover files of these finished tests (default: all). Call it once their results
+	 * are stored. Otherwise a retest would resume from the final save file, and a wrong residue would
+	 * confirm itself.
 	 */
 	async forget(exponents: Iterable<number> = this.#answered): Promise<void> {
 		const { searchEngine, proofs, onFailure } = this.#dependencies;
@@ -115,7 +115,7 @@ export class EngineAdapter {
 		}
 	}
 
-	/** Deletes the proofs that tests of such exponents have left behind, but none that a test is still storing. */
+	/** Deletes the leftover proofs of superseded exponents, unless a test is still storing them. */
 	removeSupersededProofs(isSuperseded: (exponent: number) => boolean): Promise<void> {
 		const isInUse = (exponent: number): boolean => this.#runs.values().some((test) => test.exponent === exponent);
 		return this.#dependencies.proofs.removeNew((exponent) => isSuperseded(exponent) && !isInUse(exponent));
@@ -131,7 +131,7 @@ export class EngineAdapter {
 		return this.#searchTests.get(exponent)?.overallProgress?.done ?? 0;
 	}
 
-	/** The tests that have reported progress or will take long, for GET /state; those on programs first. */
+	/** The tests that have reported progress or will take long, for GET /state; external programs come first. */
 	running(): TestingState[] {
 		const { parallel } = this.#dependencies.searchEngine;
 		const searches = [...this.#searchTests.values()].flatMap(
@@ -172,7 +172,7 @@ export class EngineAdapter {
 					result.programLine !== undefined,
 				);
 			}
-			// Other nodes would take a card's result, which has no shift, for one whose proof was checked.
+			// A GPU result has no shift, so other nodes would assume that its proof had been verified.
 			if ("programLine" in result && proof === undefined) {
 				throw new Error(`the result of M${exponent} is withheld until its proof can be stored`);
 			}
@@ -200,7 +200,7 @@ export class EngineAdapter {
 		feed({ type: "tested", exponent, outcome });
 	}
 
-	/** A test may have written its proof just before it was cancelled. Only one with a save can use that. */
+	/** A test may have written its proof just before it was cancelled. Keep it only if the test can resume. */
 	#removeUnusedProof(exponent: number): Promise<void> {
 		const { searchEngine, proofs } = this.#dependencies;
 		const canContinue = (): boolean =>
@@ -219,8 +219,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * The second run of a prime takes as long as the first. A prime with a proof needs no second
-	 * opinion to be believed, so it is returned before that run.
+	 * Confirming a prime takes as long as the original test. A proof is sufficient evidence, so a prime
+	 * that has one is returned without waiting for the confirmation run.
 	 */
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
 		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
@@ -266,7 +266,7 @@ export class EngineAdapter {
 			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
 		}
 		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the
-		// estimate is only a guess, which must not cost a begun proof.
+		// estimate is only a guess, so a proof in progress is always continued.
 		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
 		const resumableKinds = searchEngine.resumableKinds(exponent);

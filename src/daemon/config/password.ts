@@ -1,4 +1,4 @@
-// The option for the password of the page and the HTTP API. The password comes from a file or a
+// The option for the password of the dashboard and the HTTP API. The password comes from a file or a
 // variable, and never from the command line, which all users of a machine can see.
 import { Password } from "../../common/password.ts";
 import { explainFileError } from "../../platform/file-error.ts";

@@ -235,7 +235,7 @@ export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: re
 		if (SERVICE_ADDRESS.test(text)) return name;
 		if (variables.has(name)) return [];
 		const rest = name.slice(PREFIX.length);
-		// A misspelt variable for the password would leave the page open.
+		// A misspelt variable for the password would leave the dashboard open.
 		const candidates = [...optionNames, "http-password"];
 		const suggestion = SERVICE_VARIABLE.test(rest)
 			? undefined

@@ -1,4 +1,4 @@
-// What a dashboard remembers, so that a page that is opened late can also show the past: how each
+// What a dashboard remembers, so that a browser that connects later can show past events: how each
 // prime spread, and the speed of each node over time. It polls GET /finds of every node and
 // collects the answers (finds.ts); serve.ts sends each change to the browsers. The primes are also
 // written to a file, if one is given, so that they survive a restart of the dashboard.

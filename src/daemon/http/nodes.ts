@@ -1,7 +1,7 @@
-// The nodes that a dashboard shows. While anybody watches (a page in a browser, or the live view in
-// the terminal), this file subscribes to the events of each node, and merges them into one stream
-// for all watchers. A node in another process is read through its GET /events; if it does not
-// answer, we keep reconnecting, and it stays in the list.
+// The nodes that a dashboard shows. While anybody watches (in a browser, or in the terminal), this
+// file subscribes to the events of each node, and merges them into one stream for all watchers. A
+// node in another process is read through its GET /events; if it does not answer, we keep
+// reconnecting, and it stays in the list.
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";

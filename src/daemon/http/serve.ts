@@ -1,7 +1,7 @@
-// The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node
-// with --http runs one for itself, and a cluster runs one for all its nodes. docs/reference/http.md describes
-// the routes for users.
-//   /                              the page (page-files.ts)
+// The routes of a dashboard: the HTTP server that shows one or more nodes on a live page. A node with
+// --http runs one for itself, and a cluster runs one for all its nodes. docs/reference/http.md
+// describes the routes for users.
+//   /                              the dashboard (page-files.ts)
 //   /ENDPOINT                      an endpoint of the node in this process, if there is one, such as /state (node-api.ts)
 //   /PORT/ENDPOINT                 the same for the node with the id PORT; the request is forwarded if that node runs in another process
 //   /nodes, /nodes/events          the list of nodes, and the events of all of them in one stream (nodes.ts)
@@ -63,7 +63,7 @@ interface HttpOptions extends ServerOptions {
 interface NodeHttpOptions extends HttpOptions {
 	readonly view: NodeView;
 	readonly control: NodeControl;
-	/** HTTP addresses of other nodes to show on this node's page, such as http://127.0.0.1:9002. */
+	/** HTTP addresses of other nodes to show on this node's dashboard, such as http://127.0.0.1:9002. */
 	readonly peerUrls?: readonly string[];
 }
 
@@ -193,7 +193,7 @@ export class Dashboard {
 	}
 
 	/**
-	 * Sends everything that the page needs in one stream, because a browser opens only six
+	 * Sends everything that the dashboard needs in one stream, because a browser opens only six
 	 * connections to a host. Each kind of event is sent at the start, and again when something
 	 * changes. Returns the function that stops sending.
 	 * - nodes: the same list as GET /nodes

@@ -1,6 +1,6 @@
 // The events of a running node, with their fields, and the bus that delivers them. The log
-// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of the
-// protocol and the search are declared there; this file adds those of the daemon around them.
+// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of
+// the protocol and the search are declared there; this file adds those of the daemon around them.
 import type { KernelReport, WarningKind } from "../../engine/engine.ts";
 import type { MessageEntry } from "./observations.ts";
 import type { Output } from "../../search/core/events.ts";
@@ -33,7 +33,7 @@ interface DaemonEvents {
 		readonly key: string;
 		/** The folder with the node's key, results and tests. */
 		readonly folder: string;
-		/** The URL of the node's page and HTTP API. */
+		/** The URL of the node's dashboard and HTTP API. */
 		readonly http: string | null;
 		/** The URL of the page for visitors. */
 		readonly visitors?: string | undefined;

@@ -1,4 +1,4 @@
-// Collects reports of how each prime spread through the network, so that the page can replay it.
+// Collects reports of how each prime spread through the network, so that the dashboard can replay it.
 // Has no I/O. A node's report (SeenFind) lists the PRIME messages that it sent and received, and
 // when it accepted the prime. A daemon collects only its own reports, for GET /finds. A dashboard
 // collects those of all its nodes, and merges the reports about one prime into a Find

@@ -7,7 +7,7 @@
 import type { MessageEntry, SeenFind } from "./observations.ts";
 
 /**
- * How one prime or test broadcast spread. Sent to the page and stored in finds.jsonl, so the field
+ * How one prime or test broadcast spread. Sent to the dashboard and stored in finds.jsonl, so the field
  * names are fixed. Times are Unix seconds.
  */
 export interface Find {

@@ -1,6 +1,6 @@
 // The one model of a node's state. collect/ computes it, and describe/ puts it into words. `status`,
-// GET /state, the page, the metrics and the log's summary only render it. The field names are part of
-// the public API. Timestamps are Unix seconds.
+// GET /state, the dashboard, the metrics and the log's summary only render it. The field names are
+// part of the public API. Timestamps are Unix seconds.
 import * as s from "../../common/lenient.ts";
 import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, TESTING_STATE } from "../logging/observations.ts";
 
@@ -25,7 +25,7 @@ const countsByResult = <Count>(count: Count) => ({
 	primes: count,
 });
 
-/** The strip: the search range divided into columns, which the page draws as a bar chart. */
+/** The strip: the search range divided into columns, which the dashboard draws as a bar chart. */
 const STRIP_STATE = s.objectOrNull({
 	/**
 	 * linear: all columns are equally wide; log: each is wider than the one before by the same

@@ -1,12 +1,13 @@
-// Parses a node's state (GET /state) for the dashboard and `gimps-node status`. The node may be an older
-// version or a user's own program, so any input is accepted: missing fields get defaults, and nothing throws.
+// Parses a node's state (GET /state) for the dashboard and `gimps-node status`. The node may be an
+// older version or a user's own program, so any input is accepted: missing fields get defaults, and
+// nothing throws.
 import { NODE_FIELDS, NODE_STATE } from "./node-state.ts";
 import { nodeLabel } from "../../common/member-names.ts";
 import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 
 /**
- * The page has no view for these fields. It lists them as raw values, together with fields that it
+ * The dashboard has no view for these fields. It lists them as raw values, together with fields that it
  * does not know.
  */
 const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
@@ -60,7 +61,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 			...Object.keys(fields),
 			...Object.keys(fieldsOf(fields["search"])).map((field) => `search.${field}`),
 		]),
-		/** The fields that the page lists as raw values. */
+		/** The fields that the dashboard lists as raw values. */
 		further: Object.entries(fields).filter(([field]) => !(field in NODE_FIELDS) || RAW_FIELDS.has(field)),
 	};
 }

@@ -11,7 +11,7 @@ import { forkBytes } from "./fork-detector.ts";
 
 /**
  * The sustained rate for all partners together. Sending at this rate takes an eighth of one
- * processor core.
+ * CPU core.
  */
 const BYTES_PER_MS = 2_000;
 /**

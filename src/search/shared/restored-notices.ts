@@ -1,6 +1,7 @@
-// Holds the notices (../notices.ts) of the stored journals during a start, because they can be
-// applied only once all results are known. A notice takes 8 bytes in a journal and 300 in memory,
-// so the journals of untrusted keys alone could fill the heap, at every start. Hence the limit.
+// Buffers notices (journal records such as reservations; see ../notices.ts) while the journals are
+// loaded at startup, because they can be applied only once all results are known. The buffer is
+// bounded: a notice takes 8 bytes on disk but 300 in memory, so the journals of untrusted keys
+// could otherwise exhaust the heap on every startup.
 import { type Notice, reservationIn } from "../notices.ts";
 import { MAX_RESERVATIONS_PER_KEY } from "./work/reservations.ts";
 
@@ -8,7 +9,7 @@ export const MAX_RESTORED_NOTICES = 131_072;
 
 export class RestoredNotices {
 	/**
-	 * By public key, since a journal's number may pass to another key meanwhile; the oldest first.
+	 * Oldest first. Indexed by public key, because a journal's number may be reassigned during loading.
 	 */
 	readonly byKey = new Map<string, Notice[]>();
 	readonly #trustedKeys: ReadonlySet<string>;
@@ -27,8 +28,8 @@ export class RestoredNotices {
 	}
 
 	/**
-	 * Cuts all lists to the same length, so that half of the room is free. A key keeps its current
-	 * reservations first, and a trusted key keeps them even beyond that length.
+	 * Truncates all lists to a common length, which frees half of the buffer. Active reservations are
+	 * dropped last, and a trusted key keeps them even if they exceed that length.
 	 */
 	#shorten(): void {
 		const share = fairShare([...this.byKey.values()].map(({ length }) => length));
@@ -47,7 +48,7 @@ export class RestoredNotices {
 	}
 }
 
-/** The greatest length to which lists of these lengths can be cut to fit into half of the room. */
+/** Max-min fair share: the largest per-list limit at which all lists fit into half of the buffer. */
 function fairShare(lengths: readonly number[]): number {
 	let room = MAX_RESTORED_NOTICES / 2;
 	for (const [index, length] of lengths.toSorted((a, b) => a - b).entries()) {
@@ -63,7 +64,7 @@ function currentReservations(notices: readonly Notice[]): Notice[] {
 	const latest = new Map<number, Notice>();
 	for (const notice of notices) {
 		const [exponent, kind] = notice.record;
-		// The offer of a proof follows the result.
+		// A proof offer also ends a reservation, because it is published after the result.
 		if (kind !== "T") latest.delete(exponent);
 		if (typeof reservationIn(notice.record)?.done === "number") latest.set(exponent, notice);
 	}

@@ -1,4 +1,4 @@
-// The page that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
+// The dashboard that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
 // has the network, how to join, the rule on which most students are working, and everybody's
 // progress.
 import { useEffect } from "preact/hooks";

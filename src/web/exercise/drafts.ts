@@ -1,5 +1,5 @@
 // The code that the visitor has written, one draft for each task and language. It is saved in
-// localStorage for the next visit. Nothing that the page offers destroys a draft: an example is
+// localStorage for the next visit. Nothing that the exercise page offers destroys a draft: an example is
 // only shown in its place, and if the visitor edits the example, the draft is set aside. Tabs
 // follow each other's edits, and a tab that missed one sets that draft aside before saving its own.
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";

@@ -1,6 +1,6 @@
 // The exercise's code editor: a textarea with transparent text on top of a <pre> that shows the
-// highlighted code and the line numbers. An editor library would double the size of the page. All
-// changes go through applyEdit(), so that the browser's undo works for them.
+// highlighted code and the line numbers. An editor library would double the size of the exercise
+// page. All changes go through applyEdit(), so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { BLANK, openBlanks } from "../../teaching/exercise/blanks.ts";
 import {

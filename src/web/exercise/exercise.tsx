@@ -1,7 +1,7 @@
-// The exercise, in which a visitor writes `respond`, the function that decides what a node does
-// with each message; then the routines of hard mode; then a function for the challenge. The page
-// has an editor, a panel of feedback, a simulated network that runs the code, and a checklist.
-// After each edit a worker runs the code again (runner.ts). This needs no server.
+// The exercise, in which a visitor writes `respond`, the function that decides what a node does with
+// each message; then the routines of hard mode; then a function for the challenge. The exercise page
+// has an editor, a panel of feedback, a simulated network that runs the code, and a checklist. After
+// each edit a worker runs the code again (runner.ts). This needs no server.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";

@@ -1,6 +1,6 @@
-// The page's handle on the worker that runs the visitor's function (worker.ts). The page survives
-// an infinite loop in that function: a busy worker sends heartbeats, and if they stop, the function
-// is stuck and the worker is terminated.
+// The exercise page's handle on the worker that runs the student's function (worker.ts). The page
+// survives an infinite loop in that function: a busy worker sends heartbeats, and if they stop, the
+// function is stuck and the worker is terminated.
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module

@@ -1,5 +1,5 @@
-// Loads the files of the Python interpreter when the visitor first chooses Python. The page passes
-// them on to its workers, which unpack and start them (start-pyodide.ts).
+// Loads the files of the Python interpreter when the visitor first chooses Python. The exercise page
+// passes them on to its workers, which unpack and start them (start-pyodide.ts).
 import type { Language } from "../../teaching/exercise/languages.ts";
 
 /** The contents of pyodide.js, which src/build/pack-python.js writes. */

@@ -1,4 +1,4 @@
-// Stands in for the server on the page that has none (standalone.tsx). It feeds the page's model
+// Stands in for the server on the exercise page, which has none (standalone.tsx). It feeds the model
 // events like those of a real cluster's server, and accepts the commands to start a rumour (a test
 // broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker
 // (rumour-network.ts).

@@ -1,4 +1,4 @@
-// Starts Pyodide in a worker, from the files that the page has passed to it (python-files.ts).
+// Starts Pyodide in a worker, from the files that the main thread has passed to it (python-files.ts).
 // Nothing is fetched. That needs some things that Pyodide does not document, so its version is
 // pinned.
 import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../daemon/respond/python/python-respond.ts";

@@ -1,4 +1,4 @@
-// Runs the code in the editor whenever it changes, and keeps the outcome for the page.
+// Runs the code in the editor whenever it changes, and keeps the outcome for the exercise page.
 import { useEffect, useMemo, useRef, useState } from "preact/hooks";
 import type { Outcome } from "../../teaching/exercise/evaluate.ts";
 import { type Attempt, Runner } from "./runner.ts";

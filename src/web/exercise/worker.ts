@@ -1,7 +1,7 @@
-// The Web Worker in which the student's code runs, so that the page can terminate it if the code
-// hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"), and
-// it simulates the network in which the visitor tries to stop a rumour (the other commands).
-// The grading of files uses it too, since the page would otherwise contain the checker twice.
+// The Web Worker in which the student's code runs, so that the exercise page can terminate it if the
+// code hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"),
+// and it simulates the network in which the visitor tries to stop a rumour (the other commands). The
+// grading page uses it too, since gossip.html would otherwise contain the checker twice.
 import { evaluate, loadFailureOf, type Outcome } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
 import { executeInSandbox, type SandboxCommand } from "../grading/sandbox-worker.ts";

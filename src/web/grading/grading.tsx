@@ -1,4 +1,4 @@
-// The page on which a lecturer grades a folder of submissions (gossip.html#grade). The files are
+// The grading page, where a lecturer grades a folder of submissions (gossip.html#grade). The files are
 // read in the browser and run in its sandbox (sandbox.ts); nothing is uploaded.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";

@@ -1,4 +1,4 @@
-// The grades of a class as the page shows them: whether the grading is still running, the table,
+// The grades of a class as the grading page shows them: whether the grading is still running, the table,
 // and the downloads. Each row opens to the text for its student.
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { feedbackFiles, feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";

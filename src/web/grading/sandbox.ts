@@ -1,5 +1,5 @@
 // Grades other people's code in the browser. Each submission runs in a new Web Worker, which has no
-// access to files, to the page or to other submissions, and is terminated afterwards. A content
+// access to files, to the grading page or to other submissions, and is terminated afterwards. A content
 // security policy keeps it off the network; the worker refuses to run the code without one.
 import type { Job } from "../../teaching/grading/grade-submission.ts";
 import { failureReport, type Report } from "../../teaching/grading/report.ts";

@@ -1,6 +1,6 @@
 // Runs the exercise's worker inside a sandboxed iframe. When a worker's JavaScript exhausts its
-// memory, Chromium ends the whole process. It gives such a frame a process of its own, so the page
-// and the grades so far survive.
+// memory, Chromium ends the whole process. It gives such a frame a process of its own, so the grading
+// page and the grades so far survive.
 import type { Command } from "../exercise/worker.ts";
 import { readSource } from "../exercise/worker.ts?worker&inline";
 // oxlint-disable-next-line import/default -- Vite creates this module

@@ -1,5 +1,5 @@
-// The view "Overview", on which the page of a club's member opens. daemon/state/describe/overview.ts decides what it
-// says.
+// The "Overview" view, which a club member's dashboard shows first. daemon/state/describe/overview.ts
+// decides what it says.
 import { primeBanners } from "../../daemon/state/describe/prime-banners.ts";
 import type { OverviewTable, Tone } from "../../daemon/state/describe/overview-parts.ts";
 import { overviewOf } from "../../daemon/state/describe/overview.ts";

@@ -1,6 +1,6 @@
-// The page's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the
+// The main thread's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the
 // status that the worker reports, looks up the names of other nodes, finds out why the node has no
-// neighbours, and pauses the tests while the page is hidden or the battery is low.
+// neighbours, and pauses the tests while the tab is hidden or the battery is low.
 import type { NetworkInfo } from "../../daemon/http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
 import { EngineWorker } from "./engine-worker.ts";

@@ -1,7 +1,7 @@
 // The IndexedDB database of a visitor's node, as a map for each object store. stored-format.ts says
 // what is in it. This file deals with three things that browsers do:
 //
-// - They close the connection while the page is open, as iOS does in the background. A transaction
+// - They close the connection while the tab is open, as iOS does in the background. A transaction
 //   that fails is therefore repeated once on a new connection.
 // - They delete the database, when the user clears the site's data or space runs out. It is then
 //   written again from the node's memory.

@@ -1,5 +1,5 @@
-// The worker in which a node in a browser runs its primality tests. The page starts it, and passes
-// its messages to and from the node's worker. That one must not start it itself: in Firefox,
+// The worker in which a node in a browser runs its primality tests. The main thread starts it, and
+// passes its messages to and from the node's worker. That one must not start it itself: in Firefox,
 // `new Worker()` inside a worker sometimes never returns.
 
 export class EngineWorker {

@@ -1,4 +1,4 @@
-// What the worker of a visitor's node (node-worker.ts) reports to its page.
+// What the worker of a visitor's node (node-worker.ts) reports to the main thread.
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 export interface TestStatus {

@@ -1,8 +1,8 @@
-// The node that runs in a visitor's browser, in a Web Worker so that the page stays responsive
-// (browser-node.ts is the page's side). It is the same state machine as in the daemon (src/search/core/).
-// This file supplies its I/O: WebSockets for connections, IndexedDB for storage, a second worker
-// for primality tests, and signatures in JavaScript. It posts a NodeStatus to the page after each
-// change.
+// The node that runs in a visitor's browser, in a Web Worker so that the main thread stays responsive
+// (browser-node.ts is the main thread's side). It is the same state machine as in the daemon
+// (src/search/core/). This file supplies its I/O: WebSockets for connections, IndexedDB for storage,
+// a second worker for primality tests, and signatures in JavaScript. It posts a NodeStatus to the
+// main thread after each change.
 import type { NetworkInfo } from "../../daemon/http/visitors.ts";
 import type { Handlers } from "../../peer/driver.ts";
 import type { ConnectionOutput, Output, ProofOutput, SignatureOutput } from "../../search/core/events.ts";

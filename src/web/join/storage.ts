@@ -1,6 +1,6 @@
 // What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and
 // the journals. A journal is the signed append-only log in which one key publishes its results, as
-// a numbered series of batches. Everything is held in memory while the page is open, and written to
+// a numbered series of batches. Everything is held in memory while the tab is open, and written to
 // the browser's database (database.ts) for the next visit. Without a database, as in some private
 // windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";

@@ -1,8 +1,8 @@
-// The page's side of a student's node in a class. It starts the node's worker (student-worker.ts)
-// once the class has admitted the student and there is a function to run. It relays the node's link
-// events over one WebSocket to the teacher's program, and reports the student's progress there (see
-// src/teaching/classroom/messages.ts). After an interruption it reconnects, and asks for the same node id
-// again.
+// The exercise page's side of a student's node in a class. It starts the node's worker
+// (student-worker.ts) once the class has admitted the student and there is a function to run. It
+// relays the node's link events over one WebSocket to the teacher's program, and reports the
+// student's progress there (see src/teaching/classroom/messages.ts). After an interruption it
+// reconnects, and asks for the same node id again.
 import {
 	CLASS_VERSION,
 	HEARTBEAT_INTERVAL_MS,

@@ -1,7 +1,7 @@
-// The node of a student in a class: a complete node that handles messages with the student's
-// function `respond`. It runs in a Web Worker, so that the page (student-node.ts) can terminate it
-// if the function hangs. It has no sockets: what happens on its links travels as LinkEvents through
-// the page to the teacher's relay (src/teaching/classroom/relay.ts), and back.
+// The node of a student in a class: a complete node that handles messages with the student's function
+// `respond`. It runs in a Web Worker, so that the exercise page (student-node.ts) can terminate it if
+// the function hangs. It has no sockets: what happens on its links travels as LinkEvents through the
+// main thread to the teacher's relay (src/teaching/classroom/relay.ts), and back.
 //
 // What a node does by itself, searching and greeting new peers with its largest prime, must not
 // hide that the function does nothing yet. Each waits until the function follows its rules.

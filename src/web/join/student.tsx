@@ -1,4 +1,4 @@
-// The page of a student in a class: the exercise, in which they write the function `respond`. Each
+// The exercise page during a class, where a student writes the function `respond`. Each
 // version that can be run is also given to their real node in the class's network.
 import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";

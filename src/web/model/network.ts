@@ -1,10 +1,10 @@
-// The page's model of the network. The server's events update it through apply(), and all views are
+// The dashboard's model of the network. The server's events update it through apply(), and all views are
 // drawn from it. It also holds the little UI state that several views share. Its lists of primes,
-// test broadcasts and speeds have a maximum length, since a page may stay open for weeks.
+// test broadcasts and speeds have a maximum length, since a dashboard may stay open for weeks.
 //
 // There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A
 // foreign node, such as a student's program or a phone, has no HTTP interface that the server
-// follows, so the page knows only what the watched nodes report about it (ForeignNode).
+// follows, so the dashboard knows only what the watched nodes report about it (ForeignNode).
 import { sum } from "../../common/sum.ts";
 import type { ClusterState } from "../../daemon/http/contract.ts";
 import { findKey, readFind } from "../../daemon/logging/finds.ts";

@@ -1,4 +1,4 @@
-// What the page knows about one node: its last state, its latest messages, and whether it responds.
+// What the dashboard knows about one node: its last state, its latest messages, and whether it responds.
 // Network (network.ts) updates it from the server's events. The lists of messages and violations
 // have a maximum length, whatever the node sends.
 import { type Violation, type LogLine, type Message, readLine } from "../../daemon/state/message-entries.ts";
@@ -27,7 +27,7 @@ export class NodeRecord {
 	/** Why it does not respond. */
 	reason = "";
 	/**
-	 * When it stopped responding, in Unix seconds; null if it responds, or if the page did not see it
+	 * When it stopped responding, in Unix seconds; null if it responds, or if the dashboard did not see it
 	 * stop.
 	 */
 	silentSince: number | null = null;

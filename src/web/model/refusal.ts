@@ -1,4 +1,4 @@
-// Finds out why the page's server has refused a request, in words for the user.
+// Finds out why the dashboard's server has refused a request, in words for the user.
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { serverUrl } from "../common/server-url.ts";
@@ -6,7 +6,7 @@ import { serverUrl } from "../common/server-url.ts";
 const MAX_REASON_LENGTH = 1_000;
 export const PASSWORD_REFUSED = "the password has changed: reload the page to enter the new one";
 
-/** Our servers give their reason in JSON or as plain text. A proxy's error page is left out. */
+/** Our servers give their reason in JSON or as plain text. A proxy's error page is ignored. */
 export async function reasonOf(response: Response): Promise<string> {
 	if (response.status === 401) return PASSWORD_REFUSED;
 	const body = await response.text().catch(() => "");

@@ -169,7 +169,7 @@ function announcesPrime(row: Row | undefined): row is Message {
 
 /**
  * If the row announces a prime, switches to the gossip view, which shows how that prime spread if
- * the page has a record of it.
+ * the dashboard has a record of it.
  */
 function replayPrime(row: Row | undefined): void {
 	if (!announcesPrime(row)) return;

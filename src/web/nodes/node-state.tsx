@@ -107,7 +107,7 @@ function peerList({ name, evictedPeers }: NodeRecord, { peers, ways: links, stal
 
 /**
  * A collapsed section: the node's key, its trust in other keys, some counters, and the fields of
- * its state that the page has no view for.
+ * its state that the dashboard has no view for.
  */
 export function MoreFields({ state }: { readonly state: ShownState }) {
 	const { isCopied, copy } = useClipboard();

@@ -1,5 +1,5 @@
 // The view "Nodes and logs": a table of all nodes, and a card with the details of the selected one:
-// its state, its buttons and its message log. A "foreign" node does not report to this page (a
+// its state, its buttons and its message log. A "foreign" node does not report to this dashboard (a
 // student's program, for example), so its card shows what the other nodes report about it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { useEffect, useRef } from "preact/hooks";

@@ -74,7 +74,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
-		// Written at each rendering. A hidden page is not rendered, so the stored time is when the user
+		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user
 		// last saw it.
 		if (resolvedCount !== null) {
 			localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
@@ -132,7 +132,7 @@ function describeRate(): string {
 	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
 	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only
-	// if some nodes do not report to this page.
+	// if some nodes do not report to this dashboard.
 	const estimates =
 		network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);

@@ -31,7 +31,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
 	/**
-	 * For each lease, the node that holds it; undefined if that node does not report to this page. A
+	 * For each lease, the node that holds it; undefined if that node does not report to this dashboard. A
 	 * lease names the start of its holder's key.
 	 */
 	const holders = search.leases.map(({ key }) =>

@@ -81,7 +81,7 @@ export function PrimesChart() {
 
 /**
  * A line for each node and, if there are several, one for their total. The server's samples go back
- * to before the page was opened.
+ * to before the dashboard was opened.
  */
 export function SpeedChart() {
 	const { speeds, nodes } = network;

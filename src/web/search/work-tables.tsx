@@ -1,5 +1,5 @@
 // The tables of the view "Search" that show who works on what: the tests of the nodes that report
-// to this page, and the exponents that other machines have reserved, even if they are switched off.
+// to this dashboard, and the exponents that other machines have reserved, even if they are switched off.
 import { otherReservations } from "../../daemon/state/describe/other-nodes.ts";
 import { describeStage, formatShare, longTests, stageVerb } from "../../daemon/state/describe/running-tests.ts";
 import type { ShownState } from "../../daemon/state/reading.ts";

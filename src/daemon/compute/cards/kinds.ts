@@ -1,4 +1,5 @@
-// The table of what differs between the GIMPS programs that --program can run.
+// Describes each external GIMPS program that --program supports: how to recognize it, configure it
+// and read its output.
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import {
 	MIN_TRANSFORM_EXPONENT,
@@ -15,21 +16,21 @@ export interface ProgramKind {
 	/** Matches what the program prints for -h. */
 	readonly help: RegExp;
 	readonly usesCard: boolean;
-	/** The lowest exponent and power for which it makes a proof. */
+	/** The smallest exponent and proof power for which the program can generate a PRP proof. */
 	readonly minExponent: number;
 	readonly minPower: number;
-	/** The exponent of a known prime. */
+	/** The exponent of a known Mersenne prime, used to check that the program works. */
 	readonly selfTest: number;
 	readonly settingsFor: (run: Run) => Settings;
-	/** Arguments with which it would do other work, use other folders, or contact a server. */
+	/** Arguments that we reject because they make the program do other work, use other folders, or contact a server. */
 	readonly refused: RegExp;
-	/** The arguments that choose among engines that cannot read each other's saves, and our choice. */
+	/** Engines cannot read each other's save files. `any` matches the flags that select one; `preferred` is our default. */
 	readonly engines?: { readonly any: RegExp; readonly preferred: string };
-	/** Where to follow it, if it does not flush its standard output. */
+	/** The file to read progress from, if the program does not flush its standard output. */
 	readonly logFile?: string;
 	/** Captures the iteration in a line of output. */
 	readonly progress: RegExp;
-	/** Gets a line of JSON after the proof is written. */
+	/** The file to which the program appends a JSON result line once it has written the proof. */
 	readonly resultFile: string;
 }
 
@@ -58,7 +59,7 @@ export const PRMERS: ProgramKind = {
 	selfTest: 9_689,
 	settingsFor: prmersSettings,
 	refused: /^-(f|worktodo|config|proof|ll\w*|pm1|ecm|wagstaff|factors|submit|password|gui|bench|memtest|tune)$/,
-	// Only this engine builds the proof on the card.
+	// Only this engine builds the proof on the GPU.
 	engines: { any: /^-(marin|engine-marin|backend-\w+|aevum.*|pfa.*)$/, preferred: "-engine-marin" },
 	progress: /\| Iter: (\d+) /,
 	resultFile: "results.txt",

@@ -89,7 +89,7 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
-	// The strip is the page's bar chart: the search range divided into columns, each with the number
+	// The strip is the dashboard's bar chart: the search range divided into columns, each with the number
 	// of its exponents in each state. There may be too many leased blocks to pass them as arguments.
 	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);

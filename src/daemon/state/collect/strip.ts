@@ -1,4 +1,4 @@
-// The page draws the search range as a strip of up to 120 columns, each of which shows how many of
+// The dashboard draws the search range as a strip of up to 120 columns, each of which shows how many of
 // its exponents are factored, tested, still open, and so on. This file chooses the bounds of the
 // columns, and builds the field `search.strip` of GET /state.
 import type { StripState } from "../node-state.ts";

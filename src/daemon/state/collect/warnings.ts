@@ -1,4 +1,4 @@
-// The warnings of `gimps-node status` and of the page. Where the node's state shows a problem, the
+// The warnings of `gimps-node status` and of the dashboard. Where the node's state shows a problem, the
 // warning follows from that state and disappears with it, and events only supply the cause. Other
 // failures are shown for an hour.
 import type { TestingState } from "../../logging/observations.ts";
@@ -29,7 +29,7 @@ export interface Observations {
 	readonly distantWork: number | null;
 	/** The warnings about members with another range. They say more than `distantWork`. */
 	readonly ofClub: readonly string[];
-	/** The begun first tests for which an imported list has a result. */
+	/** First-time tests in progress for which an imported list already has a result. */
 	readonly listedTests: readonly number[];
 	/** The warnings about --program. */
 	readonly ofPrograms: readonly string[];
@@ -88,7 +88,7 @@ function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observatio
 }
 
 function isStalled({ now, paused, recent, testing }: Observations): boolean {
-	// The processor time of an outside program is not measured.
+	// The CPU time of an external program is not measured.
 	if (paused !== null || testing.length === 0 || testing.some(({ program }) => program !== undefined)) return false;
 	const { seconds_idle: idleSeconds = 0, tests_running: running = 0 } = recent.latest("searching")?.fields ?? {};
 	const resumedAt = recent.latest("resumed")?.at ?? Number.NEGATIVE_INFINITY;

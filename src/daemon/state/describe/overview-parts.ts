@@ -1,6 +1,6 @@
 // The tables of an overview (overview.ts), and how it writes numbers and times.
 
-/** Chooses a colour on the page. The words always say the same. */
+/** Chooses a colour on the dashboard. The words always say the same. */
 export type Tone = "good" | "idle" | "bad";
 
 export interface OverviewRow {

@@ -1,5 +1,5 @@
 // The statements of a club's overview: first the club (club-overview.ts), then this node.
-// `gimps-node status` and the page only lay them out, so they cannot disagree.
+// `gimps-node status` and the dashboard only lay them out, so they cannot disagree.
 import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
@@ -11,7 +11,7 @@ import type { ShownState, ShownTest } from "../reading.ts";
 
 /** A worker runs several short tests side by side. */
 const MAX_TEST_ROWS = 16;
-/** A false claim of a smaller prime is an exercise, and must not change the page of a class. */
+/** A false claim of a smaller prime is an exercise, and must not change the dashboard of a class. */
 const MIN_RECORD_EXPONENT = 100_000_000;
 
 /** Whether the node is shown by an overview. Those of a learner's network are shown by their links and messages. */

@@ -25,7 +25,7 @@ export function finderLabel(state: ShownState): string {
 }
 
 /**
- * What a node does. `sentence` lacks its subject. `brief` is for a card of the page, which shows it
+ * What a node does. `sentence` lacks its subject. `brief` is for a card of the dashboard, which shows it
  * in the place of long tests. `now` is in Unix seconds.
  */
 export function describeActivity(
