@@ -94,6 +94,10 @@ function checkHealth(): { readonly alarm: string; readonly nodeId?: number | nul
 	const others = nodesThatAre("awake").filter((node) => nodes.length === 1 || !isolated.includes(node));
 	const warnings = others.flatMap(({ state }) => state?.hunt?.warnings ?? []);
 	if (warnings.length > 0) notes.push(hunterState() === null ? warnings[0]! : plural(warnings.length, "warning"));
+	// A cluster chooses the peers of its nodes, and a stopped one has its own note.
+	const addresses = cluster == null && notes.length === 0 ? others.flatMap(({ state }) => state?.addresses ?? []) : [];
+	const failed = addresses.filter(({ source, cause }) => source === "configured" && cause !== null && cause !== "self");
+	if (failed.length > 0) notes.push(`${plural(failed.length, "peer")} not connected`);
 	const { file, report, errors = [] } = shownAssignment() ?? {};
 	if (file !== undefined) {
 		const hasError = errors.length > 0 || report?.is_error === true;

@@ -164,7 +164,7 @@ export async function workReport(
 }
 
 function describeLeftover({ exponent, bytes, paths }: Leftover): string {
-	return `leftover M${exponent} uses ${formatBytes(bytes)} but is no longer queued; unless you plan to resume it, delete ${paths.join(", ")}`;
+	return `leftover M${exponent} uses ${formatBytes(bytes)} but is no longer queued; restore its line in worktodo.txt to finish it, or delete ${paths.join(", ")}`;
 }
 
 interface Activity {

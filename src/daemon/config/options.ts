@@ -190,6 +190,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		help: "search over the internet with all nodes that use this network name; without a name, join the public network",
 		bareValue: PUBLIC_NETWORK,
 		read: parse.networkName,
+		readVariable: parse.networkNameInVariable,
 	},
 	"dht-bootstrap": {
 		help: "with --join: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones",

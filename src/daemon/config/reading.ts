@@ -27,6 +27,8 @@ interface Option<T> {
 	readonly separator?: string;
 	/** Parses the text: see values.ts. */
 	readonly read: (text: string) => T;
+	/** Replaces `read` for the value of an environment variable. */
+	readonly readVariable?: (text: string) => T;
 	/** For an option that names a file with a secret: a variable that may hold the secret itself. */
 	readonly secret?: { readonly variable: string; readonly read: (text: string) => T };
 }
@@ -120,10 +122,11 @@ export function readConfig<Table extends Options>(
 	const gathered = gatherOptions(table, commandLine, environment);
 	const given = new Set([...gathered.keys(), ...Object.keys(parsed)].filter((name) => parsed[name] !== null));
 	const values: Record<string, unknown> = { ...parsed, given };
-	for (const [name, { read, fallback }] of Object.entries(table)) {
+	for (const [name, { read, readVariable = read, fallback }] of Object.entries(table)) {
 		if (name in parsed) continue;
 		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: fallback };
-		values[name] = text === undefined ? null : parseOption(read, { source, text });
+		const parser = source === environmentName(name) ? readVariable : read;
+		values[name] = text === undefined ? null : parseOption(parser, { source, text });
 		// The values of a repeated option are joined with commas. That suits a list, but would silently
 		// change a name or a path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {

@@ -201,7 +201,7 @@ export const networkName = parser("number | string", (given): string => {
 	const text = textOf(given, "the name of a network");
 	// Many scripts need combining marks and joiners, and Tibetan and Japanese have their own separators.
 	const isName = /^[\p{L}\p{N}](?:[\p{L}\p{N}\p{M} ._\u0F0B\u30FB\u3000-]|\p{Join_Control}){0,63}$/u.test(text);
-	if (/^(true|false|yes|no|off|0)$/i.test(text.trim())) {
+	if (/^(true|false|yes|no|off)$/i.test(text.trim())) {
 		throw new Error("must be the name of a network (omit it to join none)");
 	}
 	if (!isName) {
@@ -209,6 +209,9 @@ export const networkName = parser("number | string", (given): string => {
 	}
 	return text.normalize();
 });
+
+/** In the environment, 0 conventionally means "off". Elsewhere it is a name like any other number. */
+export const networkNameInVariable = (text: string): string => networkName(text.trim() === "0" ? "off" : text);
 
 /** Parses the name of a node, a user or a computer, and truncates it to 64 characters. */
 export const nodeName = parser("number | string", (given) => printableName(textOf(given, "a string"), 64));

@@ -6,7 +6,9 @@ import type { EventBus, EventName, NodeEvents } from "./events.ts";
 const REMEMBERED = [
 	"engine",
 	"keeping-failed",
+	"not-reachable",
 	"outsider-refused",
+	"own-id-met",
 	"proof-failed",
 	"range-apart",
 	"range-settled",

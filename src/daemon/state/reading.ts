@@ -71,9 +71,11 @@ function firstReported(...numbers: readonly number[]): number {
 	return numbers.find((number) => !Number.isNaN(number))!;
 }
 
-function describeLink({ direction, way, round_trip: ms, key, name, since }: ParsedState["links"][number]) {
+function describeLink({ direction, way, round_trip: ms, key, name, since, address }: ParsedState["links"][number]) {
 	return {
 		since,
+		/** The machine at the other end, or the relay. */
+		host: address.replaceAll(/^udp:|:\d+$/g, ""),
 		isDialled: direction === "dialled",
 		/** Whether the link was made through the DHT, over the internet. */
 		isFar: way !== "tcp",

@@ -36,7 +36,7 @@ export const NOT_A_NODE = "no node there";
 
 export const SELF: Diagnosis = {
 	cause: "self",
-	hint: "this is the node's own address; that is expected if every machine runs the same command",
+	hint: "the address leads to this node itself; that is normal on the machine it names, and elsewhere points to a wrong port or hosts file",
 };
 export const OFFLINE: Diagnosis = {
 	cause: "unreachable",

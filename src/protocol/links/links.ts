@@ -10,7 +10,7 @@
 //    can be bound to its id without proving the same key.
 // 4. The link is closed if it stays silent, collects too many penalty points (penalty-scores.ts),
 //    or is a second link to the same node (duplicate-links.ts).
-import { formatAddress, isLoopback, keyOfAddress, parseAddress } from "../../common/address.ts";
+import { formatAddress, isLoopback, isName, keyOfAddress, parseAddress } from "../../common/address.ts";
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import type { Input as BaseInput } from "../base/events.ts";
 import type { BaseNode } from "../base/node.ts";
@@ -105,7 +105,16 @@ export class Links extends Map<number, PeerLink> {
 	}
 
 	addresses(now: number): AddressStatus[] {
-		return this.addressBook.status(now, (id, address) => this.#isLinked(id, address));
+		return this.addressBook.status(now, (id, address) => this.#isLinked(id, address) && !this.#hasMoved(id, address));
+	}
+
+	/** Whether the node at a learned IP address is now connected from a different one. */
+	#hasMoved(id: number | null, address: string): boolean {
+		const host = parseAddress(address)?.host;
+		if (id === null || host === undefined || isName(host) || this.addressBook.learnedFrom(address) === null) {
+			return false;
+		}
+		return this.allTo(id).every(({ opened }) => opened.host !== host && !opened.loopback);
 	}
 
 	start(now: number, restoredPeers: RestoredNode["peers"]): void {

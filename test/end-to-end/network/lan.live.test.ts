@@ -81,10 +81,11 @@ test("advertises the address that reaches its peers, and follows a new one", asy
 	const node = await start("lab2", COMMAND);
 	expect(await node.logged("listening")).toMatchObject({ advertise: "10.78.0.2:5001" });
 	const state = stateReader("lab1");
-	const learned = async () => (await state()).addresses!.slice(1).map(({ address }) => address);
+	const learned = async () =>
+		(await state()).addresses!.filter((each) => each.state === "connected").map(({ address }) => address);
 	await expect.poll(learned).toEqual(["10.77.0.2:5001"]);
 	lab!.run("ip -n lab2 address flush dev eth0 && ip -n lab2 address add 10.77.0.22/24 dev eth0");
-	await expect.poll(learned).toContain("10.77.0.22:5001");
+	await expect.poll(learned).toEqual(["10.77.0.22:5001"]);
 });
 
 test("dead names delay neither a slow name nor the shutdown", async () => {

@@ -42,6 +42,8 @@ export function warningsOf(observed: Observations): string[] {
 	if (observed.isIsolated) {
 		warnings.push(`No peer is connected: ${summarizeAttempts(observed)}. New results stay on this machine for now.`);
 	}
+	const unreachable = recent.latest("not-reachable")?.fields;
+	if (unreachable !== undefined) warnings.push(`Other machines cannot connect: ${unreachable.hint}.`);
 	if (observed.isStorageFailing) {
 		warnings.push(`Results cannot be stored: ${recent.latest("keeping-failed")?.fields.reason ?? "see the log"}`);
 	}
@@ -82,6 +84,8 @@ function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observatio
 		const rest = more.length === 0 ? "" : `, and ${more.length} more (see gimps-node status --addresses)`;
 		return `could not reach ${peer} (${first.hint?.split(";")[0] ?? "no answer yet"})${rest}`;
 	}
+	const conflict = recent.latest("own-id-met")?.fields;
+	if (conflict?.direction === "accepted") return `refused ${conflict.address} (${conflict.hint})`;
 	const refusal = recent.latest("outsider-refused")?.fields;
 	if (refusal !== undefined) return `refused ${refusal.host} (${refusal.reason})`;
 	return join === null ? "waiting for one" : `looking for others in the network "${join}"`;

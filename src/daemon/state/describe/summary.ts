@@ -70,14 +70,14 @@ export function connectionTable(state: ShownState, now: number): OverviewTable {
 	const rows = [...state.ways]
 		.sort(([a], [b]) => a - b)
 		.slice(0, MAX_PEER_ROWS)
-		.map(([id, { text }]) => {
+		.map(([id, { text, host }]) => {
 			const seenAt = state.peers.get(id);
 			const silence = seenAt === undefined ? "unknown" : `${Math.max(0, Math.round(now - seenAt))} s ago`;
-			return { cells: [labelOf(state, id), text, silence] };
+			return { cells: [labelOf(state, id), text, silence, host] };
 		});
 	return {
 		title: "Connections",
-		columns: ["Peer", "Link", "Last seen"],
+		columns: ["Peer", "Link", "Last seen", "Host"],
 		rows,
 		notes: withOmitted(state.ways.size - rows.length, "status --json lists them"),
 	};

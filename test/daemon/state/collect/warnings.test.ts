@@ -67,6 +67,14 @@ it("explains isolation by a configured peer first", () => {
 	expect(warnings({ addresses: [remembered, configured] })).toContain("could not reach lab1:5001 (timed out).");
 	write("outsider-refused", { host: "lab2", reason: "another network key" });
 	expect(warnings()).toContain("refused lab2 (another network key)");
+	write("own-id-met", { address: "lab3:1", direction: "accepted", hint: "duplicate id" });
+	expect(warnings()).toContain("refused lab3:1 (duplicate id)");
+});
+
+it("warns if --host keeps other machines out", () => {
+	const { write, warnings } = observe();
+	write("not-reachable", { hint: "pass --host 0.0.0.0" });
+	expect(warnings()).toBe("Other machines cannot connect: pass --host 0.0.0.0.");
 });
 
 it("shows failures for an hour, and takes no other report of the engine for one", () => {
