@@ -439,7 +439,7 @@ describe("gossip", () => {
 	});
 });
 
-it("a searched prime stays tested after a reset", () => {
+it("remembers tested primes after a reset", () => {
 	const node = new ScriptedNode({ search: "alone", from: 13, secondsPerTest });
 	node.pass(0);
 	node.connect().send("PRIME", 216_091);

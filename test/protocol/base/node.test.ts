@@ -18,7 +18,7 @@ it("ignores wake-ups while awake and timers while asleep", () => {
 	expect(node.handle(60_000, { type: "timer" })).toEqual([]);
 });
 
-it("ignores an outdated find", () => {
+it("ignores a stale search result", () => {
 	const node = searching();
 	node.handle(0, { type: "overtaken", exponent: 5 });
 	expect([3, 5].flatMap((exponent) => node.handle(0, { type: "found", exponent }))).toEqual([]);
