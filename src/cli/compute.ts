@@ -73,7 +73,7 @@ const TEST_OPTIONS = {
 	}),
 	...PROOF_OPTIONS,
 	...optionGroup("Proof:", {
-		proof: { help: "file or folder for the proof; default: the folder proof in the data folder", read: path },
+		proof: { help: "file or folder for the proof; default: the proof folder in the data folder", read: path },
 	}),
 	threads: SHARED_OPTIONS.threads,
 	"data-dir": SHARED_OPTIONS["data-dir"],
@@ -141,7 +141,7 @@ function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);
 	if (exponent <= limits.MAX_TRANSFORM_EXPONENT) return exponent;
 	throw new UsageError(
-		`M${exponent} is too large for a test, P-1 or a certificate, which support exponents up to ${limits.MAX_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
+		`M${exponent} is too large: tests, P-1 and certificates support exponents up to ${limits.MAX_TRANSFORM_EXPONENT}; "gimps-node factor ${exponent} --bits 70" looks for small factors`,
 	);
 }
 
@@ -264,7 +264,7 @@ const CERTIFY_OPTIONS = {
 
 export const certifyCommand = defineCommand(CERTIFY_OPTIONS, {
 	command: "certify <exponent>",
-	describe: "Compute the squarings of a GIMPS certificate",
+	describe: "Run the squarings for a GIMPS certificate",
 	builder: (yargs) => withExponent(yargs),
 	examples: [["$0 certify 110503 --squarings 432 --start M110503.start", "Ctrl-C saves, and the same command resumes"]],
 	handler: async ({ squarings, start, aid, threads, "data-dir": dataDir }, argv) => {

@@ -49,7 +49,7 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 	const { unstarted, unplaced } = await findUnstartedJobs(selection, occupants);
 	for (const id of new Set(unplaced.filter(isChosen).map((job) => job.id))) {
 		process.stderr.write(
-			`warning: this does not apply to jobs in Slurm array ${id} that have no folder here: repeat it once one has started\n`,
+			`warning: this does not apply to jobs in Slurm array ${id} that have no folder here: rerun it once one has started\n`,
 		);
 	}
 	return unstarted.filter(({ job }) => isChosen(job!));

@@ -165,7 +165,7 @@ async function upload(folder: string, credit: Credit, config: ExportConfig): Pro
 	}
 	if (waiting.length + before.proofs === 0) return;
 	if (!config.primenet) {
-		return log(`to upload ${describe(waiting.length, before.proofs)}, repeat this command with --primenet --user NAME`);
+		return log(`to upload ${describe(waiting.length, before.proofs)}, rerun this command with --primenet --user NAME`);
 	}
 	const flags = { "--username": credit.user, "-H": credit.computer };
 	const dataDir = join(folder, DATA_DIR);
@@ -180,12 +180,12 @@ async function upload(folder: string, credit: Credit, config: ExportConfig): Pro
 	const failures: string[] = [];
 	if (rejected.size > 0) {
 		failures.push(
-			`the server rejected ${plural(rejected.size, "result")}: repeat this command to try again, or delete ${join(folder, REJECTED_FILE)} to give up`,
+			`the server rejected ${plural(rejected.size, "result")}: rerun this command to try again, or delete ${join(folder, REJECTED_FILE)} to give up`,
 		);
 	}
 	if (unsent.length + proofs > 0) {
 		failures.push(
-			`could not upload ${describe(unsent.length, proofs)}: see autoprimenet.log in ${folder}, and repeat this command later`,
+			`could not upload ${describe(unsent.length, proofs)}: see autoprimenet.log in ${folder}, and rerun this command later`,
 		);
 	}
 	if (failures.length > 0) throw new CommandError(failures.join("; "));

@@ -28,7 +28,7 @@ import { EXPORT_OPTIONS, exportForGimps } from "./results-export.ts";
 const RESULTS_OPTIONS = optionGroup("Results:", {
 	"data-dir": {
 		...SHARED_OPTIONS["data-dir"],
-		help: "the node's data folder, or the folder in it that contains ledger.sqlite",
+		help: "the node's data folder, or the subfolder that contains ledger.sqlite",
 	},
 	node: { ...LOCAL_NODE_OPTIONS.node, help: "select a node in that folder by port, --id or job number" },
 	port: { ...NODE_OPTIONS.port, help: "like --node, with a port" },
@@ -48,7 +48,7 @@ export const resultsCommand = defineCommand(
 		command: "results",
 		describe: "Print the results that a node has stored, as GIMPS JSON lines",
 		examples: [
-			["$0 results --node 5001", "print the results of the whole network that this node has stored"],
+			["$0 results --node 5001", "print all results that this node has stored from the network"],
 			["$0 results --mine --from 20000 --to 40000", "print the node's own results in a range"],
 			["$0 results --export for-gimps --primenet --user NAME", "send the node's own results and proofs to GIMPS"],
 			["$0 results --export for-gimps --all", "verify and collect the results of a whole club"],

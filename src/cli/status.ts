@@ -60,7 +60,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 				type: "string",
 				coerce: parseFileArgument,
 				describe:
-					"show the progress of gimps-node work in this folder instead; default: the current folder, if it has such work",
+					"show the progress of gimps-node work in this folder instead; default: the current folder, if it is a work folder",
 			})
 			.option("addresses", switchOption("also list every known peer address, with its state and its last failure"))
 			.option("json", switchOption("print JSON, one line for each node"))

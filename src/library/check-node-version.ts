@@ -4,6 +4,6 @@ const MIN_NODE_MAJOR = 24;
 
 if (Number.parseInt(process.versions.node, 10) < MIN_NODE_MAJOR) {
 	throw new Error(
-		`gimps-node needs Node ${MIN_NODE_MAJOR} or newer, and this is ${process.version}: install it from https://nodejs.org`,
+		`gimps-node needs Node ${MIN_NODE_MAJOR} or newer, but this is ${process.version}: install it from https://nodejs.org`,
 	);
 }

@@ -56,7 +56,7 @@ export interface TableOptions {
 	readonly program?: List<string> | undefined;
 	/** seconds without progress after which a `program` is stopped; default: 120 or more, depending on the exponent */
 	readonly programTimeout?: number | string | null | undefined;
-	/** work only between these hours of local time, as in 22-6 */
+	/** work only during these hours (local time), as in 22-6 */
 	readonly hours?: string | null | undefined;
 	/** pause while the load from other programs exceeds this value */
 	readonly pauseWhenBusy?: number | string | null | undefined;

@@ -69,7 +69,7 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 		if (earlier !== undefined) lines.push(`It continues the club that searched ${describeRange(earlier)}.`);
 		else if (ofFolder !== undefined) {
 			lines.push(
-				`It is for a DIFFERENT club from the one in ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and repeat this command with --network-key ${join(dataDir, KEY_FILE)}`,
+				`It is for a DIFFERENT club from the one in ${dataDir}: the two cannot connect. To continue that club, delete ${file}, and rerun this command with --network-key ${join(dataDir, KEY_FILE)}`,
 			);
 		} else lines.push(given.has("network-key") ? "It is for the network that has this key." : "It starts a new club.");
 		lines.push(`Members connect ${describeMeeting(meeting)}.`);

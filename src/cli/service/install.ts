@@ -57,9 +57,9 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	const report = await waitForStart(reportFile);
 	const isRunning = report?.state === "running" && isAlive(report);
 	if (!isRunning && report?.state !== "ended") {
-		const problem = report?.error ?? `it has not reported starting: check its log (${manager.log})`;
+		const problem = report?.error ?? `it has not reported that it started: check its log (${manager.log})`;
 		throw new CommandError(
-			`the service is installed but is not working: ${problem}; then repeat this command, or run gimps-node remove-service ${kind}`,
+			`the service is installed but is not working: ${problem}; then rerun this command, or run gimps-node remove-service ${kind}`,
 		);
 	}
 	const state = isRunning ? `is running as process ${report.pid}` : "started and has already exited";

@@ -36,7 +36,7 @@ export function findMissingData(kind: ServiceKind, report: Report): string | und
 }
 
 export const MISSING_DATA_REMEDY =
-	"mount that folder's disk, or repeat its command with --service to start from scratch";
+	"mount that folder's disk, or rerun its command with --service to start from scratch";
 
 /** A key that the node has retired stays beside the new one. */
 function hashesOfKeysIn(nodeFolder: string): string[] {

@@ -57,7 +57,7 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 	const pid = manager.mainPid?.() ?? (isAlive(report) ? report.pid : 0);
 	const isUp = pid === report.pid;
 	const lostPath = report.paths?.find((path) => !existsSync(path));
-	const lost = lostPath && `${lostPath} is missing: mount its disk, or repeat its command with --service`;
+	const lost = lostPath && `${lostPath} is missing: mount its disk, or rerun its command with --service`;
 	if (isUp && state === "running") {
 		if (lost !== undefined) return `will not start again, because ${lost}`;
 		if (version === VERSION) return undefined;
@@ -79,7 +79,7 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 function describeVariables(kind: ServiceKind, report: Report): string | undefined {
 	const names = lackingVariables(process.env, report).join(", ");
 	if (names === "" || (kind !== "work" && report.hasCards !== true)) return undefined;
-	return `is missing variables set in this shell (${names}): if it needs them, repeat its command with --service`;
+	return `is missing variables set in this shell (${names}): if it needs them, rerun its command with --service`;
 }
 
 function isFull(folder: string): boolean {

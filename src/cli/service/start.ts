@@ -18,7 +18,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	const { kind, folder, nodeFolder, programs = [], nice } = service;
 	const earlier = readReport(reportFile);
 	if (earlier?.state === "left") {
-		process.stderr.write("this node has left the search: to rejoin, repeat its command with --service\n");
+		process.stderr.write("this node has left the search: to rejoin, rerun its command with --service\n");
 		return;
 	}
 	if (process.platform === "win32" && !isWatched()) return restartAfterCrashes(process.argv.slice(1));

@@ -33,7 +33,7 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 		encoding: "utf16le",
 		reportFile,
 		log: "in its window, which must stay open",
-		howToRestart: "repeat its command with --service",
+		howToRestart: "rerun its command with --service",
 		definitionOf: (program) => taskOf(`${process.env["USERDOMAIN"] ?? hostname()}\\${username}`, program),
 		register() {
 			schtasks("/create", "/xml", definitionFile, "/f");

@@ -349,7 +349,7 @@ export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void 
 
 function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 	if (config.visitors !== null && config["network-key"] !== null) {
-		throw new UsageError("--visitors cannot be used with --network-key: a browser cannot have the key");
+		throw new UsageError("--visitors cannot be used with --network-key: a browser cannot hold the key");
 	}
 	if (config.visitors === null && config["public-url"] !== null) {
 		throw new UsageError("--public-url requires --visitors: pass both");
@@ -364,7 +364,9 @@ function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 		throw new UsageError("--exit-when-done needs an upper bound: pass --to as well");
 	}
 	if (config["max-queue-kib"] <= config["max-line-kib"]) {
-		throw new UsageError("--max-queue-kib must be more than --max-line-kib, or one long line closes its connection");
+		throw new UsageError(
+			"--max-queue-kib must be more than --max-line-kib, or one long line will close the connection",
+		);
 	}
 }
 

@@ -17,7 +17,7 @@ function passwordIn(file: string): Password {
 	try {
 		return new Password(text);
 	} catch (error) {
-		throw new ContentError(`${file} ${(error as Error).message}: write a password into it`, { cause: error });
+		throw new ContentError(`${file} ${(error as Error).message}: put a password in it`, { cause: error });
 	}
 }
 

@@ -3,7 +3,7 @@ import { flagOption } from "./reading.ts";
 import { decimal, list, parser } from "./values.ts";
 
 export const PAUSE_OPTIONS = {
-	hours: { help: "work only between these hours of local time, as in 22-6", read: parser("string", parseHours) },
+	hours: { help: "work only during these hours (local time), as in 22-6", read: parser("string", parseHours) },
 	"pause-when-busy": {
 		help: "pause while the load from other programs exceeds this value",
 		read: decimal(0.1, 1_000, "a number from 0.1 to 1000"),

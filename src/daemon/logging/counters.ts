@@ -20,7 +20,7 @@ export const COUNTERS = {
 	pages_taken: ["pages_taken_total", "Signed batches of other nodes' journals that were stored here."],
 	pages_refused: [
 		"pages_refused_total",
-		"Signed batches refused, for example for a wrong signature or for not continuing their journal.",
+		"Signed batches rejected, for example for an invalid signature or a break in the journal.",
 	],
 	disputes: ["disputes_total", "Exponents for which nodes reported different results."],
 	checks_done: ["checks_total", "Tests of exponents that already had a result from another node."],

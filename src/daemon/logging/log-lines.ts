@@ -82,12 +82,12 @@ export const LOG_LINES = {
 			sentence: "is also working on 2^{exponent} - 1[ with {program}] ({stage} {percent} %, {seconds_to_go} to go)",
 		},
 		"program-self-test": { sentence: "is testing {program} on the known prime 2^{exponent} - 1" },
-		"program-ready": { tone: "news", sentence: "is using {program} ({path}) for exponents from {from}" },
+		"program-ready": { tone: "news", sentence: "is using {program} ({path}) for exponents starting at {from}" },
 		"program-started": { sentence: "started {program} on 2^{exponent} - 1, in {folder}" },
 		"program-verified": { sentence: "verified the proof from {program} for 2^{exponent} - 1" },
 		"proof-planned": {
 			sentence: (fact) =>
-				`plans ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, with {disk_mb} MB on disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
+				`will build ${fact("power") === "0" ? "no proof" : "a proof of power {power}"} for 2^{exponent} - 1, using {disk_mb} MB of disk${fact("power") === fact("wanted") ? "" : ": power {wanted} needs more free space or a higher --proof-disk"}`,
 		},
 		started: { text: "node started", sentence: "started[ with peers {peers}]" },
 		"peers-remembered": { sentence: "remembers peers from an earlier run ({peer_count}): {addresses}; {hint}" },
@@ -255,7 +255,7 @@ export const LOG_LINES = {
 			sentence: "rejected batch {seq} of key {key}, sent by {peer}",
 		},
 		"factor-refused": { isRateLimited: true, sentence: "rejected a false factor of 2^{exponent} - 1 from key {key}" },
-		"proof-refused": { isRateLimited: true, sentence: "rejected a false proof for 2^{exponent} - 1 from key {key}" },
+		"proof-refused": { isRateLimited: true, sentence: "rejected an invalid proof for 2^{exponent} - 1 from key {key}" },
 		"key-wrong": { isRateLimited: true, sentence: "no longer trusts the key {key}: {fault}[ for 2^{exponent} - 1]" },
 		"key-forked": {
 			isRateLimited: true,
@@ -263,7 +263,7 @@ export const LOG_LINES = {
 		},
 		"results-dropped": {
 			isRateLimited: true,
-			sentence: "has no room for more keys, and deleted {results} results of {keys} untrusted ones: {hint}",
+			sentence: "has no room for more keys, and deleted {results} results from {keys} untrusted ones: {hint}",
 		},
 		ledger: { sentence: "database: {ledger}" },
 		"program-paused": {

@@ -39,7 +39,7 @@ function paragraphsOf(row: Row, heading: readonly string[]): string[][] {
 	if (!isFinished(row.statuses)) return [result, ruleLines(row), adviceLines(row)];
 	const success = [[...heading, `Result: finished, ${verdictOf(row)}. Well done!`], ruleLines(row)];
 	if (!Object.values(row.statuses).includes("fails")) return success;
-	return [...success, ["If you want to go further, this is optional:", headingOf({ ...row, file: row.name })]];
+	return [...success, ["If you want to go further, here is an optional step:", headingOf({ ...row, file: row.name })]];
 }
 
 /**

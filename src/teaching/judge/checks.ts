@@ -38,7 +38,7 @@ export const TRIALS = {
 		pong: [3, "A PING is answered with a PONG on the same link."],
 		"pong-fields": [
 			2,
-			"A PONG has ttl 0 and data null; its forwarder and its originator are the node's own id, its port.",
+			"A PONG has ttl 0 and data null; its forwarder and originator are both the node's own id (its port).",
 		],
 		"pong-each": [3, "Each new PING is answered, on every link."],
 		"closed-link": [4, "The node keeps running when a link closes without a message."],
@@ -49,7 +49,7 @@ export const TRIALS = {
 		counter: [2, "Each message that the node creates has a larger msg_id than the one before."],
 	}),
 	framing: checksOf("2", {
-		"two-in-one": [1, "Two lines that arrive in one packet are two messages."],
+		"two-in-one": [1, "Two lines that arrive in one packet count as two messages."],
 		"half-line": [1, "A line may arrive in pieces, split anywhere, even within a character."],
 		"carriage-return": [1, "A \\r before the \\n is accepted."],
 		"long-line": [
@@ -79,14 +79,14 @@ export const TRIALS = {
 		dials: [8, "The node connects to its configured peers."],
 		greets: [4, "The node that opens a link sends the first message, a PING."],
 		"pings-in-time": [3, "Each peer receives a PING every 5 s."],
-		"pings-who-dialled": [3, "A node that connected and sent a message is a peer, and is pinged over that link."],
+		"pings-who-dialled": [3, "A node that connects and sends a message becomes a peer, and is pinged over that link."],
 		"pong-nothing": [3, "A PONG is not answered."],
 		binds: [4, "The first message binds the link to its forwarder: later messages with another forwarder are ignored."],
 	}),
 	evicting: checksOf("3", {
 		"not-too-soon": [3, "A peer is not evicted before 10 s of silence."],
-		evicts: [3, "A peer that was silent for more than 10 s is evicted, and not pinged any more."],
-		"closes-silent": [3, "A link that was silent for more than 10 s is closed."],
+		evicts: [3, "A peer that is silent for more than 10 s is evicted and no longer pinged."],
+		"closes-silent": [3, "A link that is silent for more than 10 s is closed."],
 		"closes-mute": [4, "A link on which nothing valid arrives within 10 s is closed."],
 		"unknown-counts": [2, "A message with an unknown msg_type shows that its forwarder is alive."],
 		"duplicate-counts": [3, "A duplicate shows that its forwarder is alive."],
@@ -133,11 +133,11 @@ export const TRIALS = {
 		...checksOf("5a", {
 			redials: [8, "The node reconnects to a configured peer that closed its link."],
 			heals: [8, "The node reconnects to a configured peer that was down for a long time."],
-			"evicted-returns": [3, "A peer that was evicted and comes back is a peer again."],
+			"evicted-returns": [3, "A peer that comes back after eviction is accepted again."],
 		}),
 		...checksOf("5b", {
 			"restart-pong": [5, "A restarted peer may count from 0 again: its first PING is answered."],
-			"restart-gossip": [5, "The PRIME of a restarted peer is forwarded, even if its msg_id was used before."],
+			"restart-gossip": [5, "A PRIME from a restarted peer is forwarded, even if its msg_id was used before."],
 		}),
 	},
 	meetingItself: checksOf("5b", {
@@ -185,8 +185,8 @@ export const TRIALS = {
 	}),
 	verifying: checksOf("6", {
 		"false-dropped": [7, "A PRIME whose number has a small factor is dropped, and not forwarded."],
-		"true-claim": [7, "A claimed prime becomes the largest once the node's own test confirms it."],
-		"false-claim": [7, "A false claim that only a full test can refute never becomes the largest."],
+		"true-claim": [7, "A claimed prime is accepted as the largest once the node's own test confirms it."],
+		"false-claim": [7, "A false claim that only a full test can refute is never accepted as the largest."],
 		"lowest-credited": [
 			3,
 			"If several nodes found the same prime, the lowest id is credited, whichever message arrived first.",
@@ -214,11 +214,11 @@ export const UNTESTED_RULES: readonly (readonly [section: number, sentence: stri
 	[
 		3,
 		"Each routine starts after a random delay of up to 2 s.",
-		"the judge does not see when a process started its timers",
+		"the judge cannot see when a process started its timers",
 	],
 	[
 		3,
-		"Peers that were silent for more than 10 s leave the peer list.",
+		"Peers that are silent for over 10 s are removed from the peer list.",
 		'the list is not visible; the check "evicts" tests the effect',
 	],
 	[
@@ -228,7 +228,7 @@ export const UNTESTED_RULES: readonly (readonly [section: number, sentence: stri
 	],
 	[
 		5,
-		"Ids after a restart are larger than all earlier ones.",
+		"After a restart, ids are larger than all earlier ones.",
 		"specific to gimps-node; a counter from 0 works as well",
 	],
 	[6, "Each side introduces itself and its peers with PRIMEs for the exponent 2.", "specific to gimps-node"],

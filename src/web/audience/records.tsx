@@ -34,7 +34,7 @@ export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 4_423, year: 1961, by: "IBM 7090", story: "An IBM 7090 found it overnight." },
 	{ exponent: 9_689, year: 1963, by: "ILLIAC II", story: "It was the first of three that ILLIAC II found." },
 	{ exponent: 9_941, year: 1963, by: "ILLIAC II", story: "It was the second of three that ILLIAC II found." },
-	{ exponent: 11_213, year: 1963, by: "ILLIAC II", story: "The University of Illinois printed it on its mail." },
+	{ exponent: 11_213, year: 1963, by: "ILLIAC II", story: "The University of Illinois put it on its postmark." },
 	{ exponent: 19_937, year: 1971, by: "IBM 360/91", story: "Bryant Tuckerman found it with an IBM 360/91." },
 	{ exponent: 21_701, year: 1978, by: "Cyber 174", story: "Laura Nickel and Curt Noll found it at the age of 18." },
 	{ exponent: 23_209, year: 1979, by: "Noll", story: "Curt Noll found it in February." },

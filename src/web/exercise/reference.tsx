@@ -29,7 +29,7 @@ const REFERENCE: Readonly<Record<Language, readonly Definition[]>> = {
 		...MESSAGE_FIELDS,
 		["MY_PORT", "your own id"],
 		["STATE", 'a dictionary with "peers", "biggest_prime" and "biggest_prime_sender"'],
-		["RECEIVED_MESSAGES", "a set for the messages that you have seen"],
+		["RECEIVED_MESSAGES", "a set of the messages you have seen"],
 		["update_last_heard_from(peer)", "this peer is alive; a new one joins your list"],
 		["send_message_to(peer, message, forwarded)", "forwarded: whether it is a copy of another node's message"],
 		['time.time(), STATE["peers"][peer]', "the time, and when you last heard from a peer, in seconds"],

@@ -74,7 +74,7 @@ export function StudentNetwork({ id }: { readonly id: number | null }) {
 			<svg
 				viewBox={`${-WIDTH / 2} ${-HEIGHT / 2} ${WIDTH} ${HEIGHT}`}
 				role="img"
-				aria-label="The nodes of the class and their links"
+				aria-label="The nodes in the class and their links"
 			>
 				<path d={pathOf(links.filter((link) => !isOwn(link)))} />
 				<path class="own" d={pathOf(links.filter(isOwn))} />

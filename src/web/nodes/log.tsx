@@ -34,13 +34,13 @@ const TYPE_DESCRIPTIONS: Readonly<Record<string, string>> = {
 	PING: "asks each peer every 5 s whether it is alive",
 	PONG: "the reply to a PING",
 	PRIME: "2^p \u2212 1 is prime; click to see how the news spread",
-	LEASE: "which node works on which exponents, and until when",
+	LEASE: "which node is working on which exponents, and until when",
 	HAVE: "how much of each node's journal (signed log) the sender has",
-	WANT: "requests batches of a journal",
-	RESULT: "batches of a journal: which exponents were tested, with their results",
+	WANT: "requests batches from a journal",
+	RESULT: "batches from a journal: which exponents were tested, with their results",
 	KEY: "the sender's public key",
 	PROOF: "a signature proving that the sender owns its key",
-	PIECE: "requests or contains a part of a proof file",
+	PIECE: "requests or carries part of a proof file",
 };
 
 const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
@@ -97,7 +97,7 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 		<div class="log">
 			<div class="log-bar">
 				<select
-					aria-label={`Filter the messages of ${node.name}`}
+					aria-label={`Filter messages for ${node.name}`}
 					value={filter}
 					onChange={(event) => setFilter(event.currentTarget.value)}
 				>
@@ -117,7 +117,7 @@ export function Log({ node }: { readonly node: NodeRecord }) {
 				class="rows"
 				tabIndex={0}
 				role="listbox"
-				aria-label={`Messages of ${node.name}, newest first`}
+				aria-label={`Messages for ${node.name}, newest first`}
 				aria-activedescendant={activeRow && rowId(activeIndex)}
 				ref={list}
 				onKeyDown={onKeyDown}

@@ -52,7 +52,7 @@ function CutMenu({ id, name, send }: { readonly id: number; readonly name: strin
 		menu.value = "";
 	};
 	return (
-		<select aria-label={`Cut or restore a link of ${name}`} value="" onChange={onChoose}>
+		<select aria-label={`Cut or restore a link to ${name}`} value="" onChange={onChoose}>
 			<option value="">{"Cut a link \u2026"}</option>
 			{others.map((other) => {
 				const isCut = network.isCut(id, other.id!);

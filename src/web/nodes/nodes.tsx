@@ -125,7 +125,7 @@ function NodeCard({ node }: { readonly node: NodeRecord }) {
 				{(isStopped || network.conditionOf(node) === "starting") && explainAbsence(node)}
 			</p>
 			{lastOutput !== "" && (
-				<pre class="last-output" aria-label={`Last output of ${name}`}>
+				<pre class="last-output" aria-label={`Last output from ${name}`}>
 					{lastOutput}
 				</pre>
 			)}
@@ -169,7 +169,7 @@ function ForeignCard({ foreign }: { readonly foreign: ForeignNode }) {
 		<Card
 			id={`foreign-${id}`}
 			title={String(id)}
-			subtitle="as other nodes report it"
+			subtitle="as reported by other nodes"
 			status={linked.length > 0 ? "alive" : "gone"}
 		>
 			<dl class="facts">{Object.entries(facts).map(([name, fact]) => [<dt>{name}</dt>, <dd>{fact}</dd>])}</dl>

@@ -122,7 +122,7 @@ export function SpeedChart() {
 	return (
 		<TimeChart
 			caption={caption}
-			ariaLabel="Squarings per second of each node"
+			ariaLabel="Squarings per second for each node"
 			start={speeds[0]?.at}
 			drawData={drawData}
 		/>
