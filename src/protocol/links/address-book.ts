@@ -87,9 +87,7 @@ export class AddressBook {
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
 		if (this.#targetTcpLinks === 0) return [];
-		// With all links configured, surplus() would drop the new link again.
-		const overTcp = this.tcp.hasConfiguredLinks(this.#targetTcpLinks) ? [] : this.tcp.lost(now);
-		const lost = [...overTcp, ...this.dht.lost(now)].sort(byLastDial);
+		const lost = [...this.tcp.lost(now), ...this.dht.lost(now)].sort(byLastDial);
 		const proven = this.#probes % 2 === 0 ? lost.filter((entry) => !("isUnproven" in entry && entry.isUnproven)) : [];
 		for (const { address } of [...proven, ...lost]) {
 			const list = this.#listOf(address);
@@ -146,7 +144,7 @@ export class AddressBook {
 	#wantedTcpLinks(isLinked: IsLinked): number {
 		if (this.#targetTcpLinks >= MIN_LINKS_AFTER_LOSS) return this.#targetTcpLinks;
 		if (this.#targetTcpLinks === 1) {
-			return this.tcp.hasLostAny && !this.tcp.hasConfiguredLinks(1) ? MIN_LINKS_AFTER_LOSS : 1;
+			return this.tcp.hasLostAny && !this.tcp.hasAllConfigured ? MIN_LINKS_AFTER_LOSS : 1;
 		}
 		const hasTcpPeer = [...this.tcp.entries.values()].some(({ id, address }) => isLinked(id, address));
 		return hasTcpPeer || [...this.dht.entries.keys()].some((address) => isLinked(null, address)) ? 0 : 1;

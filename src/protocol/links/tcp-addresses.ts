@@ -347,12 +347,10 @@ export class TcpAddresses {
 		return this.#where(({ kind, history }) => kind === "configured" && history.failure?.cause !== "self");
 	}
 
-	/** Whether the configured peers alone provide this many links, and none of them has failed. */
-	hasConfiguredLinks(count: number): boolean {
+	/** Whether there are configured peers, and none of them has failed. */
+	get hasAllConfigured(): boolean {
 		const configured = this.#configured;
-		return (
-			configured.length >= count && configured.every(({ state }) => !["lost", "redialling", "full"].includes(state))
-		);
+		return configured.length > 0 && configured.every(({ state }) => !["lost", "redialling", "full"].includes(state));
 	}
 
 	/**

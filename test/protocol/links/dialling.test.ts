@@ -479,11 +479,10 @@ describe("a node with enough links", () => {
 	const LOST = "198.51.100.1:1";
 	const FRIEND = 70_001;
 
-	/** Its two peers are linked, and it has just dialled a third that it had lost. */
+	/** Its two configured peers are linked, and it has just dialled a third that it had lost. */
 	function tryingNode(): { node: ScriptedNode; lost: Peer } {
 		const peers = ["a.example:1", "b.example:1"];
-		const friends = peers.map((address, index) => ({ address, id: FRIEND + index }));
-		const node = plain({ links: 2, restoredPeers: [...friends, { address: LOST, id: 7_000, isLost: true }] });
+		const node = plain({ links: 2, peers, restoredPeers: [{ address: LOST, id: 7_000, isLost: true }] });
 		expect(dials(node)).toEqual([...peers, LOST]);
 		for (const [index, address] of peers.entries()) node.connect({ direction: "dialled", address, id: FRIEND + index });
 		node.clear();
@@ -502,8 +501,7 @@ describe("a node with enough links", () => {
 		lost.send("PONG", null, { msg_redundant: true });
 		node.pass(5 * MINUTE);
 		expect(node.of("close-link")).toEqual([{ type: "close-link", link: lost.link, reason: "same network" }]);
-		expect([...node.events("link-opened"), ...node.events("link-closed")]).toEqual([]);
-		expect(node.core.addressesToStore(node.now).find(({ address }) => address === LOST)).not.toHaveProperty("isLost");
+		expect([...node.events("link-opened"), ...node.events("link-closed"), ...node.of("dial")]).toEqual([]);
 	});
 
 	it.for([
