@@ -118,6 +118,7 @@ export class Node {
 				return this.links.start(now, input.restored.peers);
 			case "timer":
 				if (!awake) return;
+				this.links.dropSurplus(now);
 				this.#toBase(now, input);
 				for (const link of this.links.values()) {
 					if (link.peer !== null && now >= link.openedAt + KEY_PROOF_WAIT_MS) this.#releaseHeld(now, link);

@@ -138,9 +138,6 @@ export class Links extends Map<number, PeerLink> {
 	// 1. Opening
 
 	dialDue(now: number): void {
-		for (const address of this.addressBook.surplus(now)) {
-			for (const link of this.#linksAt(address)) this.#drop(now, link, "moved on");
-		}
 		const isUnwanted = (id: number | null, address: string): boolean =>
 			this.#isLinked(id, address) ||
 			(this.#isRespondInCharge && !this.#base.peers.has(id ?? parseAddress(address)?.port ?? 0));
@@ -406,6 +403,13 @@ export class Links extends Map<number, PeerLink> {
 			if (link.isSilent(now, this.#options.timing.staleAfterMs) && !isExempt(link)) {
 				this.close(now, link, link.peer === null ? "silent" : "stale");
 			}
+		}
+	}
+
+	/** Closes the learned links that are no longer needed because the configured peers have returned. */
+	dropSurplus(now: number): void {
+		for (const address of this.addressBook.surplus(now)) {
+			for (const link of this.#linksAt(address)) this.#drop(now, link, "moved on");
 		}
 	}
 
