@@ -551,7 +551,7 @@ describe("the page", skipFor(noBrowser), () => {
 		small.fakes[0]?.set({ acquaintances: [acquaintance(77)], links: [linkTo(77)] });
 		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
 		small.fakes[1]?.set({ search: { ...IDLE, workers: 0 } });
-		await page.getByText("Robinson is not searching").waitFor();
+		await page.getByText("Robinson does not search").waitFor();
 		await small.close();
 	});
 
