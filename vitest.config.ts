@@ -36,6 +36,8 @@ const LONG = globSync("test/**/*.test.ts", { cwd: root })
 const common = {
 	root,
 	runner: "test/setup/runner.ts",
+	// Tests that imitate a terminal must not depend on the one that they run in.
+	env: { TERM: "xterm" },
 	// The timeouts are generous, for busy machines. Only a failing test reaches them.
 	testTimeout: 240_000,
 	hookTimeout: 240_000,

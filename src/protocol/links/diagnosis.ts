@@ -69,7 +69,7 @@ const BY_REASON: ReadonlyMap<string, Diagnosis> = new Map(
 			hint: "the connection was accepted, but nothing answered; check for a suspended node or another program on that port",
 		},
 		stale: { cause: "silent", hint: "the node stopped answering; check that it is running and reachable" },
-		[OTHER_KEY]: { cause: "wrong-key", hint: `that node has a different network key; ${SAME_KEY}` },
+		[OTHER_KEY]: { cause: "wrong-key", hint: `that node uses another network key; ${SAME_KEY}` },
 		[ONLY_PEER_HAS_KEY]: { cause: "wrong-key", hint: `that node requires a network key; ${SAME_KEY}` },
 		[PEER_HAS_NO_KEY]: {
 			cause: "wrong-key",
