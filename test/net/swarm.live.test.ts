@@ -75,6 +75,7 @@ test("redials through a relay until the relay fails", async () => {
 	class FakeDht {
 		readonly defaultKeyPair = { publicKey: randomBytes(32) };
 		readonly randomized = true;
+		readonly udx = {};
 		readonly toArray = () => [];
 		readonly remoteAddress = () => null;
 		readonly destroy = () => Promise.resolve();

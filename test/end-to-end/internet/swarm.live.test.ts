@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { afterAll, afterEach, expect, test } from "vitest";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
-import { DEFAULT_LIMITS } from "../../../src/net/limits.ts";
+import { MEMBER_LIMITS } from "../../../src/net/limits.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -131,7 +131,7 @@ test(
 
 		// Only a few silent connections are kept at a time. The others are closed before their timeout.
 		await until("some silent connections were closed", async () => {
-			await attacker.openSilentStreams(DEFAULT_LIMITS.silentLinkLimit + 3, key);
+			await attacker.openSilentStreams(MEMBER_LIMITS.silentLinkLimit + 3, key);
 			const metrics = await (await fetch(`${closed.url}/metrics`)).text();
 			return Number(/reason="hung up in the handshake"[^}]*\} (\d+)/.exec(metrics)?.[1]) > 1;
 		});
