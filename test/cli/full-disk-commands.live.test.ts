@@ -56,7 +56,7 @@ it("status shows work that cannot write its status file", skipFor(skipReason), a
 	const work = bed.run(["work", "--nice", "0"], onDisk);
 	await until("it waits for assignments", () => work.stderr.includes("worktodo.txt"));
 	small.fill();
-	expect(await command("pause", onDisk)).toMatch(/^0 the GIMPS work /);
+	expect(await command("pause", onDisk)).toMatch(/^0 the (GIMPS )?work /);
 	const shown = await until("status names the cause", async () => {
 		const text = await command("status --dir .", onDisk);
 		if (/cannot write the status: .*full/.test(text)) return text;

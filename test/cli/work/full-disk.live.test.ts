@@ -96,7 +96,7 @@ it("a test frees its own residues if another program fills the disk for good", a
 		const out = execFileSync(nsenter, [...args, process.execPath, "--input-type=module", "--eval", script], {
 			encoding: "utf8",
 		});
-		expect(out).toMatch(/gets power 5[^]*\npower [45]\n$/);
+		expect(out).toMatch(/to power 5[^]*\npower [45]\n$/);
 		expect(out).not.toContain("waits until");
 	} finally {
 		await disk.close();

@@ -37,7 +37,7 @@ it("says so once, and does all lines when the machine has recovered", async () =
 	const { code, stderr, left } = await work(failStarts(2));
 	expect(code, stderr).toBe(0);
 	expect(left, stderr).toBe("");
-	expect(stderr.match(/cannot start a compute process \(spawn ENOMEM\)|start again/g)).toHaveLength(2);
+	expect(stderr.match(/cannot start a compute process \(spawn ENOMEM\)|starting normally again/g)).toHaveLength(2);
 });
 
 it("exits with 1 if it does not recover, and blames no line", { tags: "long" }, async () => {
