@@ -129,8 +129,11 @@ test("a node writes coloured lines, or JSON with --log-format json", async ({ sk
 	const args = ["--workers", "0", "--data-dir", bed.folder(), "--port"];
 	const pretty = onTerminal([...args, String(await freePorts())]);
 	const json = onTerminal([...args, String(await freePorts()), "--log-format", "json"]);
-	// oxlint-disable-next-line no-control-regex -- the pattern matches colour codes
-	await untilShown(pretty, /\d\d:\d\d:\d\d\u001B\[\S*m \u001B\[1m\d+ \w+\u001B\[22m \u001B\[32mis listening on port \d+/);
+	await untilShown(
+		pretty,
+		// oxlint-disable-next-line no-control-regex -- the pattern matches colour codes
+		/\d\d:\d\d:\d\d\u001B\[\S*m \u001B\[1m\d+ \w+\u001B\[22m \u001B\[32mis listening on port \d+/,
+	);
 	await untilShown(json, /^\{"level":"info","time":"[^"]+","node":\d+,"host":/m);
 	for (const started of [pretty, json]) started.child.stdin!.write(CTRL_C);
 	for (const started of [pretty, json]) {
