@@ -20,7 +20,7 @@ const CAUSES: readonly (readonly [text: RegExp, events: readonly EventName[]])[]
 	[/compute process/, ["restart"]],
 ];
 /** Nearly every event can interrupt a test, or leave the nodes with different ranges for a while. */
-const HARMLESS = /its stored residues are correct/;
+const HARMLESS = /its stored residues are right/;
 const HARMLESS_IN_CLUB = /club moved on|members idle/;
 
 /** The facts that all nodes must state alike, in GET /state and in `status`. */
