@@ -3,10 +3,12 @@
 import { parseAddress } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { event, type NodeOutput } from "../events.ts";
+import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
 import { duplicateId, SELF } from "./diagnosis.ts";
 import type { PeerLink } from "./peer-link.ts";
 
 const MAX_REMEMBERED_WARNINGS = 256;
+const MAX_RETRY_MS = 2 * MAX_REDIAL_DELAY_MS;
 
 export class IdConflicts {
 	readonly #ownId: number;
@@ -41,13 +43,16 @@ export class IdConflicts {
 	 * This node closes `link` because `holder` has the same peer id. Returns false if the two may well
 	 * lead to the same node.
 	 */
-	onTaken(link: PeerLink, holder: PeerLink): boolean {
+	onTaken(now: number, link: PeerLink, holder: PeerLink): boolean {
+		if (isSameNode(link, holder)) return false;
 		const id = holder.peer!;
 		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
-		// A node that is reached at two addresses causes one conflict, whereas a second node keeps retrying.
-		const isConfirmed = hasOtherKey || ++holder.conflicts > 1;
-		if (!hasOtherKey && link.opened.direction === "dialled" && isSameEndpoint(link, holder)) return false;
-		link.diagnosis = duplicateId(id, `the peer at ${endpointOf(holder)} already uses it`);
+		// Without keys, a second node can be recognized only by trying again soon after it was rejected.
+		const isRetry = link.openedAt >= holder.lastConflictAt && link.openedAt - holder.lastConflictAt <= MAX_RETRY_MS;
+		holder.lastConflictAt = now;
+		const doubt = !hasOtherKey && link.opened.direction === "dialled" ? " (harmless if it is the same node)" : "";
+		link.diagnosis = duplicateId(id, `the peer at ${endpointOf(holder)} already uses it${doubt}`);
+		const isConfirmed = hasOtherKey || isRetry;
 		if (isConfirmed) this.#warn(link, id);
 		return isConfirmed;
 	}
@@ -68,6 +73,13 @@ export class IdConflicts {
 /** The source port of an accepted connection says nothing about its node. */
 function endpointOf({ opened: { direction, address, host } }: PeerLink): string {
 	return direction === "dialled" ? address : host;
+}
+
+/** A claimed key is enough, because two connected nodes withhold their proofs on a second link (key-proof.ts). */
+function isSameNode(link: PeerLink, holder: PeerLink): boolean {
+	const [key, holdersKey] = [link, holder].map(({ provedKey, keyProof }) => provedKey ?? keyProof.claimed?.key);
+	if (key !== undefined && holdersKey !== undefined) return key === holdersKey;
+	return link.opened.direction === "dialled" && isSameEndpoint(link, holder);
 }
 
 function isSameEndpoint({ opened: dialled }: PeerLink, { opened: other }: PeerLink): boolean {

@@ -423,14 +423,14 @@ export class Links extends Map<number, PeerLink> {
 	close(now: number, link: PeerLink | undefined, reason: string): void {
 		if (link?.isOpen !== true) return;
 		// A peer without a key cannot prove that the id is its own, so its link times out.
-		if (reason === ID_IS_TAKEN || (reason === "silent" && link.claimedId !== null)) this.#reportIdTaken(link);
+		if (reason === ID_IS_TAKEN || (reason === "silent" && link.claimedId !== null)) this.#reportIdTaken(now, link);
 		this.#emit({ type: "close-link", link: link.opened.link, reason });
 		this.onClosed(now, link, reason);
 	}
 
-	#reportIdTaken(link: PeerLink): void {
+	#reportIdTaken(now: number, link: PeerLink): void {
 		const holder = this.allTo(link.peer ?? link.claimedId!).find((other) => other !== link);
-		if (holder === undefined || !this.#conflicts.onTaken(link, holder)) return;
+		if (holder === undefined || !this.#conflicts.onTaken(now, link, holder)) return;
 		this.#send(link, { ...this.#base.createMessage("PONG", null), msg_id_taken: true });
 	}
 

@@ -22,8 +22,8 @@ export class PeerLink extends Liveness {
 	peer: number | null = null;
 	/** The id that the other end has sent, if another link already held it. */
 	claimedId: number | null = null;
-	/** How many other links were closed because they claimed this link's peer id. */
-	conflicts = 0;
+	/** When another link was last closed because it claimed this link's peer id. */
+	lastConflictAt = -Infinity;
 	/** The msg_id of the PING with which this node opened the link. */
 	firstPingId: number | null = null;
 	/** Why the link fails, where the reason for closing it does not tell. */
