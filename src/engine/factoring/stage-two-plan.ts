@@ -154,7 +154,8 @@ export function blockLength(width: number): number {
 
 /** The numbers of coefficients that are tried for that product. */
 const LENGTHS = [
-	48, 64, 80, 96, 112, 128, 160, 192, 256, 320, 384, 448, 512, 640, 768, 1024, 1280, 1536, 1792, 2048, 2560, 3072, 4096,
+	48, 64, 80, 96, 112, 128, 144, 160, 192, 256, 320, 384, 448, 512, 576, 640, 768, 1024, 1280, 1536, 1792, 2048, 2304,
+	2560, 3072, 4096,
 ] as const;
 /** The window is filled by independent chains of products, which threads can share. */
 const CHAINS = { onePerSlots: 50, min: 2, max: 16 } as const;

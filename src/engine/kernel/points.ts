@@ -119,9 +119,9 @@ function coprimeRadices(firstRadix: number, oddRadix: number): number[] {
 
 /**
  * P-1 factoring multiplies polynomials by a separate FFT, over their coefficients. That one may begin
- * with one of these radices; the rest is radix 4.
+ * with one of these radices; the rest is radix 4. The first that fits is used, and 8 saves a pass over 2.
  */
-export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 2, 6, 10];
+export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 9, 8, 2, 6, 10];
 
 /** Returns the shortest length of that FFT for this many coefficients: 20 = 5 * 4 for 17. */
 export function polynomialLength(coefficients: number): number {

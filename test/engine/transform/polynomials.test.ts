@@ -19,7 +19,20 @@ const BITS_PER_WORD = 16;
  */
 const WORDS = [256, 320, 384, 448, 1152, 1280, ...(isLong ? [2688] : [])];
 /** Numbers of coefficients: each first radix, and one and two stages of radix 4 after it. */
-const COUNTS = [32, 1, 2, 3, 5, 6, 7, 10, 12, 16];
+const COUNTS = [32, 1, 2, 3, 5, 6, 7, 9, 10, 12, 16];
+
+/** Fills the slots with a polynomial, and returns the last coefficient of its cyclic square. */
+function lastOfSquare(squarer: TransformSquarer | BigIntSquarer, slots: readonly number[]): bigint {
+	squarer.load(3n ** BigInt(Math.floor(squarer.exponent / 2)));
+	for (const slot of slots) {
+		squarer.square(1);
+		squarer.keep(slot);
+	}
+	void [...squarer.multiplyPolynomials(slots, slots, [...slots.slice(1).fill(-1), slots.length])];
+	squarer.load(1n);
+	squarer.multiplyByKept(slots.length);
+	return squarer.read();
+}
 
 describe("products of polynomials", () => {
 	it.each(availableKernels())(`agree with the reference in plain TypeScript for %s, seed ${SEED}`, (kernel) => {
@@ -108,6 +121,25 @@ describe("products of polynomials", () => {
 		},
 	);
 
+	it.each(availableKernels())("are exact at long lengths with radix 8 or 9 for %s", (kernel) => {
+		const exponent = 3_001;
+		const shape = shapesFor(256, lanesOf(kernel))[0]!;
+		for (const count of [128, 144, 576, 2_304]) {
+			const squarer = new TransformSquarer({
+				exponent,
+				shape,
+				kernel,
+				threads: 1,
+				slots: count + 1,
+				coefficients: count,
+			});
+			const factor = Array.from({ length: count }, (_, k) => k);
+			const [actual, expected] = [squarer, new BigIntSquarer(exponent)].map((each) => lastOfSquare(each, factor));
+			expect(actual, `${count} coefficients`).toBe(expected);
+			squarer.close();
+		}
+	});
+
 	it.each([
 		["whole rows", "wasm-fma-256", 12_288, 200_003, 48],
 		["the smallest pieces", "wasm-128", 512, 5_003, 1_024],
@@ -126,17 +158,7 @@ describe("products of polynomials", () => {
 			});
 			const reference = new BigIntSquarer(exponent);
 			const factor = Array.from({ length: count }, (_, k) => k);
-			for (const each of [squarer, reference]) {
-				each.load(3n ** BigInt(Math.floor(exponent / 2)));
-				for (const slot of factor) {
-					each.square(1);
-					each.keep(slot);
-				}
-				void [...each.multiplyPolynomials(factor, factor, [...factor.slice(1).fill(-1), count])];
-				each.load(1n);
-				each.multiplyByKept(count);
-			}
-			expect(squarer.read()).toBe(reference.read());
+			expect(lastOfSquare(squarer, factor)).toBe(lastOfSquare(reference, factor));
 			squarer.close();
 		},
 	);
