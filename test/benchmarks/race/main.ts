@@ -7,7 +7,7 @@
 //
 //   --only tf,prp,cores,p-1   the kinds of work; cores: several workers, and several threads (workers: only
 //                             the former). Default: all
-//   --exponents P,P           the exponents for tf, prp and cores
+//   --exponents P,P           replaces the default exponents
 //   --bits 75,77              the depths for tf
 //   --seconds 5 --rounds 5    each program's time in a round, and the rounds, each of which gives a ratio
 //   --avx2                    restricts all programs to AVX2 and FMA

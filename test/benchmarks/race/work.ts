@@ -16,6 +16,14 @@ const SQUARING_EXPONENTS = [
 	216_103, 2_976_229, 24_036_587, 140_000_041, 150_000_001, 160_000_003, 170_000_009, 175_000_003,
 ];
 
+/** P-1 takes days at this exponent, so a smaller one runs with proportionally less memory. */
+const MODELLED_EXPONENT = 149_000_000;
+const P_MINUS_1_CASES = [
+	{ gib: 4, b2: 1_500_000 },
+	{ gib: 13, b2: 3_000_000 },
+	{ gib: 56, b2: 10_000_000 },
+] as const;
+
 export function listWork(kind: string, options: { readonly exponents?: string; readonly bits?: string }): Work[] {
 	const exponents = options.exponents?.split(",").map((text) => primeFrom(Number(text)));
 	const cores = availableParallelism();
@@ -26,10 +34,11 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 			search: { method: "TF", from: bits - 1, bits },
 		};
 	};
-	const pMinusOne = (memoryMib: number, b2: number): Work => {
+	const pMinusOne = (exponent: number, { gib, b2 }: (typeof P_MINUS_1_CASES)[number]): Work => {
+		const memoryMib = Math.round((gib * 1024 * exponent) / MODELLED_EXPONENT);
 		return {
-			name: `P-1, M1000003, B2 ${b2}, ${memoryMib} MiB`,
-			exponents: [1_000_003],
+			name: `P-1, M${exponent}, B2 ${b2}, ${memoryMib} MiB (models ${gib} GiB)`,
+			exponents: [exponent],
 			memoryMib,
 			search: { method: "P-1", b1: 50_000, b2 },
 		};
@@ -61,8 +70,7 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 		case "workers":
 			return listWork("cores", options).filter(({ threads }) => threads === undefined);
 		case "p-1":
-			// As many residues fit into these sizes as into 4, 16 and 64 GB at record size.
-			return [pMinusOne(24, 1_000_000), pMinusOne(100, 3_000_000), pMinusOne(400, 12_000_000)];
+			return (exponents ?? [2_976_221]).flatMap((exponent) => P_MINUS_1_CASES.map((each) => pMinusOne(exponent, each)));
 		default:
 			throw new Error(`--only: ${kind} is not one of tf, prp, cores, workers and p-1`);
 	}
