@@ -6,6 +6,7 @@ import type { EventBus, EventName, NodeEvents } from "./events.ts";
 const REMEMBERED = [
 	"engine",
 	"keeping-failed",
+	"link-opened",
 	"not-reachable",
 	"outsider-refused",
 	"own-id-met",

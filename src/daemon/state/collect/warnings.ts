@@ -84,10 +84,12 @@ function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observatio
 		const rest = more.length === 0 ? "" : `, and ${more.length} more (see gimps-node status --addresses)`;
 		return `could not reach ${peer} (${first.hint?.split(";")[0] ?? "no answer yet"})${rest}`;
 	}
-	const conflict = recent.latest("own-id-met")?.fields;
-	if (conflict?.direction === "accepted") return `refused ${conflict.address} (${conflict.hint})`;
-	const refusal = recent.latest("outsider-refused")?.fields;
-	if (refusal !== undefined) return `refused ${refusal.host} (${refusal.reason})`;
+	// A refusal explains nothing once a later connection has succeeded.
+	const last = recent.latest("own-id-met", "outsider-refused", "link-opened");
+	if (last?.name === "outsider-refused") return `refused ${last.fields.host} (${last.fields.reason})`;
+	if (last?.name === "own-id-met" && last.fields.direction === "accepted") {
+		return `refused ${last.fields.address} (${last.fields.hint})`;
+	}
 	return join === null ? "waiting for one" : `looking for others in the network "${join}"`;
 }
 

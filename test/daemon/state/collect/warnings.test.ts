@@ -71,6 +71,13 @@ it("explains isolation by a configured peer first", () => {
 	expect(warnings()).toContain("refused lab3:1 (duplicate id)");
 });
 
+it("forgets a refusal after a peer has connected", () => {
+	const { write, warnings } = observe({ isIsolated: true });
+	write("outsider-refused", { host: "lab2", reason: "another network key" });
+	write("link-opened", { peer: 2, address: "lab2:1", direction: "accepted" });
+	expect(warnings()).toContain("waiting for one");
+});
+
 it("warns if --host keeps other machines out", () => {
 	const { write, warnings } = observe();
 	write("not-reachable", { hint: "pass --host 0.0.0.0" });
