@@ -50,3 +50,11 @@ it(
 		expect(await logsWithoutFfi({ kernel: "wasm-fma-128" })).toEqual([[], []]);
 	},
 );
+
+it(
+	"--kernel native fails with one cause and its remedy",
+	skipIf(!hasMachineCode, "there are no native kernels for this platform"),
+	async () => {
+		await expect(logsWithoutFfi({ kernel: "native" })).rejects.toThrow(/here; [^;]*koffi[^;]*: use Node 26[^;]*$/);
+	},
+);

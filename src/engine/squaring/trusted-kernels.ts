@@ -7,6 +7,7 @@ import { EngineError } from "../engine.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import type { KernelChoice } from "../limits.ts";
 import { defaultShape } from "./default-shape.ts";
+import { whySlow } from "./kernels.ts";
 import { agreesWithBigInt, shapesToCheck } from "./self-check.ts";
 
 /** The length of a short transform that every kernel supports. */
@@ -83,6 +84,7 @@ export function chosenFirst(
 	);
 	const { first } = trusted;
 	if (first !== undefined && isChosen(first) && trusted.passesCheck(first)) return trusted;
-	const reasons = trusted.refused.filter((line) => line.startsWith(choice));
+	const obstacle = choice.startsWith("native") ? whySlow() : undefined;
+	const reasons = obstacle === undefined ? trusted.refused.filter((line) => line.startsWith(choice)) : [obstacle];
 	throw new EngineError([`--kernel ${choice} cannot be used here`, ...reasons].join("; "));
 }
