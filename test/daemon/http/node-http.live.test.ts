@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { connect, type Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { setTimeout as delay } from "node:timers/promises";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { type Dashboard, startNodeHttp } from "../../../src/daemon/http/serve.ts";
 import { until } from "../../helpers/until.ts";
 import { request, eventsUntil } from "./http.ts";
@@ -107,10 +107,13 @@ describe("endpoints of a node", () => {
 	});
 
 	test("answer other requests after an error in one of them", async () => {
+		const stderr = vi.spyOn(process.stderr, "write").mockReturnValue(true);
+		onTestFinished(() => stderr.mockRestore());
 		fake.state = () => {
 			throw new Error("injected by this test");
 		};
 		expect((await request(`${http.url}/state`)).status).toBe(500);
+		expect(stderr).toHaveBeenCalledWith(expect.stringContaining("injected by this test"));
 		expect((await request(`${http.url}/healthz`)).status).toBe(200);
 	});
 
