@@ -12,6 +12,7 @@ import { parseArgs } from "node:util";
 import { attempt } from "../common/attempt.ts";
 import { hashInputs, stampOf } from "../platform/build-stamp.ts";
 import { lockBuild } from "../platform/built-files.ts";
+import { arePackagesInstalled } from "./installed-packages.ts";
 import { type Step, STEPS } from "./steps.ts";
 
 const { values: options } = parseArgs({
@@ -49,27 +50,9 @@ function isWanted({ outputs }: Step): boolean {
 }
 
 async function installPackages(): Promise<void> {
-	if (arePackagesInstalled()) return;
+	if (arePackagesInstalled(".")) return;
 	report("installing the packages from the lock file");
 	await runScript(["src/build/install-packages.js"], "installing the packages");
-}
-
-/**
- * Compares the lock file with the record that npm writes after each installation. Optional packages
- * may be missing, as most are for other systems, but not all: the build tools' binaries are among them.
- */
-function arePackagesInstalled(): boolean {
-	const installed = readLockFile("node_modules/.package-lock.json");
-	const isComplete = [...readLockFile("package-lock.json")].every(([folder, { version, optional }]) => {
-		if (!installed.has(folder)) return folder === "" || optional === true;
-		return installed.get(folder)?.version === version && existsSync(folder);
-	});
-	return isComplete && installed.values().some(({ optional }) => optional === true);
-}
-
-/** Returns the packages by their folders. The folder "" is the project itself. */
-function readLockFile(path: string): Map<string, { readonly version: string; readonly optional?: boolean }> {
-	return new Map(existsSync(path) ? Object.entries(JSON.parse(readFileSync(path, "utf8")).packages) : []);
 }
 
 /**
