@@ -118,7 +118,7 @@ function remedy(folders: readonly Folder[]): string {
 	const indexes = folders.flatMap(({ job }) => job?.index ?? []);
 	const others = folders.filter(({ job }) => job?.index == null).map(({ name }) => name);
 	const steps: string[] = [];
-	if (indexes.length > 0) steps.push(`repeat your sbatch command with --array=${indexes.join(",")}`);
-	if (others.length > 0) steps.push(`repeat the command that ran ${others.join(", ")}`);
+	if (indexes.length > 0) steps.push(`rerun your sbatch command with --array=${indexes.join(",")}`);
+	if (others.length > 0) steps.push(`rerun the command that started ${others.join(", ")}`);
 	return steps.join(", and ");
 }

@@ -1,5 +1,5 @@
-// Delivers pause, resume and leave to the nodes and jobs of a folder. Those that run are asked. A job
-// that waits in Slurm's queue, or cannot be reached, gets a marker, which it finds at its next start.
+// Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job
+// that is queued in Slurm or unreachable gets a marker file, which it reads when it next starts.
 import { type Answer, refuse, say } from "../daemon/control/channel.ts";
 import { hasMarker, type Marker, setMarker } from "../daemon/control/markers.ts";
 import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../daemon/control/occupants.ts";
@@ -8,36 +8,36 @@ import { ask, labelled, type Selection } from "./local-nodes.ts";
 
 type LastingRequest = { readonly command: "pause" | "resume" } | { readonly command: "leave"; readonly undo: boolean };
 
-interface Wish {
+interface MarkerChange {
 	readonly marker: Marker;
 	readonly isSet: boolean;
 	/** What the job then does at its next start. */
 	readonly effect: string;
 }
 
-const WISHES = {
+const MARKER_CHANGES = {
 	pause: { marker: "paused", isSet: true, effect: "is paused until gimps-node resume" },
 	resume: { marker: "paused", isSet: false, effect: "continues" },
 	leave: { marker: "leaving", isSet: true, effect: "finishes its tests in progress and exits" },
 	stay: { marker: "leaving", isSet: false, effect: "accepts new tests" },
-} as const satisfies Record<string, Wish>;
+} as const satisfies Record<string, MarkerChange>;
 
-/** Empty if the request concerns nobody. The work in the folder itself is left to the caller. */
+/** Returns one answer per recipient. The caller handles a `gimps-node work` in the top-level folder. */
 export async function deliver(
 	selection: Selection,
 	request: LastingRequest,
 	{ includesWork = false } = {},
 ): Promise<Answer[]> {
 	const { chosen } = selection;
-	const wish: Wish = WISHES[request.command === "leave" && request.undo ? "stay" : request.command];
-	const unstarted = wish.isSet ? await chooseUnstarted(selection) : [];
+	const change: MarkerChange = MARKER_CHANGES[request.command === "leave" && request.undo ? "stay" : request.command];
+	const unstarted = change.isSet ? await chooseUnstarted(selection) : [];
 	const recipients = [...chosen, ...unstarted]
 		.filter(({ kind, number }) => kind === "node" || (includesWork && number !== null))
-		.filter((occupant) => isConcerned(occupant, wish));
+		.filter((occupant) => isAffected(occupant, change));
 	return Promise.all(
 		recipients.map(async (occupant) => {
 			const needsName = recipients.length > 1 || !isRunning(occupant);
-			return labelled(await deliverTo(occupant, request, wish), needsName ? occupant.name : undefined);
+			return labelled(await deliverTo(occupant, request, change), needsName ? occupant.name : undefined);
 		}),
 	);
 }
@@ -56,12 +56,12 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 }
 
 /** A cancelled job must lose its marker too, or it would idle when it is submitted again. */
-function isConcerned({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: Wish): boolean {
+function isAffected({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: MarkerChange): boolean {
 	if (state !== "stopped" || mayBeQueued) return true;
 	return (job !== undefined || kind === "work") && !isSet && hasMarker(folder, marker);
 }
 
-async function deliverTo(occupant: Occupant, request: LastingRequest, wish: Wish): Promise<Answer> {
+async function deliverTo(occupant: Occupant, request: LastingRequest, change: MarkerChange): Promise<Answer> {
 	const { folder, job, kind } = occupant;
 	let situation = describeWhereabouts(occupant);
 	if (isRunning(occupant)) {
@@ -69,8 +69,8 @@ async function deliverTo(occupant: Occupant, request: LastingRequest, wish: Wish
 		if (answer.isUnreached !== true || job === undefined) return answer;
 		situation = answer.lines.join("; ");
 	}
-	const refusal = setMarker(folder, wish.marker, wish.isSet);
+	const refusal = setMarker(folder, change.marker, change.isSet);
 	if (refusal !== undefined) return refuse(`${situation}; ${refusal}`);
 	if (job !== undefined && lastJobIn(folder) === undefined) storeJob(folder, job);
-	return say(`${situation}; at its next start it ${wish.effect}`);
+	return say(`${situation}; the next time it starts, it ${change.effect}`);
 }

@@ -225,7 +225,7 @@ function describeSplitList(leftOver: readonly string[]): string | undefined {
 		const isList = option.endsWith("peers") || parts.some((part) => /^,|,$/.test(part));
 		if (parts.length < 2 || !isList) continue;
 		const list = parts.flatMap((part) => part.split(",")).filter((item) => item !== "");
-		return `${option}: a space ends the list in "${parts.join(" ")}": write ${option} ${list.join(",")}`;
+		return `${option}: unexpected space in the list "${parts.join(" ")}": write ${option} ${list.join(",")}`;
 	}
 	return undefined;
 }

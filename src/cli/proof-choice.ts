@@ -65,7 +65,7 @@ export async function chooseProof(request: ProofRequest) {
 }
 
 function describeCost(exponent: number, power: number): string {
-	return `${formatBytes(powers.residueDiskBytes(exponent, power))} on disk during the test, checked in 1/${2 ** power} of its time`;
+	return `${formatBytes(powers.residueDiskBytes(exponent, power))} on disk during the test, checked in 1/${2 ** power} of the test's time`;
 }
 
 export function formatBytes(bytes: number): string {

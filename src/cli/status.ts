@@ -53,7 +53,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 		yargs
 			.positional("address", {
 				type: "string",
-				describe: "a node as with --node, or the HTTP port or address of a node or a dashboard",
+				describe: "a node (see --node), or the HTTP port or address of a node or a dashboard",
 			})
 			.middleware((argv) => void (argv["http"] = argv["address"] ?? argv["http"]))
 			.option("dir", {
@@ -210,7 +210,7 @@ function mentionOmitted({ states, remarks }: Report, selection: Selection, root:
 	const remedy = `--data-dir ${selection["data-dir"]} shows them, and --node selects one`;
 	return {
 		states,
-		remarks: `${remarks}this is the response from ${root}, without ${listOccupants(others)} in this folder: ${remedy}\n`,
+		remarks: `${remarks}showing the response from ${root}, which omits ${listOccupants(others)} in this folder: ${remedy}\n`,
 	};
 }
 

@@ -143,7 +143,8 @@ async function testWithProof(
 	}
 	if ("factor" in result || result.proof !== undefined) return result;
 	const problem = `M${exponent} was tested, but its proof could not be written to ${request.proof?.file}`;
-	const remedy = "check that folder and the free disk space (onLog gets the details; the cause is the result)";
+	const remedy =
+		"check that folder and the free disk space (onLog receives the details; error.cause holds the test result)";
 	throw new EngineError(`${problem}: ${remedy}`, { cause: result });
 }
 

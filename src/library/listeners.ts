@@ -43,7 +43,7 @@ export class Listeners {
 			checkEventName(event);
 			const giveUp = (): void => {
 				promise.catch(() => {});
-				reject(new NodeStoppedError(`the node has stopped, so there will be no event "${event}"`));
+				reject(new NodeStoppedError(`the node has stopped, so it will never emit "${event}"`));
 			};
 			if (this.#isClosed) return queueMicrotask(giveUp);
 			this.#waiting.add(giveUp);

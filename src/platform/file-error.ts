@@ -80,7 +80,7 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 			if (isFolder) return `the system does not allow a folder at ${path}: choose another one`;
 			return existsSync(dirname(path))
 				? `there is no ${path}: check the name`
-				: `there is no folder ${dirname(path)}: check the name, or make it`;
+				: `there is no folder ${dirname(path)}: check the name, or create it`;
 		case "EACCES":
 		case "EPERM":
 			return `permission denied for ${path}${process.platform === "win32" ? "" : ownerAdvice(path)}`;

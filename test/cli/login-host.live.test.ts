@@ -60,7 +60,7 @@ it("status names the tests of running, waiting and gone jobs", { ...skipFor(skip
 	expect(status).toMatch(/^0 .*paused/s);
 	expect(status).toMatch(/node-5001 +running on n1 +M216091 at/);
 	expect(status).toMatch(/node-5002 +job 2 is in the queue +M110503 at/);
-	expect(status).toContain("No job will continue M132049. To resume, repeat your sbatch command with --array=3.");
+	expect(status).toContain("No job will continue M132049. To resume, rerun your sbatch command with --array=3.");
 
 	await running.end("SIGKILL");
 	const afterCrash = await command("status", withSlurm);

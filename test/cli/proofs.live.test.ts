@@ -30,7 +30,9 @@ describe("proofs on the command line", () => {
 		const file = join(dataDir, "some", "M4409.proof");
 		const test = await gimpsNode("test", "4409", "--type", "prp", "--proof-power", "4", "--proof", file);
 		expect(test.code).toBe(0);
-		expect(test.stderr).toContain("a proof of power 4: 9.13 KiB on disk during the test, checked in 1/16 of its time");
+		expect(test.stderr).toContain(
+			"a proof of power 4: 9.13 KiB on disk during the test, checked in 1/16 of the test's time",
+		);
 		const content = await readFile(file);
 		const md5 = createHash("md5").update(content).digest("hex");
 		const result: { readonly res64: string } = JSON.parse(test.out);

@@ -121,7 +121,7 @@ it("says that a test is left to another node, and not that it is begun or postpo
 	const { network, ada, exponent } = startClub();
 	const status = { ...ada.core.exponentStatus(network.clock.now, exponent)!, isLeftToOthers: true, isPostponed: true };
 	const [, ...reasons] = explainExponent(exponent, status, { isListed: false, nameOf: String });
-	expect(reasons).toEqual(["  this node has left its test to another node, and keeps its save"]);
+	expect(reasons).toEqual(["  this node has left the test to another node, but has kept its save"]);
 });
 
 it("speaks of a factor or a dispute only once there is one", () => {

@@ -95,7 +95,7 @@ export const path = parser("string | URL", (given): string => {
 	// Earlier releases created a folder literally called ~, and its data must still be found.
 	if (existsSync(unquoted)) return unquoted;
 	if (/^~[^/\\]/.test(unquoted)) {
-		throw new Error("must begin with / or ~/, as only a shell knows the home folders of other users");
+		throw new Error("must begin with / or ~/, because only a shell can expand ~USER");
 	}
 	return unquoted.replace(HOME_PREFIX, () => homedir());
 });

@@ -51,7 +51,7 @@ export class EventRoute {
 	 * which is called when the connection ends.
 	 */
 	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
-		if (this.#clients >= this.#maxClients) return text(`too many readers of ${this.#path}\n`, 503);
+		if (this.#clients >= this.#maxClients) return text(`too many clients are reading ${this.#path}\n`, 503);
 		const body = (response: ServerResponse): void => {
 			if (response.destroyed || response.req.method === "HEAD") return void response.end();
 			this.#clients++;

@@ -40,7 +40,7 @@ export async function importAfresh(path: string, sources: SourceFiles): Promise<
 	const url = pathToFileURL(path).href + query;
 	const tried = readFileSync(path);
 	if (!(await importEnds(url))) {
-		throw new Error("the code outside its functions does not run to its end, so the file was not loaded");
+		throw new Error("the code outside its functions did not finish running, so the file was not loaded");
 	}
 	if (!tried.equals(readFileSync(path))) return importAfresh(path, sources);
 	const hooks = module.registerHooks({ resolve: resolveAfresh(query, sources) });

@@ -172,7 +172,7 @@ export class ExponentStates {
 	// little time.
 
 	/**
-	 * Returns the "strip", the progress bar of the live view: one column for each interval between
+	 * Returns the "strip", the progress bar on the dashboard: one column for each interval between
 	 * ascending bounds. An interval excludes its upper bound.
 	 */
 	strip(bounds: readonly number[]): Column[] {

@@ -1,6 +1,6 @@
-// Hands what earlier runs have stored to the parts of the shared search. That takes three steps,
-// because a million records are read in portions while the node already answers its peers: first
-// the journals and the trust in their keys, then the records, and at last whatever depends on all
+// Restores the shared search from the state that earlier runs stored. That takes three steps,
+// because a million records are read in chunks while the node is already serving peers: first
+// the journals and the trust in their keys, then the records, and finally whatever depends on all
 // results.
 import type { SoloSearch } from "../alone.ts";
 import { candidatesAbove, isKnownMersenne } from "../exponents.ts";

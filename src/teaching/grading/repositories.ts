@@ -35,7 +35,7 @@ const EMPTY_RESPOND = {
 	js: /\brespond\([^()]*\): Action\[\] \{\s*const actions: Action\[\] = \[\];\s*return actions;/,
 };
 
-/** Whether `respond` is still as one of the skeletons has it. */
+/** Whether `respond` is unchanged from one of the skeletons. */
 export function isSkeleton(source: Code): boolean {
 	return EMPTY_RESPOND[source.language].test(withoutComments(source));
 }

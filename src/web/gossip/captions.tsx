@@ -256,7 +256,7 @@ function describeClass(broadcast: Broadcast | null, nodes: readonly ShownNode[])
 	if (broadcast === null) {
 		const headline =
 			present.length === 0 ? "Your code will run this network" : `0 of ${present.length} have a prime so far`;
-		return { headline, detail: "A node starts to search once its code can accept a prime." };
+		return { headline, detail: "A node starts searching once its code can accept a prime." };
 	}
 	const { finder, exponent } = broadcast.find;
 	const count = nodes.filter(

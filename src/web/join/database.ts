@@ -54,7 +54,7 @@ export class Database {
 	}
 
 	/**
-	 * Resolves when the writes are committed; if isDurable, when they would survive an empty battery.
+	 * Resolves when the writes are committed; if isDurable, when they would survive a power loss.
 	 * Rejects after a takeover.
 	 */
 	write(isDurable: boolean, requests: Requests): Promise<void> {

@@ -118,7 +118,7 @@ function greetingOf(node: BrowserNode): readonly [title: string, caption: string
 	if (isStorageFailing) {
 		return [
 			"Your results cannot be saved",
-			"Reload this page. If that does not help, free some storage on this device.",
+			"Reload this page. If that does not help, free up some storage on this device.",
 		];
 	}
 	const neighbours = joinNames(peers.map((id) => node.nameOf(id)));

@@ -72,7 +72,7 @@ function proofChecks({ search }: ShownState) {
 		<div key={exponent} class="test wrap">
 			<Mersenne exponent={exponent} />
 			<span class="soft">{`${formatShare(done)} checked, ${formatDuration(toGo)} to go`}</span>
-			<progress value={done} aria-label={`Check of the proof for exponent ${exponent}`} />
+			<progress value={done} aria-label={`Proof verification for exponent ${exponent}`} />
 		</div>
 	));
 }

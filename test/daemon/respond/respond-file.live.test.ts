@@ -232,8 +232,8 @@ it("after a loop that Python cannot interrupt, the corrected file works", { tags
 });
 
 it.for([
-	["loops.mjs", "export default () => [];\nfor (;;);\n", /loops\.mjs: .*does not run to its end/],
-	["waits.mjs", "export default () => [];\nawait new Promise(() => {});\n", /waits\.mjs: .*does not run to its end/],
+	["loops.mjs", "export default () => [];\nfor (;;);\n", /loops\.mjs: .*did not finish running/],
+	["waits.mjs", "export default () => [];\nawait new Promise(() => {});\n", /waits\.mjs: .*did not finish running/],
 	["loops.py", `${PYTHON_HEAD}\tpass\nwhile True: pass\n`, /loops\.py.*timed out/],
 ] as const)("%s, which never finishes loading, is given up", { tags: "long" }, async ([name, text, expected]) => {
 	await expect(readRespond(write(name, text))).rejects.toThrow(expected);

@@ -182,7 +182,7 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		expect(await command("pause")).toMatch(
 			/^0 warning: .* array 72 .*\nnode-3: job 3 is in .*\nwork-4: job 4 is in .*\n$/,
 		);
-		expect(await command("resume --node 3")).toContain("at its next start it continues");
+		expect(await command("resume --node 3")).toContain("the next time it starts, it continues");
 		expect(await command("leave --node 3")).toMatch(/^0 node-3: job 3 is in the queue/);
 		await submit(["join", "club.txt"]).logged("node left");
 		const work = submit(["work"], { SLURM_ARRAY_TASK_ID: "4" });

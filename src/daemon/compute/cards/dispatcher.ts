@@ -1,7 +1,7 @@
-// Divides a node's tests between its programs and its own workers, so that a card does not wait for
-// the processor. A test passes through a pipeline:
+// Divides a node's tests between external programs (--program) and its own workers, so that a GPU
+// does not wait for the CPU. A test passes through a pipeline:
 //
-//   factoring (processor)  ->  PRP test (program)  ->  check of the proof (processor)
+//   factoring (CPU)  ->  PRP test (program)  ->  proof verification (CPU)
 //
 // While a program runs one test, its next one is factored and its last one is checked. The search
 // learns from testsWanted() how many tests that takes. This file has no I/O and no clock of its own,
@@ -20,8 +20,8 @@ const TESTS_PER_PROGRAM = 2;
  */
 const MAX_SIDE_TESTS = 6;
 /**
- * Factoring takes about 4 % of the time that a factor is worth. Beside a busy program it costs that
- * program nothing, so it is sized for this many of its tests, and takes less than half of one.
+ * Factoring takes about 4 % of the test time that a factor would save. It does not delay a busy program,
+ * so its depth is chosen as if a factor saved this many tests. That takes less than half a test.
  */
 const DEEP_FACTORING_TESTS = 10;
 /** Factoring that has lasted for this share of a program's test is behind. */
@@ -50,7 +50,7 @@ export interface Steps<Program extends Worker> {
 		signal: AbortSignal,
 	) => Promise<FactoredResult | undefined>;
 	readonly runOn: (program: Program) => Promise<void>;
-	/** Rejects with CardError unless the program computes now. It leaves the test's files alone. */
+	/** Rejects with CardError if the program is still not working. It leaves the test's files alone. */
 	readonly tryOut: (program: Program) => Promise<void>;
 	readonly verify: () => Promise<TestResult>;
 	/** Replaces the last two steps, if one of the node's own workers takes the test. */
@@ -116,14 +116,14 @@ export class Dispatcher<Program extends Worker> {
 		return this.#dependencies.workers + TESTS_PER_PROGRAM * this.#working.length + sideTests;
 	}
 
-	/** Sentences about the present problems. */
+	/** Describes the current problems. */
 	warnings(): string[] {
 		const warnings = this.#slots.flatMap((slot) => this.#warningsAbout(slot));
 		if (!this.#wasBehindToday()) return warnings;
 		return [...warnings, `The CPU cannot keep up: ${this.#behind!.reason}; ${BEHIND_HINT}.`];
 	}
 
-	/** Tries again at once whatever waits after a failure. Returns the names of the paused programs. */
+	/** Immediately retries everything that is backing off. Returns the names of the paused programs. */
 	resume(): string[] {
 		const paused = this.#slots.filter(({ pause }) => pause !== null);
 		for (const slot of this.#slots) slot.backOff.onResume();

@@ -138,7 +138,7 @@ async function prepare(worker: ProgramWorker, { emit, signal }: Dependencies): P
 			const problem =
 				error instanceof ProgramError
 					? "failed its self-test, so check its driver and arguments"
-					: "left a proof in its self-test that the node could not check";
+					: "produced a proof in its self-test that the node could not check";
 			throw new CommandError(`${path} ${problem}: ${error.message}`);
 		});
 	}

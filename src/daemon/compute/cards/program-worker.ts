@@ -143,9 +143,7 @@ export class ProgramWorker {
 	/** Throws CardError unless the program has room to save a begun test, and to write its proof. */
 	checkDisk(folder: TestFolder): void {
 		if (folder.hasRoom({ withProof: true })) return;
-		throw new CardError(
-			`${this.name} has no room to save M${folder.exponent}: free some of the disk of ${folder.path}`,
-		);
+		throw new CardError(`${this.name} has no room to save M${folder.exponent}: free up disk space in ${folder.path}`);
 	}
 
 	/**

@@ -33,7 +33,7 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 	}
 	if (!status.isInRange) reasons.push("it is outside this node's range");
 	if (isListed) reasons.push("an imported list marks it as composite");
-	if (status.isLeftToOthers) reasons.push("this node has left its test to another node, and keeps its save");
+	if (status.isLeftToOthers) reasons.push("this node has left the test to another node, but has kept its save");
 	else if (begunFor !== undefined) {
 		reasons.push(`this node has started to ${begunFor === "own-block" ? "test" : "check"} it`);
 	}

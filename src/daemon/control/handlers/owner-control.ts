@@ -200,7 +200,7 @@ export class OwnerControl {
 		}
 		if (status.isDropped) return say(`the node had already dropped M${exponent}`);
 		if (status.begunFor === "confirmation") {
-			return refuse(`M${exponent} is a probable prime, whose second run cannot be dropped`);
+			return refuse(`M${exponent} is a probable prime, so its second run cannot be dropped`);
 		}
 		if (status.begunFor === undefined) {
 			const isProof = proofs.running().some((check) => check.exponent === exponent);

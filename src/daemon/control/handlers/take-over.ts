@@ -169,7 +169,7 @@ export class TakeOver {
 			const remark = obstacle === undefined ? "" : `; the other test is further along, but ${obstacle}`;
 			return { isAdopted: false, savedShare: ownShare, description: continuing(ownShare, basename(to)) + remark };
 		}
-		obstacle ??= `no folder node-* in ${dirname(to)} has a save of it`;
+		obstacle ??= `no node-* folder in ${dirname(to)} has a save of it`;
 		return {
 			isAdopted: false,
 			savedShare: 0,

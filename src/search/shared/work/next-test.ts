@@ -17,11 +17,11 @@ interface Search {
 }
 
 /**
- * Faster nodes can supply double checks without end, which must not stop this node's own search.
+ * Faster nodes can supply an endless stream of double checks, which must not stop this node's own search.
  */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
-/** Begun tests come first, then checks of other keys' results, then this node's own blocks. */
+/** Tests in progress come first, then checks of other keys' results, then this node's own blocks. */
 export function nextTest(now: number, search: Search): Test | undefined {
 	const begun = search.scheduler.begun.next(now, search.isSearching);
 	if (begun !== undefined || !search.takesNewTests) return begun;
@@ -31,7 +31,7 @@ export function nextTest(now: number, search: Search): Test | undefined {
 		nextCheck(now, search, { skipsDoubleChecks: isOwnTurn }) ??
 		nextOwnTest(now, search) ??
 		(isOwnTurn ? nextCheck(now, search, { skipsDoubleChecks: false }) : undefined);
-	// Anybody can provoke another kind of check, so that does not end the row.
+	// Any peer can trigger the other kinds of check, so they do not reset the count.
 	if (test?.reason === "own-block") doubleChecks.inARow = 0;
 	else if (test?.reason === "double-check" && !isOwnTurn) doubleChecks.inARow++;
 	return test;
