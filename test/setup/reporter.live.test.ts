@@ -12,6 +12,7 @@ afterAll(() => bed.close());
 test.for([
 	{ expected: "browser|root", status: 0 },
 	{ expected: "root", status: 1 },
+	{ expected: "", status: 1 },
 ])("summarizes skips, and exits with $status if $expected is expected", ({ expected, status }) => {
 	const cwd = bed.folder();
 	const source = `import { skipIf } from ${JSON.stringify(`${ROOT}test/helpers/skip.ts`)};

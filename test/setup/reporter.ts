@@ -21,14 +21,16 @@ export default class Reporter extends DefaultReporter {
 		const { GIMPS_SEED } = process.env;
 		if (outcome === "failed") {
 			this.log(`Seed: ${GIMPS_SEED === undefined ? `${SEED}, the default` : `GIMPS_SEED=${SEED}`}`);
+			const { shuffle, seed } = this.ctx.config.sequence;
+			if (shuffle) this.log(`Order: --sequence.shuffle --sequence.seed=${seed}`);
 		}
 	}
 
 	#printSkips(tests: readonly TestCase[]): void {
-		const expected = new RegExp(process.env["EXPECTED_SKIPS"] ?? "");
+		const { EXPECTED_SKIPS: expected = "." } = process.env;
 		const pattern = this.ctx.config.testNamePattern;
 		for (const [reason, { length }] of Map.groupBy(tests, (test) => reasonOf(test, pattern))) {
-			const isExpected = expected.test(reason);
+			const isExpected = expected !== "" && new RegExp(expected).test(reason);
 			this.log(
 				`${isExpected ? "Skipped" : "UNEXPECTEDLY skipped"} ${length} ${length === 1 ? "test" : "tests"}: ${reason}`,
 			);
