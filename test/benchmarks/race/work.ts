@@ -70,7 +70,7 @@ export function listWork(kind: string, options: { readonly exponents?: string; r
 		case "workers":
 			return listWork("cores", options).filter(({ threads }) => threads === undefined);
 		case "p-1":
-			return (exponents ?? [2_976_221]).flatMap((exponent) => P_MINUS_1_CASES.map((each) => pMinusOne(exponent, each)));
+			return (exponents ?? [1_000_003]).flatMap((exponent) => P_MINUS_1_CASES.map((each) => pMinusOne(exponent, each)));
 		default:
 			throw new Error(`--only: ${kind} is not one of tf, prp, cores, workers and p-1`);
 	}
