@@ -21,6 +21,8 @@ interface Sample {
 export class Contender {
 	/** When it finished its work or exited. */
 	endedAt: number | undefined;
+	/** Set if the program died before finishing, which invalidates its times. */
+	failure: string | undefined;
 	readonly #work: Work;
 	readonly #child: ChildProcess;
 	readonly #samplesByWorker: Sample[][];
@@ -37,7 +39,11 @@ export class Contender {
 		this.#samplesByWorker = work.exponents.map(() => []);
 		this.#child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
 		createInterface({ input: this.#child.stdout! }).on("line", (line) => this.#onLine(line));
-		this.#child.on("close", () => (this.endedAt ??= this.clock()));
+		this.#child.on("close", (code, signal) => {
+			if (this.endedAt === undefined && code !== 0)
+				this.failure = `${program} ended with ${signal ?? `exit code ${code}`}`;
+			this.endedAt ??= this.clock();
+		});
 	}
 
 	/** Lets it run alone until all its workers are at full speed. */

@@ -80,6 +80,7 @@ async function main(): Promise<void> {
 		while (rounds.length < Number(options.rounds)) {
 			await startAll(work);
 			rounds.push(...(await race(work, Number(options.rounds) - rounds.length)));
+			for (const { failure } of contenders) if (failure !== undefined) throw new Error(failure);
 			killAll();
 		}
 		printResult(work, rounds);
