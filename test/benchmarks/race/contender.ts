@@ -40,8 +40,9 @@ export class Contender {
 		this.#child = spawn(program!, args, { stdio: ["ignore", "pipe", "inherit"] });
 		createInterface({ input: this.#child.stdout! }).on("line", (line) => this.#onLine(line));
 		this.#child.on("close", (code, signal) => {
-			if (this.endedAt === undefined && code !== 0)
+			if (this.endedAt === undefined && code !== 0) {
 				this.failure = `${program} ended with ${signal ?? `exit code ${code}`}`;
+			}
 			this.endedAt ??= this.clock();
 		});
 	}
