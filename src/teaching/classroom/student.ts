@@ -227,14 +227,12 @@ class Student {
 			// PowerShell would read an unquoted {port} as a block of code.
 			const quoted = command.map((word) => (/[\s{}]/.test(word) ? `"${word}"` : word)).join(" ");
 			const verdict =
-				failed.level === 1
-					? "your node does not pass level 1 yet"
-					: `your node passes all levels up to ${failed.level - 1}`;
+				failed.level === 1 ? "your node does not pass level 1 yet" : `your node passes up to level ${failed.level - 1}`;
 			return print(
 				`${verdict}; node bin/gimps-node.js judge --level ${failed.level} -- ${quoted} shows what is missing`,
 			);
 		}
-		print(`your node passes all levels up to ${JUDGED_LEVELS.at(-1)}`);
+		print(`your node passes up to level ${JUDGED_LEVELS.at(-1)}`);
 	}
 
 	#report(message: StudentMessage): void {
