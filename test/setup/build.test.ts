@@ -1,12 +1,14 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { builtFoldersUsedBy } from "../helpers/import-graph.ts";
+import { foldersToBuild } from "./build.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 
 test.each([
 	["test/protocol/rates.test.ts", []],
 	["test/kernels/passes.test.ts", ["kernels"]],
+	["test/net/lines.live.test.ts", ["cli", "kernels", "python"]],
+	["test/daemon/http/password.live.test.ts", null],
 ])("%s waits only for the build of %j", (file, folders) => {
-	expect(builtFoldersUsedBy(root, [file])).toEqual(folders);
+	expect(foldersToBuild(root, [file])).toEqual(folders);
 });
