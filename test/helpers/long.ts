@@ -1,5 +1,8 @@
-// Whether long tests run, which find errors only rarely. They are part of `npm run test:long`, but
-// not of `npm test`. A file that runs more rounds then has the module tag `rounds`.
+// How thorough this run is. `npm test` is quick, the gate is long, and a release runs the full sweeps.
 import { TestRunner } from "vitest";
 
+/** Whether the long tests run. A file whose quick tests then do more rounds has the module tag `rounds`. */
 export const isLong = TestRunner.matchesTags(["long"]);
+
+/** Whether random sweeps run in full, rather than as a sample. */
+export const isFullSweep = isLong && process.env["GIMPS_FULL_SWEEPS"] === "1";

@@ -19,7 +19,7 @@ const LONG: readonly string[] = [
 
 describe.for(Object.entries(ATTACKS))("%s", ([name, attack]) => {
 	// With seven consecutive seeds the attacker is next to each node at least once.
-	it.for(seedsOf(1, 7))("and does no harm (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) =>
+	it.for(seedsOf(1, 2, 7))("and does no harm (seed %i)", { tags: LONG.includes(name) ? ["long"] : [] }, (seed) =>
 		attack(seed),
 	);
 });

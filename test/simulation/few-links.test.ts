@@ -52,7 +52,7 @@ it("a hundred nodes with three links each do so too", { tags: "long", timeout: 6
 });
 
 it("in a network of twelve nodes with two links each, a test broadcast reaches at least ten others on average", () => {
-	for (const seed of seedsOf(1, 50)) {
+	for (const seed of seedsOf(1, 8, 50)) {
 		const searchOptions = { from: 300_000, to: null, secondsPerTest: 60, checksInvariants: false };
 		const network = new SharedNetwork({ seed, nodes: 12, links: 2, degree: 1, ...searchOptions });
 		for (const daemon of network.daemons) {

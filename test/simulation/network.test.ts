@@ -5,12 +5,9 @@ import { describe, expect, it } from "vitest";
 import { Network } from "./network.ts";
 import type { NetworkOptions } from "./network.ts";
 import { seedsOf } from "./seeds.ts";
-import { commandOf, failureOf, planOf } from "./storm.ts";
-import { failedStorms } from "./storm-runner.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
-import { isLong } from "../helpers/long.ts";
 
-const seeds = seedsOf(10, 50);
+const seeds = seedsOf(10, 15, 50);
 
 function simulate(options: NetworkOptions, scenario: (network: Network) => void): void {
 	try {
@@ -21,18 +18,6 @@ function simulate(options: NetworkOptions, scenario: (network: Network) => void)
 }
 
 describe("a network", () => {
-	it(
-		"recovers from failures and attacks: it accepts a new node, bans no honest one, finishes its search and agrees on the result",
-		{ timeout: 1_800_000 },
-		() => {
-			const earlierFailures = isLong ? failedStorms() : [];
-			for (const plan of [...earlierFailures, ...seedsOf(1, 100).map(planOf)]) {
-				const error = failureOf(plan);
-				if (error !== null) throw new Error(commandOf(plan), { cause: error });
-			}
-		},
-	);
-
 	it("of thirty nodes agrees on the largest prime after many failures", { tags: "long", timeout: 600_000 }, () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
 			simulate({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {

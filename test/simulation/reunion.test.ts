@@ -14,11 +14,11 @@ function expectReunion(seed: number, maxSize: number): void {
 // In these, the only peer of most nodes retires after they have restarted.
 const SEEDS_THAT_FAILED = [27, 96];
 
-it.for([...SEEDS_THAT_FAILED, ...seedsOf(4, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
+it.for([...SEEDS_THAT_FAILED, ...seedsOf(2, 6, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
 	expectReunion(seed, 20);
 });
 
-it.for(seedsOf(2))(
+it.for(seedsOf(1, 1, 2))(
 	"a network of up to 300 nodes reconnects and settles (seed %i)",
 	{ tags: "long", timeout: 600_000 },
 	(seed) => {

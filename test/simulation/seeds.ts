@@ -1,16 +1,16 @@
 // The seeds that a simulation test runs. GIMPS_SEED=17 runs only that one, and GIMPS_SEEDS=5000
-// that many. Otherwise `npm test` runs few, and `npm run test:all` more.
-import { isLong } from "../helpers/long.ts";
+// that many. Otherwise their number depends on how thorough the run is (helpers/long.ts).
+import { isFullSweep, isLong } from "../helpers/long.ts";
 
 const { GIMPS_SEED, GIMPS_SEEDS } = process.env;
 
-/**
- * `quick` is for `npm test`, `long` for `npm run test:all`. Each is a list of seeds, or a number N
- * for the seeds 1 to N.
- */
-export function seedsOf(quick: number | readonly number[], long: number | readonly number[] = quick): number[] {
+/** A list of seeds, or a number N for the seeds 1 to N. */
+type Seeds = number | readonly number[];
+
+/** `quick` is for `npm test`, `long` for the gate, and `full` for the sweeps before a release. */
+export function seedsOf(quick: Seeds, long: Seeds = quick, full: Seeds = long): number[] {
 	if (GIMPS_SEED !== undefined) return [Number(GIMPS_SEED)];
-	const usual = isLong ? long : quick;
+	const usual = isFullSweep ? full : isLong ? long : quick;
 	const seeds = GIMPS_SEEDS === undefined ? usual : Number(GIMPS_SEEDS);
 	return typeof seeds === "number" ? Array.from({ length: seeds }, (_, index) => index + 1) : [...seeds];
 }

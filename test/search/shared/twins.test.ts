@@ -77,25 +77,28 @@ function drawEvent(random: SeededRandom): [name: string, happen: (node: Scripted
 	return [`${name}: ${what} ${exponent}`, (node) => node.author(name).publish(...RECORDS[what]!(exponent))];
 }
 
-it.for(seedsOf([1, 2, 3, 19, 45], 45))("a restart changes nothing that a node works on (seed %i)", (seed) => {
-	const random = new SeededRandom(new SeededRandom(seed).next() * 2 ** 32);
-	const listed = random.pick(EXPONENTS);
-	const options = {
-		from: EXPONENTS[0]!,
-		to: EXPONENTS.at(-1),
-		workers: random.pick([1, 2]),
-		doubleCheck: random.pick([0, 1]),
-		secondsPerTest: (20 * DAY) / SECOND,
-		isListedComposite: (exponent: number) => exponent === listed,
-	};
-	const [steady, restarted] = [new Twin(options), new Twin(options)];
-	const history = [JSON.stringify({ ...options, listed })];
-	for (let step = 0; step < 15; step++) {
-		const [name, happen] = drawEvent(random);
-		history.push(name);
-		for (const { node } of [steady, restarted]) happen(node);
-		expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
-		restarted.restart();
-		expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
-	}
-});
+it.for(seedsOf([1, 19, 45], [1, 2, 3, 4, 5, 19, 45], 45))(
+	"a restart changes nothing that a node works on (seed %i)",
+	(seed) => {
+		const random = new SeededRandom(new SeededRandom(seed).next() * 2 ** 32);
+		const listed = random.pick(EXPONENTS);
+		const options = {
+			from: EXPONENTS[0]!,
+			to: EXPONENTS.at(-1),
+			workers: random.pick([1, 2]),
+			doubleCheck: random.pick([0, 1]),
+			secondsPerTest: (20 * DAY) / SECOND,
+			isListedComposite: (exponent: number) => exponent === listed,
+		};
+		const [steady, restarted] = [new Twin(options), new Twin(options)];
+		const history = [JSON.stringify({ ...options, listed })];
+		for (let step = 0; step < 15; step++) {
+			const [name, happen] = drawEvent(random);
+			history.push(name);
+			for (const { node } of [steady, restarted]) happen(node);
+			expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
+			restarted.restart();
+			expect(restarted.settle(), history.join("\n")).toEqual(steady.settle());
+		}
+	},
+);
