@@ -5,6 +5,8 @@
 import { DefaultReporter, type TestCase, type TestModule, type TestModuleState } from "vitest/node";
 import { SEED } from "../helpers/seed.ts";
 
+const MAX_PREVIEW_LENGTH = 1_500;
+
 export default class Reporter extends DefaultReporter {
 	protected override printTestModule(module: TestModule): void {
 		if (module.state() === "failed") super.printTestModule(module);
@@ -12,6 +14,17 @@ export default class Reporter extends DefaultReporter {
 
 	protected override printTestCase(moduleState: TestModuleState, test: TestCase): void {
 		if (test.result().state === "failed") super.printTestCase(moduleState, test);
+	}
+
+	/** Prints a failure immediately, because vitest's own account comes only when the whole run has ended. */
+	override onTestCaseResult(test: TestCase): void {
+		super.onTestCaseResult(test);
+		const { state, errors } = test.result();
+		if (state !== "failed" || this.isTTY) return;
+		this.log(`FAILED ${test.module.relativeModuleId} > ${test.fullName}`);
+		for (const { stack, message, diff } of errors) {
+			for (const text of [stack ?? message, diff]) if (text) this.log(text.slice(0, MAX_PREVIEW_LENGTH));
+		}
 	}
 
 	override onTestRunEnd(...[modules, errors, outcome]: Parameters<DefaultReporter["onTestRunEnd"]>): void {

@@ -1,19 +1,34 @@
-// Adapts vitest's runner in three ways. Properties and Math.random() get a fixed seed. Live tests get
+// Adapts vitest's runner in four ways. Properties and Math.random() get a fixed seed. Live tests get
 // the tag `long`, except the smoke tests. Tests that --tags-filter leaves out are not reported, so that "skipped"
-// always means that this machine cannot run a test.
+// always means that this machine cannot run a test. Each file reports its CPU time.
+import { readFileSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { configureGlobal } from "fast-check";
 import { type RunnerTask, type RunnerTestFile, type RunnerTestSuite, TestRunner, type VitestTestRunner } from "vitest";
 import { SeededRandom } from "../../src/simulation/random.ts";
 import { SEED } from "../helpers/seed.ts";
 
+declare module "vitest" {
+	interface TaskMeta {
+		cpuMs?: number;
+	}
+}
+
 configureGlobal({ seed: SEED });
 
 export default class Runner extends TestRunner {
+	#cpuMsAtStart = 0;
+
 	override onCollectStart(file: RunnerTestFile): void {
+		this.#cpuMsAtStart = cpuMs();
 		if (file.name.endsWith(".live.test.ts") && file.projectName !== "smoke") file.tags = [...(file.tags ?? []), "long"];
 		seedFor(file);
 		super.onCollectStart(file);
+	}
+
+	override onAfterRunSuite(suite: RunnerTestSuite): Promise<void> {
+		if (suite === suite.file) suite.meta.cpuMs = cpuMs() - this.#cpuMsAtStart;
+		return super.onAfterRunSuite(suite);
 	}
 
 	override onBeforeRunSuite(suite: RunnerTestSuite): Promise<void> {
@@ -36,6 +51,16 @@ export default class Runner extends TestRunner {
 			return report(files);
 		};
 	}
+}
+
+/** The CPU time of this process and, on Linux, of the child processes that it has waited for. */
+function cpuMs(): number {
+	const { user, system } = process.cpuUsage();
+	const ownMs = (user + system) / 1_000;
+	if (process.platform !== "linux") return ownMs;
+	// These are cutime and cstime in proc(5), in ticks of 10 ms.
+	const ticks = readFileSync("/proc/self/stat", "utf8").replace(/.*\) /, "").split(" ").slice(13, 15);
+	return ownMs + 10 * (Number(ticks[0]) + Number(ticks[1]));
 }
 
 /** A test gets the same numbers whether it runs alone or after others. */
