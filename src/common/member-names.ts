@@ -48,9 +48,13 @@ export function memberNames(members: readonly Member[] = []): (key: string) => s
 		const name = names.get(key) ?? "";
 		if (name === "") return `key ${key}`;
 		const form = skeleton(name);
-		const isAmbiguous = form === "" || counts.get(form)! > 1 || OUR_OWN_FORMS.test(name.normalize("NFKC"));
+		const isAmbiguous = form === "" || counts.get(form)! > 1 || imitatesLabel(name);
 		return isAmbiguous ? `${name} (${key})` : name;
 	};
+}
+
+export function imitatesLabel(name: string): boolean {
+	return OUR_OWN_FORMS.test(name.normalize("NFKC"));
 }
 
 /** What people see of a node: its port or chosen id, and its name, as in "5001 Cole". */
@@ -59,14 +63,17 @@ export function nodeLabel(id: number | null, name: string): string {
 	return name === "" || name === String(id) ? String(id) : `${id} ${name}`;
 }
 
-/** `name` comes from memberNames(). A member that has published none goes by the default name of its id. */
-export function memberLabel(key: string, id: number | null, name: string): string {
+/**
+ * The label of a node with a key. `name` comes from memberNames(). A member that has signed no name goes by its
+ * `alias` (a host name or an address), else by the default name of a short id, else by the start of its key.
+ */
+export function memberLabel(key: string, id: number | null, name: string, alias?: string): string {
 	const hasDefaultName = id !== null && id <= MAX_READABLE_ID && name === `key ${key.slice(0, 8)}`;
-	return nodeLabel(id, hasDefaultName ? defaultName(id) : name);
+	return nodeLabel(id, alias ?? (hasDefaultName ? defaultName(id) : name));
 }
 
 /** Equal for names that look alike. A small version of the skeleton of Unicode's UTS #39. */
-function skeleton(name: string): string {
+export function skeleton(name: string): string {
 	const letters = name
 		.normalize("NFKD")
 		.toLowerCase()

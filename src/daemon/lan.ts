@@ -1,5 +1,6 @@
 // Chooses --host and --advertise for a node that other machines must reach, so that every machine can
 // run the same command. Both --lan and the command join use it.
+import { hostname } from "node:os";
 import { formatAddress, parseAddress } from "../common/address.ts";
 import { createAddressChooser, ownAddresses } from "../platform/own-addresses.ts";
 import type { NodeConfig } from "./config/options.ts";
@@ -39,4 +40,13 @@ export function createAddressCheck(
 		current = host;
 		onChange(formatAddress({ host, port }));
 	};
+}
+
+/**
+ * The default name with --join or --lan. Undefined if the host name says nothing: it is empty, "localhost",
+ * a number, or the hex id of a container.
+ */
+export function computerName(): string | undefined {
+	const [name = ""] = hostname().split(".");
+	return /^(|localhost|\d+|[0-9a-f]{12})$/.test(name) ? undefined : name;
 }

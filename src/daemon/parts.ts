@@ -8,6 +8,7 @@ import type { OwnStatus } from "./own-status.ts";
 import type { Club } from "./state/collect/club.ts";
 import type { Members } from "./state/collect/members.ts";
 import type { NodeView } from "./state/node-view.ts";
+import type { Self } from "./state/collect/labels.ts";
 
 export interface Parts {
 	readonly config: NodeConfig;
@@ -17,13 +18,6 @@ export interface Parts {
 	readonly control: OwnerControl;
 	readonly httpServers: HttpServers;
 	readonly lifetime: Lifetime;
-}
-
-export interface Self {
-	readonly id: number;
-	readonly name: string;
-	/** The public key. */
-	readonly key: string;
 }
 
 export interface Lifetime {

@@ -1,7 +1,8 @@
 // Finds the addresses at which other machines can reach this one, for the URLs and commands that we
 // print for users to pass on. Nothing is cached, so the answers follow a laptop to another network.
+import { BlockList, isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
-import { LOOPBACK } from "../common/address.ts";
+import { LOOPBACK, reachOf } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
 import { type DefaultRoute, readDefaultRoutes } from "./default-routes.ts";
 
@@ -70,4 +71,19 @@ export function reachableAddress(publicUrl: string | null = null): string {
 
 export function reachableUrl(port: number, publicUrl: string | null = null): string {
 	return publicUrl ?? `http://${reachableAddress()}:${port}/`;
+}
+
+/** Whether an IP address is private, or in the subnet of one of this machine's interfaces, as on a campus. */
+export function isOnLan(host: string): boolean {
+	if (reachOf(host) !== "public") return true;
+	const subnets = new BlockList();
+	for (const { address, cidr } of Object.values(attempt(networkInterfaces, {})).flatMap((all = []) => all)) {
+		const prefixLength = Number(cidr?.split("/")[1]);
+		if (prefixLength > 0) subnets.addSubnet(address, prefixLength, familyOf(address));
+	}
+	return subnets.check(host, familyOf(host));
+}
+
+function familyOf(address: string): "ipv4" | "ipv6" {
+	return isIPv6(address) ? "ipv6" : "ipv4";
 }

@@ -48,10 +48,15 @@ export function createLogFormatter(paint: Paint): (line: string) => string {
 	return (line) => {
 		const record = parseRecord(line);
 		if (record === null) return line;
-		const { node, name } = record;
-		if (typeof name === "string") names[node] = nodeLabel(node, name);
+		learnLabel(names, record);
 		return formatEvent(toEvent(record, names), names, paint);
 	};
+}
+
+/** Updates `names` if the record shows the label of the node that wrote it. */
+export function learnLabel(names: Record<number, string>, { node, name, node_label: label }: LogRecord): void {
+	if (typeof label === "string") names[node] = label;
+	else if (typeof name === "string") names[node] = nodeLabel(node, name);
 }
 
 /** Returns null if the line is not in the format of the log. */
@@ -64,7 +69,7 @@ export function parseRecord(line: string): LogRecord | null {
 
 export function toEvent(record: LogRecord, names: NamesById): LogEvent {
 	const line = LINES_BY_MSG.get(record.msg);
-	const tone = line?.tone ?? toneOf(line?.level ?? record.level);
+	const tone = record["was_connected"] === false ? "quiet" : (line?.tone ?? toneOf(line?.level ?? record.level));
 	return {
 		at: Date.parse(record.time),
 		nodes: [record.node],
@@ -73,7 +78,7 @@ export function toEvent(record: LogRecord, names: NamesById): LogEvent {
 	};
 }
 
-/** Returns a line such as "13:02:12 Cole and Gage connected". */
+/** Returns a line such as "13:02:12 5001 Cole and 5012 Gage connected". */
 export function formatEvent(event: LogEvent, names: NamesById, paint: Paint): string {
 	return `${paint.dim(timeOfDay(event.at))} ${describeEvent(event, names, paint)}`;
 }
@@ -108,11 +113,12 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 	}
 	const fieldText = (field: string): string => {
 		const value = record[field];
-		const member = record.msg === LOG_LINES["member-named"].text ? "" : toText(record["member"]);
+		const member = record.msg === LOG_LINES["member-named"].text ? "" : toText(record["key_label"] ?? record["member"]);
 		if (field === "key" && member !== "") return `${shortKey(toText(value))} (${member})`;
 		if ((NODE_ID_FIELDS.has(field) || field === "forwarder") && typeof value === "number") {
-			return names[value] ?? nodeLabel(value, toText(record[`${field}_name`]));
+			return names[value] ?? (toText(record[`${field}_label`]) || nodeLabel(value, toText(record[`${field}_name`])));
 		}
+		if (`${field}_labels` in record) return toText(record[`${field}_labels`]);
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};

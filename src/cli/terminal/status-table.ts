@@ -52,11 +52,15 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	// Several nodes of a club that share a data folder.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
 	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
+	// The lines of a club have their own warnings.
+	const warnings = (best?.club?.is_private === true ? [] : states).flatMap(({ hunt, label }) =>
+		(hunt?.warnings ?? []).map((line) => `${label}: ${line}`),
+	);
 	return [
 		...opening,
 		"",
 		...nodeLines(states, maxWidth),
-		...asParagraph(titled("Not connected", missing)),
+		...asParagraph([...titled("Not connected", missing), ...titled("Warnings", warnings)]),
 		...asParagraph(rest),
 	];
 }

@@ -4,7 +4,7 @@
 import type { BaseLogger } from "pino";
 import type { EventBus, EventName } from "./events.ts";
 import { LOG_LINES } from "./log-lines.ts";
-import { LogNames } from "./log-names.ts";
+import { labelFields, LogNames } from "./log-names.ts";
 
 /** For each kind of line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
@@ -53,7 +53,7 @@ export function logEvents(
 		// A quiet node may have no further event for minutes, at which it would report what it left out.
 		if (lines === limitOf(name) + 1) setTimeout(closeExpiredWindows, 61_000).unref();
 		if (lines > limitOf(name)) linesWithheld++;
-		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields }, text);
+		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields, ...labelFields(events, fields) }, text);
 	});
 	return { linesWithheld: () => linesWithheld };
 }

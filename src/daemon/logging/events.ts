@@ -51,6 +51,9 @@ interface DaemonEvents {
 	readonly left: NoFields;
 	/** The node exits, and no peer is known to have these results and proofs. `what` names them. */
 	readonly "only-copy": Hint & { readonly results: number; readonly proofs: number; readonly what: string };
+	/** Two running nodes have the id `peer`, which is derived from their key. */
+	readonly "clone-found": Hint & { readonly peer: number };
+	readonly "dashboard-open": Hint & { readonly host: string };
 	readonly "open-to-all": Hint & { readonly host: string };
 	/** A process on another host has locked the node's folder, and shows no sign of life. */
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
@@ -143,9 +146,16 @@ export type NodeEvents = CoreEvents & GossipEvents & Readonly<DaemonEvents>;
 export type EventName = keyof NodeEvents;
 export type Emit = <Name extends EventName>(name: Name, fields: NodeEvents[Name]) => void;
 
+export interface LabelSource {
+	ofId(id: number): string;
+	ofKey(key: string): string;
+}
+
 export class EventBus {
 	/** With --join the id comes from the node's key, so it changes when a key is read or replaced. */
 	nodeId: number;
+	/** Labels nodes for the log. It is set when the node starts. */
+	labels: LabelSource | undefined;
 	/** False if no subscriber wants an event for each message, which would slow the node down. */
 	wantsMessages = true;
 	readonly #subscribers: Emit[] = [];

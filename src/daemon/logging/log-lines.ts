@@ -4,6 +4,7 @@
 // broadcast), settled (resolved), keep (store), table (the DHT), known (trusted).
 import type { EventName } from "./events.ts";
 import type { PlainCounter } from "./message-log.ts";
+import { NAME_OF_THIS_NODE } from "../../common/connection.ts";
 
 /** Selects the colour of a sentence on the terminal. */
 export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet";
@@ -44,7 +45,7 @@ export const LOG_LINES = {
 				`received {msg_type}[ {about}][ {data}] from {peer}${fact("duplicate") === "true" ? " again" : ""}`,
 		},
 		"message-sent": { sentence: "sent {msg_type}[ {about}][ {data}] to {peer}" },
-		"dial-failed": { sentence: "could not connect to {address}: {reason}[ ({hint})]" },
+		"dial-failed": { sentence: dialFailedSentence },
 		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
 		kernels: { sentence: "is using the kernels {kernels}" },
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
@@ -118,9 +119,14 @@ export const LOG_LINES = {
 			isRateLimited: true,
 			counter: "evictions",
 			tone: "gone",
-			sentence: (fact) => `evicted {peer}: silent for ${Math.round(Number(fact("silent_seconds")))} s`,
+			sentence: (fact) => {
+				const seconds = Math.round(Number(fact("silent_seconds")));
+				return fact("was_connected") === "false"
+					? `removed {peer} from its peer list after ${seconds} s: they were not directly connected`
+					: `evicted {peer}: silent for ${seconds} s`;
+			},
 		},
-		"peer-missed": { text: "dial failed", sentence: "could not connect to {address}: {reason}[ ({hint})]" },
+		"peer-missed": { text: "dial failed", sentence: dialFailedSentence },
 		"prime-found": { counter: "primes_found", tone: "find", sentence: "found 2^{exponent} - 1" },
 		"prime-confirmed": {
 			counter: "primes_confirmed",
@@ -200,6 +206,8 @@ export const LOG_LINES = {
 		},
 		"visitor-refused": { isRateLimited: true, sentence: "refused a visitor from {host}: {reason}[ ({hint})]" },
 		"open-to-all": { sentence: "is accepting connections from anyone on {host}: {hint}" },
+		"dashboard-open": { sentence: "serves its dashboard on {host} without a password: {hint}" },
+		"clone-found": { isRateLimited: true, sentence: "detected a copied data folder: {hint}" },
 		"not-reachable": { sentence: "cannot be reached from other machines: {hint}" },
 		"proxy-misconfigured": { sentence: "has a problem with its visitor page: {hint}" },
 		"wrong-password": { sentence: "received a wrong dashboard password from {host}" },
@@ -300,6 +308,11 @@ export const LOG_LINES = {
 		"keeping-failed": { text: "cannot keep", sentence: "cannot write to its database: {reason}" },
 	}),
 } satisfies Readonly<Record<EventName, LogLine>>;
+
+function dialFailedSentence(fact: (field: string) => string): string {
+	if (fact("reason") === NAME_OF_THIS_NODE) return "skipped {address}, which is its own address";
+	return "could not connect to {address}: {reason}[ ({hint})]";
+}
 
 function gossipSentence(fact: (field: string) => string): string {
 	if (fact("forwarder") === "") return "sent PRIME {exponent} with ttl {ttl} to {sent_to}";

@@ -1,8 +1,9 @@
 // Adds the names of members to log lines, beside the keys and node ids that the lines have: `member`
 // for `key`, and `peer_name`, `originator_name` and `finder_name`. It learns them from the events.
+// Labels, which `status` and the dashboard show too, are added as `peer_label`, `sent_to_labels` and so on.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { MAX_READABLE_ID, memberNames } from "../../common/member-names.ts";
-import type { EventName, NodeEvents } from "./events.ts";
+import type { EventBus, EventName, NodeEvents } from "./events.ts";
 
 export const NODE_ID_FIELDS: ReadonlySet<string> = new Set(["peer", "originator", "finder"]);
 const MAX_REMEMBERED = 1_024;
@@ -36,4 +37,26 @@ export class LogNames {
 		}
 		return names;
 	}
+}
+
+const LABELLED_FIELDS = [...NODE_ID_FIELDS, "forwarder", "sent_to", "peers"];
+
+/** The labels for the ids and the key in a log line. A label that only repeats its id or key is omitted. */
+export function labelFields({ labels, nodeId }: EventBus, fields: object): Record<string, string | string[]> {
+	if (labels === undefined) return {};
+	const values = fields as Readonly<Record<string, unknown>>;
+	const added: Record<string, string | string[]> = nodeId > MAX_READABLE_ID ? { node_label: labels.ofId(nodeId) } : {};
+	for (const field of LABELLED_FIELDS) {
+		const value = values[field];
+		if (Array.isArray(value)) {
+			const all = value.map((id: number) => labels.ofId(id));
+			if (all.join() !== value.join()) added[`${field}_labels`] = all;
+		} else if (typeof value === "number" && field !== "peers") {
+			const label = labels.ofId(value);
+			if (label !== String(value)) added[`${field}_label`] = label;
+		}
+	}
+	const { key } = values;
+	const owner = typeof key === "string" ? labels.ofKey(key) : undefined;
+	return owner === undefined || owner.startsWith("key ") ? added : { ...added, key_label: owner };
 }

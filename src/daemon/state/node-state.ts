@@ -325,6 +325,9 @@ export const NODE_FIELDS = {
 	name: s.text(),
 	id: s.number(Number.NaN),
 	port: s.number(Number.NaN),
+	...LABEL,
+	/** The labels of its peers and of the finders. Absent for older nodes. */
+	labels: s.optional(s.list(s.object({ id: s.number(Number.NaN), label: s.text() }))),
 	/** The node's public key: Ed25519, 43 characters of base64url. */
 	key: s.text(),
 	version: s.text(),

@@ -35,7 +35,9 @@ export function readState(raw: unknown, clockOffset = 0) {
 		id,
 		name: state.name || String(id),
 		label:
-			state.members?.find((member) => member.state === "own")?.label || nodeLabel(isIdReported ? id : null, state.name),
+			state.label ||
+			state.members?.find((member) => member.state === "own")?.label ||
+			nodeLabel(isIdReported ? id : null, state.name),
 		search: readSearch(state.search),
 		peers,
 		biggest_prime_sender: firstReported(state.biggest_prime_sender, id),

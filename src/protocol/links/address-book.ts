@@ -235,6 +235,7 @@ export class AddressBook {
 		const history = list.entries.get(address)?.history;
 		if (history === undefined) return false;
 		history.failure = failure;
+		history.hasResolved ||= failure?.cause !== "unresolved" && failure?.cause !== "link-limit";
 		list.onLost(now, address);
 		if (this.tcp.entries.get(address)?.kind !== "configured") {
 			if (history.hasExpired(now + this.#clockLagMs())) list.entries.delete(address);

@@ -14,6 +14,8 @@ export class AddressHistory {
 	lastSeenAt: number | null = null;
 	/** Why the last attempt failed; null if it succeeded, or if there was none. */
 	failure: Diagnosis | null = null;
+	/** Whether an attempt in this run has got past the name lookup. */
+	hasResolved = false;
 	/** The causes that were logged since the node was last seen, so that retries do not repeat them. */
 	readonly loggedCauses = new Set<Cause>();
 

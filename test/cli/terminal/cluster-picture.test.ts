@@ -87,8 +87,8 @@ describe("a cluster on a terminal", () => {
 			"The nodes search for Mersenne primes. Open the dashboard to watch them gossip.",
 			"",
 			"Primes and finders. Each dot is a node: ● confirmed  ◐ received  ○ not received",
-			"12:00:00  2^19937 - 1  Hurwitz  Cole ●  Robinson ●  Riesel ●     all agree, 3.2 s",
-			"12:00:00  2^44497 - 1  Cole     Robinson ◐  Riesel ○  Hurwitz ●  1 of 3 agree",
+			"12:00:00  2^19937 - 1  5004 Hurwitz  5001 ● 5002 ● 5003 ●  all agree, 3.2 s",
+			"12:00:00  2^44497 - 1  5001 Cole     5002 ◐ 5003 ○ 5004 ●  1 of 3 agree",
 		]);
 	});
 
@@ -103,14 +103,14 @@ describe("a cluster on a terminal", () => {
 		];
 		const finds = [find(19937, 5001, { agreed: { 5001: later(0), 5002: later(2_040) } })];
 		const lines = draw({ members, finds });
-		expect(lines[4]).toBe("12:00:00  2^19937 - 1  Cole  Robinson ●  Riesel ○  all agree");
-		expect(lines[5]).toBe("Cole      testing 2^2000093 - 1, 3%, 10 min to go");
+		expect(lines[4]).toBe("12:00:00  2^19937 - 1  5001 Cole  5002 Robinson ●  5003 Riesel ○  all agree");
+		expect(lines[5]).toBe("5001 Cole      testing 2^2000093 - 1, 3%, 10 min to go");
 	});
 
 	it("leaves out names if there is no room for them, so that 16 nodes fit into 80 columns", () => {
 		const members = Array.from({ length: 16 }, (_, index) => member(index));
 		const lines = draw({ members }, 80);
-		expect(lines[5]).toBe("12:00:00  2^44497 - 1  Cole     ◐○●○○○○○○○○○○○○  1 of 15 agree");
+		expect(lines[5]).toBe("12:00:00  2^44497 - 1  5001 Cole     ◐○●○○○○○○○○○○○○  1 of 15 agree");
 	});
 
 	it("shows which node is silent, and when it will be evicted", () => {
@@ -119,7 +119,7 @@ describe("a cluster on a terminal", () => {
 		expect(draw({ members, finds: [] }).toSpliced(1, 1)).toEqual([
 			"4 nodes, 3 healthy · http://localhost:8080                                            Ctrl-C to stop",
 			"",
-			"Riesel    silent for 7 s, will be evicted in 3 s",
+			"5003 Riesel    silent for 7 s, will be evicted in 3 s",
 		]);
 	});
 
@@ -131,10 +131,10 @@ describe("a cluster on a terminal", () => {
 			member(3, { isReachable: false }),
 		];
 		expect(draw({ members, finds: [] }).slice(3)).toEqual([
-			"Cole      stopped, restarting in 14 s",
-			"Robinson  asleep",
-			"Riesel    starting",
-			"Hurwitz   not responding",
+			"5001 Cole      stopped, restarting in 14 s",
+			"5002 Robinson  asleep",
+			"5003 Riesel    starting",
+			"5004 Hurwitz   not responding",
 		]);
 		expect(draw({ members: [member(0, { state: null })], finds: [] })[0]).toMatch(/^1 node, starting · /);
 	});
@@ -142,7 +142,7 @@ describe("a cluster on a terminal", () => {
 	it("distinguishes a node that has not started yet from one that has ended", () => {
 		const notRunning = { pid: null, state: null };
 		const members = [member(0, notRunning), member(1, { ...notRunning, ended_at: NOON / 1_000 }), member(2)];
-		expect(draw({ members, finds: [] }).slice(3)).toEqual(["Cole      starting soon", "Robinson  stopped"]);
+		expect(draw({ members, finds: [] }).slice(3)).toEqual(["5001 Cole      starting soon", "5002 Robinson  stopped"]);
 	});
 
 	it("expects no confirmation from nodes that know a larger prime", () => {
@@ -210,8 +210,8 @@ describe("a cluster on a terminal", () => {
 			"             (Robinson), ttl 0]",
 			"",
 			"These nodes run your function. They keep only the peers that it marks as alive.",
-			"Cole      no peers  largest prime 2^7 - 1, found locally",
-			"Robinson  1 peer    largest prime 2^7 - 1, from Cole",
+			"5001 Cole      no peers  largest prime 2^7 - 1, found locally",
+			"5002 Robinson  1 peer    largest prime 2^7 - 1, from 5001 Cole",
 		]);
 	});
 
@@ -267,8 +267,10 @@ describe("a cluster on a terminal", () => {
 
 	it("has a summary for the end", () => {
 		const tenMinutes = 600_000;
-		expect(summary(view, NOON - 1, NOON + tenMinutes)).toBe("2 primes in 10 min, largest 2^44497 - 1 by Cole");
-		expect(summary(view, NOON + 1, NOON + tenMinutes)).toBe("no primes in 10 min, largest known 2^44497 - 1 by Cole");
+		expect(summary(view, NOON - 1, NOON + tenMinutes)).toBe("2 primes in 10 min, largest 2^44497 - 1 by 5001 Cole");
+		expect(summary(view, NOON + 1, NOON + tenMinutes)).toBe(
+			"no primes in 10 min, largest known 2^44497 - 1 by 5001 Cole",
+		);
 		expect(summary({ ...view, finds: [] }, NOON, NOON + 2_000)).toBe("no primes in 2 s");
 	});
 });

@@ -29,6 +29,11 @@ export const LOG_NOTES: Partial<Record<EventName, string>> = {
 	"visitor-refused":
 		"a browser could not join; `reason` says which [limit](../course/classroom.md#visitors) was reached",
 	"open-to-all": "anyone who can reach the node can join; to prevent that, use `--network-key`",
+	"dashboard-open":
+		"anyone who can reach the HTTP port can reset the node or put it to sleep; see [access](http.md#access)",
+	"clone-found": "two running `--lan` nodes have the same key, because a machine was cloned with its data folder",
+	"peer-evicted":
+		"`was_connected` is false if the peer was only named in `--peers` or in a forwarded PRIME, so no connection was lost",
 	"not-reachable":
 		"other machines cannot connect, because of `--host`, `--http-host` or `--advertise`; `hint` gives the remedy",
 	"proxy-misconfigured":

@@ -112,7 +112,7 @@ it("evicts a peer after 10 s of silence", () => {
 	const ann = node.connect();
 	ann.answersPings = false;
 	expect(node.msUntil(() => !ann.isOpen)).toBe(11 * SECOND);
-	expect(node.events("peer-evicted")).toEqual([{ peer: ann.id, silent_seconds: 11 }]);
+	expect(node.events("peer-evicted")).toEqual([{ peer: ann.id, silent_seconds: 11, was_connected: true }]);
 });
 
 it.for([

@@ -69,12 +69,15 @@ export class Club {
 
 	/** Null unless the search is shared. */
 	observe(): ClubView | null {
-		const { clock, core } = this.#node;
+		const { clock, core, labels } = this.#node;
 		const shared = core.sharedStatus(clock.now());
 		if (shared === null) return null;
 		const { from, to } = this.#config;
 		const left = to === null ? null : this.#leftByInterval(shared).reduce((sum, { count }) => sum + count, 0);
-		return { shared, machines: this.#machines(shared), range: { from, to, left } };
+		const members = this.#machines(shared);
+		labels.setMembers(members);
+		const machines = members.map((member) => ({ ...member, alias: labels.aliasOf(member.id, member.key) }));
+		return { shared, machines, range: { from, to, left } };
 	}
 
 	/** The machines that have this node's network key; none if it has no such key. */
@@ -102,7 +105,7 @@ export class Club {
 		if (!this.#isClub) return [];
 		const [searching] = searchingElsewhere(machines, range);
 		if (searching !== undefined) {
-			const name = machineNames(machines)(searching.machine);
+			const name = searching.machine.alias ?? machineNames(machines)(searching.machine);
 			return [`This node's range is done, but ${name} is searching ${searching.range}: ${MOVED_ON_HINT}.`];
 		}
 		return Array.from(
@@ -214,7 +217,7 @@ export class Club {
 	#updateIds(keys: readonly string[], linked: ReadonlyMap<string, number>): void {
 		const announced = new Map(Array.from(this.#node.core.peerKeys, ([id, key]) => [key, id]));
 		const idOf = (key: string): number | null => {
-			const seen = linked.get(key) ?? announced.get(key) ?? this.#ids.get(key);
+			const seen = linked.get(key) ?? announced.get(key) ?? this.#ids.get(key) ?? this.#node.labels.idOf(key);
 			return seen ?? (this.#config.join === null ? null : idOfKey(key));
 		};
 		this.#ids = new Map(keys.map((key) => [key, idOf(key)]));

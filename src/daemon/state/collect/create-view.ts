@@ -25,7 +25,7 @@ export function createView(
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,
 ): NodeView {
-	const { club, core, tests, transport, engines, clock, workDone } = daemon;
+	const { club, core, labels, unstableLinks, tests, transport, engines, clock, workDone } = daemon;
 	const { messageLog, searchRate } = daemon.recorder;
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
@@ -35,6 +35,11 @@ export function createView(
 	 */
 	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.isCheck(exponent);
 	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });
+	const withInstability = (address: AddressState): AddressState => {
+		const { state, peer } = address;
+		const hint = state === "connected" && peer !== null ? unstableLinks.problemOf(clock.now(), peer) : undefined;
+		return hint === undefined ? address : { ...address, cause: "unstable", hint };
+	};
 	const stateOf = (status: CoreStatus): NodeState => ({
 		...identity,
 		peers: Object.fromEntries(status.peers.map((peer) => [peer.id, unixSeconds(peer.lastSeenAt)])),
@@ -46,7 +51,7 @@ export function createView(
 		started: unixSeconds(startedAt),
 		reset: messageLog.resetAt, // The time of the last POST /reset.
 		links: status.links.map(linkState),
-		addresses: core.addresses(clock.now()).map(addressState),
+		addresses: core.addresses(clock.now()).map(addressState).map(withInstability),
 		search: {
 			...readSearch(),
 			workers,
@@ -75,6 +80,8 @@ export function createView(
 			const hunt = huntState(config, daemon, state, pauseReason(), observed === null ? [] : club.warnings(observed));
 			return {
 				...state,
+				label: labels.ofId(state.id),
+				labels: idsIn(state).map((id) => ({ id, label: labels.ofId(id) })),
 				finder_label: ofLargest,
 				hunt: { ...hunt, ...claims },
 				club: observed && club.state(observed, state.search.testing),
@@ -100,6 +107,18 @@ export function createView(
 		},
 		onEntry: (listener) => messageLog.onEntry(listener),
 	};
+}
+
+/** The nodes that a state mentions, the connected ones first. */
+function idsIn({ links, biggest_prime_sender, discoveries, peers, acquaintances }: NodeState): number[] {
+	const ids = [
+		...links.map(({ peer }) => peer),
+		biggest_prime_sender,
+		...discoveries.map(({ finder }) => finder),
+		...Object.keys(peers).map(Number),
+		...acquaintances.flatMap(({ peer }) => peer ?? []),
+	];
+	return [...new Set(ids)];
 }
 
 function addressState({ address, id, source, state, lastSeenAt, failure }: AddressStatus): AddressState {

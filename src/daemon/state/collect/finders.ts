@@ -1,5 +1,5 @@
 // Names the finders of primes for the node's state. The core decides who they are.
-import { MAX_READABLE_ID, memberLabel, memberNames, nodeLabel } from "../../../common/member-names.ts";
+import { MAX_READABLE_ID, memberLabel, memberNames } from "../../../common/member-names.ts";
 import type { Candidate } from "../../../protocol/credit.ts";
 import type { PrimeClaim } from "../../../search/shared/prime-claims.ts";
 import type { HuntState, NodeState } from "../node-state.ts";
@@ -10,7 +10,11 @@ const MAX_CLAIMS = 16;
 
 type Finders = Pick<HuntState, "claims" | "claims_omitted"> & { readonly ofLargest: string | null };
 
-export function findersOf({ core, database }: Sources, state: NodeState, machines: readonly Machine[]): Finders {
+export function findersOf(
+	{ core, database, labels }: Sources,
+	state: NodeState,
+	machines: readonly Machine[],
+): Finders {
 	const claims = core.primeClaims().sort((a, b) => rankOf(b) - rankOf(a) || b.exponent - a.exponent);
 	if (claims.length === 0 && state.biggest_prime === 2) return { claims: [], claims_omitted: 0, ofLargest: null };
 	// All members count, since a name that two of them use has to be told apart.
@@ -24,8 +28,11 @@ export function findersOf({ core, database }: Sources, state: NodeState, machine
 		const id = finder.id > MAX_READABLE_ID ? (machine?.id ?? finder.id) : finder.id;
 		const isOwn = key === undefined ? id === state.id : key === state.key;
 		const name = key === undefined ? String(id) : nameOf(key);
-		const label = key === undefined ? name : memberLabel(key, id, name);
-		return { finder: name, finder_label: isOwn ? nodeLabel(id, machine?.name ?? state.name) : label, is_own: isOwn };
+		const label =
+			isOwn || key === undefined
+				? labels.ofId(isOwn ? state.id : id)
+				: memberLabel(key, id, name, labels.aliasOf(id, key));
+		return { finder: name, finder_label: label, is_own: isOwn };
 	};
 	const { biggest_prime: exponent, biggest_prime_sender: sender } = state;
 	const largest = claims.find((claim) => claim.exponent === exponent) ?? { exponent, testers: [] };

@@ -7,6 +7,7 @@ import { hoursPerDay } from "./club.ts";
 import { distantWork } from "./members.ts";
 import { warningsOf } from "./warnings.ts";
 
+const MAX_UNSTABLE_PEERS = 5;
 const LONG_TEST_SECONDS = 600;
 
 export function huntState(
@@ -47,22 +48,34 @@ export function huntState(
 		results: ownResults.latest,
 		primes: [...new Set(candidates)].filter(isVerifiedPrime),
 		unreported: node.clubResults.unreported,
-		warnings: warningsOf({
-			now: performance.now(),
-			recent,
-			isIsolated: expectsPeers && state.awake && state.links.length === 0,
-			addresses: state.addresses ?? [],
-			join,
-			dhtBootstrap: config["dht-bootstrap"],
-			isStorageFailing: driver.isStorageFailing,
-			hasGivenUp: core.hasGivenUp,
-			paused,
-			testing,
-			distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
-			ofClub: clubWarnings,
-			ofPrograms: node.programs?.warnings() ?? [],
-			proofsOverLimit: node.proofs.overLimit,
-			listedTests: listed.map(({ exponent }) => exponent),
-		}),
+		warnings: [
+			...peerWarnings(node, state),
+			...warningsOf({
+				now: performance.now(),
+				recent,
+				isIsolated: expectsPeers && state.awake && state.links.length === 0,
+				addresses: state.addresses ?? [],
+				join,
+				dhtBootstrap: config["dht-bootstrap"],
+				isStorageFailing: driver.isStorageFailing,
+				hasGivenUp: core.hasGivenUp,
+				paused,
+				testing,
+				distantWork: shared !== null && wasApart ? distantWork(shared, config) : null,
+				ofClub: clubWarnings,
+				ofPrograms: node.programs?.warnings() ?? [],
+				proofsOverLimit: node.proofs.overLimit,
+				listedTests: listed.map(({ exponent }) => exponent),
+			}),
+		],
 	};
+}
+
+/** Problems with peers that appear to be connected. */
+function peerWarnings({ clock, clones, labels, unstableLinks }: Sources, { links }: NodeState): string[] {
+	const unstable = [...new Set(links.map(({ peer }) => peer))].flatMap((peer) => {
+		const problem = unstableLinks.problemOf(clock.now(), peer);
+		return problem === undefined ? [] : `The connection to ${labels.ofId(peer)} is unstable: ${problem}.`;
+	});
+	return [...clones.warnings(), ...unstable.slice(0, MAX_UNSTABLE_PEERS)];
 }

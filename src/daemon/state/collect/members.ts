@@ -2,7 +2,7 @@
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../node-state.ts";
 import { KNOWN_EXPONENTS } from "../../../common/known-primes.ts";
-import { memberLabel, memberNames } from "../../../common/member-names.ts";
+import { memberNames } from "../../../common/member-names.ts";
 import type { LinkStatus } from "../../../protocol/status.ts";
 import { blockOf } from "../../../search/blocks.ts";
 import type { KeyStatus, SharedStatus } from "../../../search/shared/status.ts";
@@ -72,7 +72,7 @@ export class Members {
 	}
 
 	#updateList(machines: readonly Machine[]): void {
-		const { recorder } = this.#node;
+		const { labels, recorder } = this.#node;
 		const previous = this.#members;
 		this.#members = new Map();
 		const listed = ORDER.flatMap((wanted) => machines.filter(({ trust }) => trust === wanted)).slice(0, MAX_MEMBERS);
@@ -82,7 +82,7 @@ export class Members {
 			const state = {
 				key: shortKey(key),
 				name,
-				label: memberLabel(key, peer, nameOf(key)),
+				label: labels.ofKey(key),
 				id: peer,
 				state: STANDINGS[trust],
 				tests,

@@ -22,6 +22,8 @@ export interface Machine {
 	readonly id: number | null;
 	readonly trust: KeyStatus["trust"];
 	readonly name: string;
+	/** Its host name or address, if it has signed no name. */
+	readonly alias?: string | undefined;
 	/** Undefined if it has published none, as with earlier releases. */
 	readonly status: MemberStatus | undefined;
 	readonly tests: number;
@@ -79,7 +81,7 @@ export function machineNames(machines: readonly Machine[]): (machine: Machine) =
 /** The same with the port or id of each machine, for people. */
 export function machineLabels(machines: readonly Machine[]): (machine: Machine) => string {
 	const nameOf = machineNames(machines);
-	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine));
+	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine), machine.alias);
 }
 
 /** One row for the machines of each name and range: this node's first, then the most active. */

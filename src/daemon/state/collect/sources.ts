@@ -12,12 +12,18 @@ import type { EventRecorder } from "../../logging/event-recorder.ts";
 import type { NodeDatabase } from "../../../storage/node-database.ts";
 import type { ClubResults } from "./club-results.ts";
 import type { OwnResults } from "./own-results.ts";
+import type { Clones } from "./clones.ts";
+import type { Labels } from "./labels.ts";
+import type { UnstableLinks } from "./unstable-links.ts";
 
 export interface Sources extends Pick<Peer<Input, Output>, "driver" | "transport"> {
 	readonly clock: SystemClock;
 	readonly core: Core;
 	readonly database: NodeDatabase;
 	readonly recorder: EventRecorder;
+	readonly labels: Labels;
+	readonly clones: Clones;
+	readonly unstableLinks: UnstableLinks;
 	readonly engines: readonly Engine[];
 	readonly tests: EngineAdapter;
 	readonly proofs: ProofFiles;

@@ -3,9 +3,12 @@ import type { ShownState } from "../reading.ts";
 import { formatTime, type OverviewTable } from "./overview-parts.ts";
 
 /** One line for each entry of --peers that is not connected, with its diagnosis. */
-export function describeMissingPeers({ addresses = [], awake }: ShownState): string[] {
+export function describeMissingPeers({ addresses = [], awake, linked, name }: ShownState): string[] {
+	// The seed node finds itself in --peers. That is suspicious only on a node with another name and no peers.
+	const isSeed = (address: string): boolean => linked.length > 0 || address.split(/[.:]/)[0] === name.toLowerCase();
 	return addresses
 		.filter(({ source, state }) => source === "configured" && state !== "connected")
+		.filter(({ address, cause }) => cause !== "self" || !isSeed(address))
 		.map(
 			({ address, hint }) =>
 				`${address}: ${awake ? (hint ?? "still connecting, so the cause is not known yet") : "this node is asleep"}`,
@@ -13,11 +16,11 @@ export function describeMissingPeers({ addresses = [], awake }: ShownState): str
 }
 
 export function addressTable({ addresses, label }: ShownState): OverviewTable {
-	const rows = (addresses ?? []).map(({ address, source, state, last_seen: lastSeen, hint }) => ({
+	const rows = (addresses ?? []).map(({ address, source, state, last_seen: lastSeen, cause, hint }) => ({
 		cells: [
 			address,
 			source,
-			state,
+			cause === "self" ? "this node" : cause === "unstable" ? cause : state,
 			state === "connected" ? "now" : lastSeen === null ? "never" : formatTime(lastSeen),
 			hint ?? "",
 		],

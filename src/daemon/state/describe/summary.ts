@@ -83,9 +83,12 @@ export function connectionTable(state: ShownState, now: number): OverviewTable {
 	};
 }
 
-/** An earlier key may have had the same id, so that of the link decides. */
-function labelOf(state: ShownState, id: number): string {
+/** What to call the node with this id, as in "5001 Cole" or "lab3". */
+export function labelOf(state: ShownState, id: number): string {
 	if (id === state.id) return state.label;
+	const reported = state.labels?.find((each) => each.id === id)?.label;
+	if (reported) return reported;
+	// Older nodes label only their members. An earlier key may have had the same id, so the link's key decides.
 	const link = state.ways.get(id);
 	const member = state.members?.find(({ key }) => key === link?.key.slice(0, 8));
 	if (link !== undefined && link.name !== "") return nodeLabel(id, link.name);
