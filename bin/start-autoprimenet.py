@@ -60,6 +60,7 @@ HIDDEN_WARNINGS = re.compile(r"""Finish cannot be estimated|Retrying \(|\w+ line
 # A request for work beyond the limit never reaches the server. gimps-node reports the limit itself, so the resulting errors are hidden.
 LIMIT_RESPONSE = b"pnErrorResult=40\npnErrorDetail=gimps-node did not send this request: too many unfinished assignments\n==END==\n"
 LIMIT_ERRORS = re.compile(r"PrimeNet error 40|gimps-node did not send|Failed to get new assignments")
+SUCCESS_RESPONSE = b"pnErrorResult=0\npnErrorDetail=SUCCESS\n==END==\n"
 
 ASSIGNMENT_ID = re.compile(r"=\s*([0-9A-F]{32})\s*,", re.IGNORECASE)
 PRIMALITY_TEST = re.compile(r"(Test|DoubleCheck|PRP|PRPDC)\s*=", re.IGNORECASE)
@@ -78,7 +79,7 @@ stopping = threading.Event()
 # For each thread that has received an assignment or the answer to a result: until when it may take to write that to its file.
 recording_until: dict[int, float] = {}
 READS_POLICY = bool(os.environ.get("WRAPPER_READS_POLICY"))
-policy: dict[str, Any] = {"setAside": [], "limit": None}
+policy: dict[str, Any] = {"setAside": [], "unsupported": [], "limit": None}
 
 
 def option(name, default):
@@ -214,9 +215,9 @@ def is_at_limit() -> bool:
     return limit is not None and len(held_assignments()) >= limit
 
 
-def limit_response() -> Any:
+def local_response(content: bytes) -> Any:
     response = requests.Response()
-    response.status_code, response.encoding, response.raw = 200, "utf-8", io.BytesIO(LIMIT_RESPONSE)
+    response.status_code, response.encoding, response.raw = 200, "utf-8", io.BytesIO(content)
     return response
 
 
@@ -336,14 +337,16 @@ def track_removed_locks(remove):
 
 
 def guard_requests(send: Callable[..., Any]) -> Callable[..., Any]:
-    """Enforces the assignment limit and keeps unfinished assignments open (d=0), whatever the version of AutoPrimeNet."""
+    """Enforces the assignment limit, promises no date for unsupported work, and keeps unfinished assignments open (d=0), in any AutoPrimeNet."""
 
     def check_and_send(*args: Any, **kwargs: Any) -> Any:
         params = kwargs["params"] if isinstance(kwargs.get("params"), dict) else {}
         last_request.is_blocked = params.get("t") == "ga" and is_at_limit()
         if last_request.is_blocked:
-            return limit_response()
+            return local_response(LIMIT_RESPONSE)
         key = str(params.get("k")).upper()
+        if params.get("t") == "ap" and key in policy["unsupported"]:
+            return local_response(SUCCESS_RESPONSE)
         if params.get("t") == "ar" and str(params.get("r")) in NO_FACTOR and len(key) == 32 and has_more_results(key):
             params["d"] = 0
         return send(*args, **kwargs)
@@ -381,10 +384,16 @@ def exclude_set_aside(functions: dict[str, Any]) -> None:
         return original(**dict(arguments, tasks=[task for task in arguments["tasks"] if not is_set_aside(task)]))
 
     def register(original: Callable[..., Any], arguments: dict[str, Any]) -> Any:
-        for task in arguments["tasks"]:
-            if is_set_aside(task) and not task.uid:
-                task.ra_failed = True
-        return original(**arguments)
+        """AutoPrimeNet skips a task that is plain text, and writes it back unchanged."""
+        tasks = arguments["tasks"]
+        hidden = {index: task for index, task in enumerate(tasks) if is_set_aside(task) and not task.uid}
+        for index, task in hidden.items():
+            tasks[index] = functions["output_assignment"](task)
+        try:
+            return original(**arguments)
+        finally:
+            for index, task in hidden.items():
+                tasks[index] = task
 
     for name, replacement in (("get_assignments", fetch), ("get_cert_work", fetch), ("register_assignments", register)):
         if name in functions and "tasks" in inspect.signature(functions[name]).parameters:
@@ -435,11 +444,19 @@ class SharedList:
         return answer and {name: value for name, value in answer.items() if name != "nw"}
 
     def update_progress_all(self, original, arguments):
-        """Work in progress, which has a .stat file, comes first. Set-aside lines come last."""
+        """AutoPrimeNet reports nothing if its first task has stalled, so the order is: advancing, saved, new, set aside."""
         self.is_report_due = arguments.get("checkin", True)
         self.busy_seconds = [0] * WORKERS
-        is_new = lambda task: not os.path.exists(os.path.join(FOLDER, "p{}.stat".format(getattr(task, "n", ""))))
-        return original(**dict(arguments, tasks=sorted(arguments["tasks"], key=lambda task: (is_set_aside(task), is_new(task)))))
+
+        def rank(task: Any) -> tuple[bool, int]:
+            try:
+                written_at = os.path.getmtime(os.path.join(FOLDER, "p{}.stat".format(getattr(task, "n", ""))))
+            except OSError:
+                return is_set_aside(task), 2
+            return is_set_aside(task), 0 if written_at > (arguments.get("last_time") or 0) else 1
+
+        tasks = [task for task in arguments["tasks"] if getattr(task, "uid", None) not in policy["unsupported"]]
+        return original(**dict(arguments, tasks=sorted(tasks, key=rank)))
 
     def update_progress(self, original, arguments):
         """Returns when the first worker runs out of work, which decides whether more is fetched."""

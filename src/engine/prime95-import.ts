@@ -9,6 +9,7 @@ import { EngineError, type TestKind } from "./engine.ts";
 import { MIN_ACCEPTED_POWER, residueFolder } from "./proof-power.ts";
 import { PROOF_VERSION } from "./proof/proof-file.ts";
 import { proofPoints, ResidueStore } from "./proof/residue-store.ts";
+import type { SavedRun } from "./saved-work.ts";
 import { decodePrime95Save, exponentOfPrime95, type Prime95Save } from "./saves/prime95-save.ts";
 import { InvalidSaveError } from "./saves/save-file.ts";
 import { saveName, saveStoreFor } from "./saves/saves.ts";
@@ -67,6 +68,22 @@ export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 /** The exponents of the primality tests that Prime95 has begun in this folder. */
 export function unfinishedTests(folder: string): number[] {
 	return savesIn(folder).flatMap(({ name, file }) => (name.startsWith("p") ? exponentOfPrime95(file)! : []));
+}
+
+/** The progress in each usable save that Prime95 has of a test of these exponents, including its backups. */
+export function prime95Runs(folder: string, exponents: ReadonlySet<number>): (SavedRun & { finalShift: number })[] {
+	return savesIn(folder).flatMap(({ name, file }) => {
+		if (!name.startsWith("p") || !exponents.has(exponentOfPrime95(file)!)) return [];
+		try {
+			const { state, iterations } = decodePrime95Save(file);
+			const { exponent, kind, current } = state;
+			const finalShift = shiftAfter(current.shift, iterations - current.iteration, exponent);
+			return { exponent, kind, iterations, done: current.iteration / iterations, finalShift };
+		} catch (error) {
+			if (error instanceof InvalidSaveError) return [];
+			throw error;
+		}
+	});
 }
 
 /** Whether Prime95 has begun any kind of work on this exponent in this folder. */

@@ -26,6 +26,8 @@ export interface SavedRun {
 	readonly kind: RunKind;
 	/** The completed share, from 0 to 1. */
 	readonly done: number;
+	/** The length of the whole run. */
+	readonly iterations: number;
 }
 
 /** Where each test, stage of P-1 and certificate would continue, according to the header of its save. */

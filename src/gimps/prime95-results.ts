@@ -59,15 +59,12 @@ export function spooledResults(folder: string): SpooledResult[] | undefined {
 	return existsSync(path) ? attempt(() => decodeSpool(readFileSync(path)), undefined) : [];
 }
 
-/** Those of these lines of the results file that Prime95 has sent itself. */
+/** The lines of the results file that prime.log shows as sent without an error, and that have left the spool. */
 export function sentByPrime95(folder: string, lines: readonly ByteString[]): ByteString[] {
 	const own = lines.filter((line) => /"name":\s*"Prime95"/.test(line));
 	const spooled = own.length === 0 ? undefined : spooledResults(folder);
 	if (spooled === undefined) return [];
-	const setting = prime95Setting(folder, "UsePrimenet");
-	const usesServer = setting === undefined ? existsSync(join(folder, SPOOL_FILE)) : Number(setting) > 0;
 	const log = readOrEmpty(folder, "prime.log");
-	const isLogComplete = log !== "" && !log.startsWith("Prior log file entries removed");
 	const logged = Map.groupBy(loggedResults(log), ({ message }) => Number(/\bM(\d+)/.exec(message)?.[1]));
 	return own.filter((line) => {
 		const result = parseResult(line);
@@ -77,7 +74,7 @@ export function sentByPrime95(folder: string, lines: readonly ByteString[]): Byt
 		);
 		const entries = logged.get(exponent) ?? [];
 		if (isSpooled || entries.some(({ hasFailed }) => hasFailed)) return false;
-		return entries.some(({ message }) => message.includes(textInLog(result))) || (usesServer && !isLogComplete);
+		return entries.some(({ message }) => message.includes(textInLog(result)));
 	});
 }
 

@@ -91,6 +91,8 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 export interface FetchPolicy {
 	/** The lines of worktodo.txt that don't count as queued work. */
 	readonly setAside: readonly string[];
+	/** The ids of assignments that this program never runs. The server gets no completion date for them. */
+	readonly unsupported: readonly string[];
 	/** Nothing is fetched while this many assignments are held. With null, only MaxExponents applies. */
 	readonly limit: number | null;
 }
@@ -102,7 +104,7 @@ export interface Held {
 }
 
 /**
- * The limit while any assignment is set aside, whatever the reason: one running and one queued per
+ * The limit while work of a kind that we request is set aside: one running and one queued per
  * worker, plus two spare. Without it, a machine that fails every test would reserve work forever.
  */
 export function assignmentLimit(workers: number): number {

@@ -1,8 +1,9 @@
 // Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what
 // primenet-rules.ts decides.
 //
-// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet keeps reporting
-// its progress and never closes it. A FetchPolicy only excludes it from the amount of queued work.
+// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet never closes it, and
+// a FetchPolicy excludes it from the amount of queued work. Its progress is still reported, unless it is
+// "unsupported": of a kind that this program never runs, such as ECM.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
@@ -12,10 +13,12 @@ import { hasPrime95Save } from "../engine/prime95-import.ts";
 import { hasBegun } from "../engine/saved-work.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { rmSync } from "../platform/retrying-files.ts";
-import { type CertAssignment, idOfLine, serverId } from "./assignment.ts";
+import { type CertAssignment, idOfLine, parseLine, serverId, Unsupported } from "./assignment.ts";
 import { AutoPrimeNet, type AutoPrimeNetOptions } from "./autoprimenet.ts";
+import { writeSavedProgress } from "./mlucas-progress.ts";
 import { accountWarning } from "./prime95-results.ts";
 import * as rules from "./primenet-rules.ts";
+import { savedProgress, saveOf } from "./saved-progress.ts";
 import { takeOverFromPrime95 } from "./upload-state.ts";
 import type { WorkFolder } from "./work-folder.ts";
 import type { Workers } from "./workers.ts";
@@ -43,6 +46,10 @@ export class PrimeNetSession {
 	readonly #ended = new Map<string, string>();
 	/** When each warning about an answer was last caused, as a time of performance.now(). */
 	readonly #warnings = new Map<string, number>();
+	/** The ids of the assignments that this process has fetched. */
+	readonly #fetchedIds = new Set<string>();
+	/** The exponents in worktodo.txt at the last review. Their saved progress has been published. */
+	#listedExponents: ReadonlySet<number> = new Set();
 	#held: rules.Held | undefined;
 	/** Set while the assignment limit leaves a worker without work. */
 	#limitWarning: string | undefined;
@@ -73,7 +80,7 @@ export class PrimeNetSession {
 		return session;
 	}
 
-	/** Undefined unless an assignment is set aside. */
+	/** Undefined unless the assignment limit applies. */
 	get held(): rules.Held | undefined {
 		return this.#held;
 	}
@@ -162,7 +169,10 @@ export class PrimeNetSession {
 
 	#onAnswer(answer: rules.Answer): void {
 		const reaction = rules.reactionTo(answer);
-		if (reaction.type === "fetched") this.#intake.onFetched(performance.now(), reaction);
+		if (reaction.type === "fetched") {
+			this.#intake.onFetched(performance.now(), reaction);
+			this.#fetchedIds.add(reaction.id);
+		}
 		if (reaction.type === "drop") this.#ended.set(reaction.id, reaction.reason);
 		if (reaction.type !== "warn") return;
 		if (!this.#warnings.has(reaction.warning)) this.#options.log(reaction.warning);
@@ -201,8 +211,10 @@ export class PrimeNetSession {
 		const review = async (): Promise<void> => {
 			await this.#dropEnded();
 			const lines = (await workers.readUnusable()).map(({ line }) => ({ line, id: idOfLine(line) }));
+			const worktodo = await folder.read();
+			await this.#publishSavedProgress(worktodo);
 			this.#updatePolicy(
-				await folder.read(),
+				worktodo,
 				lines.map(({ line }) => line),
 			);
 			const now = performance.now();
@@ -215,21 +227,38 @@ export class PrimeNetSession {
 		return this.#lastReview;
 	}
 
+	/** GIMPS recycles assignments that look unstarted, so a save must be reported even while its line waits. */
+	async #publishSavedProgress({ assignments }: Worktodo): Promise<void> {
+		const { folder, dataDir, testSeconds } = this.#options;
+		const added = assignments.filter(({ exponent }) => !this.#listedExponents.has(exponent));
+		const runs = added.length === 0 ? [] : await savedProgress(folder.path, dataDir, added);
+		for (const run of added.flatMap((assignment) => saveOf(assignment, runs) ?? [])) {
+			writeSavedProgress(folder.path, run, (1_000 * testSeconds(run.exponent)) / run.exponent);
+		}
+		this.#listedExponents = new Set(assignments.map(({ exponent }) => exponent));
+	}
+
 	#updatePolicy(worktodo: Worktodo, setAside: readonly string[]): void {
 		const { workerCount } = this.#options;
-		const stuck = new Set(setAside.flatMap((line) => idOfLine(line) ?? []));
+		const idsOf = (lines: readonly string[]): Set<string> => new Set(lines.flatMap((line) => idOfLine(line) ?? []));
+		const runnable = new Set(worktodo.assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
+		const unsupported = idsOf(setAside.filter((line) => parseLine(line) instanceof Unsupported)).difference(runnable);
+		// Unsupported work counts if our own request brought it, because the next request may bring more.
+		const inherited = unsupported.difference(this.#fetchedIds);
+		const stuck = idsOf(setAside).difference(inherited);
 		this.#held = undefined;
 		this.#limitWarning = undefined;
 		if (stuck.size > 0) {
-			const ids = worktodo.assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []);
-			const count = stuck.union(new Set(ids)).size;
+			const count = stuck.union(runnable).size;
 			const limit = rules.assignmentLimit(workerCount);
 			this.#held = { count, limit };
 			if (count >= limit && count - stuck.size < workerCount) {
 				this.#limitWarning = `fetching is paused: ${count} assignments are unfinished (limit ${limit}) and ${stuck.size} of them are set aside. Fix the cause and restart, or stop and return them with "gimps-node work --give-back EXPONENT"`;
 			}
 		}
-		this.#client.setPolicy({ setAside, limit: this.#held?.limit ?? null });
+		// The wrapper compares its limit with all assignments in the file.
+		const limitInFile = this.#held === undefined ? null : this.#held.limit + inherited.size;
+		this.#client.setPolicy({ setAside, unsupported: [...unsupported], limit: limitInFile });
 	}
 
 	async #dropEnded(): Promise<void> {

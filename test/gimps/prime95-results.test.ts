@@ -13,6 +13,7 @@ const logged = (exponent: number, response = ""): string =>
 const BROKEN = "PrimeNet error 13: Server database full or broken\n";
 const withLog = (...entries: string[]) => ({ ...ONLINE, "prime.log": entries.join("") });
 const ONLINE = { "prime.txt": "UsePrimenet=1\r\n" };
+const ALL_LOGGED = withLog(logged(67), logged(71), logged(73));
 const OFFLINE = { "prime.txt": "UsePrimenet=0\n" };
 
 describe("after a switch from Prime95", () => {
@@ -23,18 +24,20 @@ describe("after a switch from Prime95", () => {
 	const takeOver = () => takeOverFromPrime95(folder, { log: () => {} });
 
 	it.each<[string, Record<string, string | Buffer>, number[]]>([
-		["has sent everything", ONLINE, [83]],
-		["has one left", { ...ONLINE, "prime.spl": spoolFile([spooled(67, -1), spooled(71)]) }, [71, 83]],
-		["has spooled no JSON", { "prime.spl": spoolFile([spooled(73, 105, "")]) }, [73, 83]],
-		["has one that is not in the file", { ...ONLINE, "prime.spl": spoolFile([spooled(79)]) }, [83, 79]],
-		["has a damaged spool", { ...ONLINE, "prime.spl": spoolFile([spooled(71)]).subarray(0, 99) }, [67, 71, 73, 83]],
+		["has sent everything", ALL_LOGGED, [83]],
+		["has no log", ONLINE, [67, 71, 73, 83]],
+		["has an empty log and spool", { ...withLog(), "prime.spl": spoolFile([]) }, [67, 71, 73, 83]],
+		["has one left", { ...ALL_LOGGED, "prime.spl": spoolFile([spooled(67, -1), spooled(71)]) }, [71, 83]],
+		["has spooled no JSON", { ...ALL_LOGGED, "prime.spl": spoolFile([spooled(73, 105, "")]) }, [73, 83]],
+		["has one that is not in the file", { ...ALL_LOGGED, "prime.spl": spoolFile([spooled(79)]) }, [83, 79]],
+		["has a damaged spool", { ...ALL_LOGGED, "prime.spl": spoolFile([spooled(71)]).subarray(0, 99) }, [67, 71, 73, 83]],
 		["never used the server", OFFLINE, [67, 71, 73, 83]],
 		["has quit", { ...OFFLINE, "prime.log": logged(67) }, [71, 73, 83]],
 		["abandoned a result", withLog(logged(67), logged(71, BROKEN), logged(73)), [71, 83]],
 		["succeeded on a retry", withLog(logged(67, BROKEN), logged(67), logged(71), logged(73)), [83]],
 		["never logged a result", withLog(logged(67), logged(73), "Getting assignment\n", BROKEN), [71, 83]],
-		["truncated its log", withLog("Prior log file entries removed.\n", logged(73, BROKEN)), [73, 83]],
-		["was replaced earlier", { ...ONLINE, "prime.ini": "program = gimps-node 1.5.0\n" }, [67, 71, 73, 83]],
+		["truncated its log", withLog("Prior log file entries removed.\n", logged(73)), [67, 71, 83]],
+		["was replaced earlier", { ...ALL_LOGGED, "prime.ini": "program = gimps-node 1.5.0\n" }, [67, 71, 73, 83]],
 		["has left only its results", {}, [67, 71, 73, 83]],
 	])("that %s, only the rest is sent", async (_, files, expected) => {
 		const results = `${[line(67), line(71), line(73), line(83, "gimps-node")].join("\r\n")}\r\n`;
@@ -51,7 +54,7 @@ describe("after a switch from Prime95", () => {
 	});
 
 	it.each(["", `${line(67)}\n`])("results appended later are sent (%#)", async (before) => {
-		writeFileSync(join(folder, "prime.txt"), ONLINE["prime.txt"]);
+		writeFileSync(join(folder, "prime.log"), ALL_LOGGED["prime.log"]);
 		writeFileSync(join(folder, "results.json.txt"), before);
 		await takeOver();
 		appendFileSync(join(folder, "results.json.txt"), `${line(71)}\n`);

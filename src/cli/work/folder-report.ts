@@ -10,10 +10,10 @@ import { UsageError } from "../../daemon/config/reading.ts";
 import { hasChannel } from "../../daemon/control/channel.ts";
 import { hasMarker } from "../../daemon/control/markers.ts";
 import { describeWhereabouts, findOccupants, type Occupant } from "../../daemon/control/occupants.ts";
-import { savedRuns } from "../../engine/saved-work.ts";
 import { oldLockWarnings } from "../../gimps/file-lock.ts";
 import { type ByteString, fromByteString } from "../../gimps/byte-string.ts";
 import { numberOf, parseResult, reportsMersennePrime } from "../../gimps/result.ts";
+import { savedProgress } from "../../gimps/saved-progress.ts";
 import { readText } from "../../gimps/text-file.ts";
 import { REJECTED_FILE, RESULTS_FILE, uploadState, waitingSince } from "../../gimps/upload-state.ts";
 import { UNCONFIRMED_FILE } from "../../gimps/work-folder.ts";
@@ -101,11 +101,12 @@ export async function workReport(
 	// Prime95 also tests numbers of other forms, whose lines have no exponent.
 	const primeResults = results.filter((result) => result["status"] === "P" && "exponent" in result);
 	const primeCofactors = primeResults.filter((result) => !reportsMersennePrime(result));
-	const saves = await savedRuns(join(folder, DATA_DIR));
 	const upload = uploadState(folder);
 	const unsentSince = waitingSince(folder, upload);
 	const worktodo = new Worktodo(read("worktodo.txt"));
 	const pending = [join(DATA_DIR, UNCONFIRMED_FILE), "worktodo.add"].map((name) => new Worktodo(read(name)));
+	const assignments = [worktodo, ...pending].flatMap((list) => list.assignments);
+	const saves = await savedProgress(folder, join(folder, DATA_DIR), assignments);
 	const isNeeded = (exponent: number): boolean =>
 		[worktodo, ...pending].some((list) => list.mentions(exponent)) ||
 		(running && status.workers.some((worker) => worker.exponent === exponent));

@@ -15,6 +15,7 @@ import { describeShortage } from "../../engine/requirements.ts";
 import type { TestAssignment } from "../../gimps/assignment.ts";
 import { storedPreference } from "../../gimps/autoprimenet.ts";
 import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
+import { removeMlucasProgress, writeMlucasProgress } from "../../gimps/mlucas-progress.ts";
 import { warningAboutPreference } from "../../gimps/primenet-rules.ts";
 import { PrimeNetSession } from "../../gimps/primenet-session.ts";
 import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
@@ -35,7 +36,6 @@ import { withCores } from "./cores.ts";
 import { DATA_DIR, STATUS_FILE } from "../../daemon/control/work-files.ts";
 import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
-import { removeMlucasProgress, writeMlucasProgress } from "./mlucas-progress.ts";
 import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
 

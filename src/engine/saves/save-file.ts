@@ -198,12 +198,13 @@ export function summaryOf(firstBytes: Uint8Array): {
 	readonly kind: SequenceState["kind"];
 	readonly isFinished: boolean;
 	readonly done: number;
+	readonly iterations: number;
 	readonly seconds: number;
 } {
 	const { exponent, kind, current, iterations, history } = decodeHeader(firstBytes).header;
 	const [iteration] = current;
 	const done = iteration > 0 && iterations > 0 ? Math.min(1, iteration / iterations) : 0;
-	return { exponent, kind, isFinished: iteration >= iterations, done, seconds: history.seconds };
+	return { exponent, kind, isFinished: iteration >= iterations, done, iterations, seconds: history.seconds };
 }
 
 /**

@@ -59,8 +59,9 @@ def get_assignments(tasks):
 argparse.ArgumentParser().parse_args([])
 get_assignments([types.SimpleNamespace(uid=key, n=int(n)) for _, key, n in listed()])
 while "--timeout" not in sys.argv:
-    for _, key, _ in listed():
-        ask(t="ap", k=key)
+    for _, key, n in listed():
+        stat = open(f"p{n}.stat").read() if os.path.exists(f"p{n}.stat") else "Iter# = 0"
+        ask(t="ap", k=key, p=100 * int(stat.split("Iter# = ")[-1].partition(" ")[0] or 0) / int(n))
     time.sleep(0.5)
 `;
 
@@ -79,6 +80,8 @@ const prp = (n: number, rt = 1): Fields => ({
 });
 
 const ecmLine = (n: number): string => `ECM2=${idOf(n)},1,2,1277,-1,50000,5000000,3\n`;
+/** A certificate without its start value is set aside. */
+const certLine = (n: number): string => `Cert=${idOf(n)},1,2,86243,-1,${500 + n}\n`;
 /** Only Prime95 can finish this test's proof, so its line is set aside. */
 const TWO_PART_SAVE = prpSave(22, START, START, [x(START), x(START)], END, { parts: 2 });
 
@@ -157,12 +160,39 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			/but idle\n[^]*ECM2 is not supported\n.*2 parts.*\n.*its start value.*\n.*expire before/,
 		);
 		expect(read("worktodo.txt")).toBe(list);
-		expect(idsOf("ap")).toEqual(expect.arrayContaining([1, 2, 3, 4].map(idOf)));
+		expect(idsOf("ap")).toEqual(expect.arrayContaining([2, 3, 4].map(idOf)));
+		expect(idsOf("ap")).not.toContain(idOf(1));
 	});
+
+	describe.each([undefined, ...REAL_CLIENTS].map((real) => [real ?? "the small client", real]))(
+		"with %s",
+		(_, real) => {
+			it("fetches past inherited ECM and P+1 lines, and neither reports nor changes them", async () => {
+				await serve({ work: [prp(4_441)] }, real);
+				const lines = Array.from({ length: 20 }, (__, n) => ecmLine(n) + ecmLine(n + 20).replace("ECM2", "Pplus1"));
+				const inherited = `${lines.join("")}ECM2=1,2,1619,-1,50000,5000000,3\n`;
+				put("worktodo.txt", `${inherited}PRP=1,2,4447,-1,99,0\n`);
+				start("--exit-when-done", "--proof-power", "0");
+				expect(await ended, output).toBe(0);
+				expect(read("results.json.txt")).toContain('"exponent":4441');
+				expect(read("worktodo.txt")).toBe(inherited);
+				expect(idsOf("ap").filter((id) => inherited.includes(String(id)))).toEqual([]);
+			});
+
+			it("reports the progress of a Prime95 test that is not running, from the first contact", async () => {
+				await serve({}, real);
+				put("worktodo.txt", `PRP=${idOf(P)},1,2,${P},-1,99,0\n`);
+				put("p0001279", TWO_PART_SAVE);
+				start();
+				await until("progress is reported", () => idsOf("ap").length > 0);
+				expect(Number(server!.calls.find(({ t }) => t === "ap")!["p"])).toBeCloseTo((100 * START) / P);
+			});
+		},
+	);
 
 	it("stops fetching at the assignment limit", async () => {
 		await serve({ work: [prp(P), prp(4_441)] });
-		put("worktodo.txt", [1, 2, 3].map(ecmLine).join(""));
+		put("worktodo.txt", [1, 2, 3].map(certLine).join("") + ecmLine(4));
 		put("p0001279", TWO_PART_SAVE);
 		start();
 		await until("it pauses", () => output.includes("fetching is paused"));
@@ -175,7 +205,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 
 	it("corrects requests that would close a test or exceed the limit", async () => {
 		await serve({});
-		put("worktodo.txt", `${[1, 2, 3].map(ecmLine).join("")}PRP=${idOf(4)},FFT2=1K,1,2,4421,-1,99,0,3,4\n`);
+		put("worktodo.txt", `${[1, 2, 3, 7].map(certLine).join("")}PRP=${idOf(4)},FFT2=1K,1,2,4421,-1,99,0,3,4\n`);
 		put("results.json.txt", noFactor(4) + noFactor(5) + composite(5) + noFactor(6));
 		const requests = [4, 5, 6].map((n) => `ask(t="ar", r=5, d=1, k="${idOf(n)}")\n`).join("");
 		put("autoprimenet.py", `${read("autoprimenet.py").split("read = ")[0]}${requests}ask(t="ga")\n`);

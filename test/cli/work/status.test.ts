@@ -9,6 +9,7 @@ import { workReport } from "../../../src/cli/work/folder-report.ts";
 import { startStatusFile } from "../../../src/cli/work/status-file.ts";
 import { workProgress } from "../../../src/cli/work/work-progress.ts";
 import { type Assignment, parseLine } from "../../../src/gimps/assignment.ts";
+import { END, P, prpSave, START, x } from "../../engine/saves/prime95-file.ts";
 
 describe("the status of a work folder", async () => {
 	let folder = "";
@@ -46,6 +47,18 @@ describe("the status of a work folder", async () => {
 			secondsToGo: 7_200,
 			workers: [{ worker: 1, exponent: 89, kind: "LL", percent: 12.5 }],
 		});
+
+	it.each([
+		[`PRP=1,2,${P},-1,99,0`, [`saved    M${P} PRP ${((100 * START) / P).toFixed(2)} %`]],
+		[`Test=${P}`, null],
+		["Test=89", null],
+	])("shows Prime95's intact save only if %s will resume from it", async (line, expected) => {
+		const save = prpSave(22, START, START, [x(START), x(START)], END);
+		writeFileSync(join(folder, "p0001279"), save.subarray(0, -4));
+		for (const name of ["p0001279.bu", "p0001279.bu2"]) writeFileSync(join(folder, name), save);
+		put("worktodo.txt", `${line}\n`);
+		expect((await workReport(folder, false)).match(/^saved.*/gm)).toEqual(expected);
+	});
 
 	it("shows what is done, left, found and not yet sent", async () => {
 		expect((await select({ "data-dir": folder, dir: folder, node: null })).hasWork).toBe(false);

@@ -3,9 +3,10 @@
 // of one of them, Mlucas.
 import { statSync } from "node:fs";
 import { join } from "node:path";
-import { attempt } from "../../common/attempt.ts";
-import type { FactorProgress } from "../../engine/engine.ts";
-import { rmSync, writeFileSync } from "../../platform/retrying-files.ts";
+import { attempt } from "../common/attempt.ts";
+import type { FactorProgress, TestProgress } from "../engine/engine.ts";
+import type { SavedRun } from "../engine/saved-work.ts";
+import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /**
  * Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to
@@ -20,12 +21,34 @@ const WRITE_INTERVAL_MS = 30_000;
  * depends on it.
  */
 export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
-	// When a second run confirms a prime, its result has already been written. AutoPrimeNet divides
-	// by the iteration, so it must not be 0.
-	if (progress.kind === "TF" || progress.isConfirmation === true || progress.iteration === 0) return;
-	const { exponent, kind, iteration, iterations, msPerIteration, transformLength } = progress;
-	const writtenAt = attempt(() => statSync(pathOf(folder, exponent)).mtimeMs, 0);
-	if (Math.abs(Date.now() - writtenAt) < WRITE_INTERVAL_MS) return;
+	// When a second run confirms a prime, its result has already been written.
+	if (progress.kind === "TF" || progress.isConfirmation === true) return;
+	const writtenAt = attempt(() => statSync(pathOf(folder, progress.exponent)).mtimeMs, 0);
+	if (Math.abs(Date.now() - writtenAt) >= WRITE_INTERVAL_MS) write(folder, progress);
+}
+
+/** Writes the progress of work that is not running yet. A speed from an earlier run overrides the estimate. */
+export function writeSavedProgress(folder: string, run: SavedRun, estimatedMsPerIteration: number): void {
+	const earlier = attempt(() => readFileSync(pathOf(folder, run.exponent)).toString(), "");
+	write(folder, {
+		...run,
+		iteration: Math.round(run.done * run.iterations),
+		msPerIteration: Number(/([\d.]+) msec/.exec(earlier)?.[1]) || estimatedMsPerIteration,
+		transformLength: Number(/K = (\d+)/.exec(earlier)?.[1] ?? 0),
+	});
+}
+
+type Position = Pick<
+	TestProgress,
+	"exponent" | "kind" | "iteration" | "iterations" | "msPerIteration" | "transformLength"
+>;
+
+function write(
+	folder: string,
+	{ exponent, kind, iteration, iterations, msPerIteration, transformLength }: Position,
+): void {
+	// AutoPrimeNet divides by the percentage, so it must not be 0.
+	if (iteration === 0) return;
 	const isStage2 = kind === "P-1 stage 2";
 	const position = isStage2
 		? `S2 at q = ${STAGE_TWO_STEP * iteration}`
