@@ -1,12 +1,10 @@
 // `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the
 // exercise page. The exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
 // it still reports the students who have been graded.
-import { mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
+import { existsSync, statSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
-import { dirname, join } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { UsageError } from "../daemon/config/reading.ts";
-import { explainFileError } from "../platform/file-error.ts";
 import { CommandError, INTERRUPTED_EXIT_CODE, untilInterrupted } from "../platform/shutdown.ts";
 import { isFinished } from "../teaching/exercise/rules.ts";
 import { asDownload, readDownload, readSubmissionFile } from "../teaching/grading/disk-submissions.ts";
@@ -18,7 +16,7 @@ import {
 	readClass,
 	refuseUnknownFile,
 } from "../teaching/grading/download.ts";
-import { describeUpload, feedbackFiles, feedbackText } from "../teaching/grading/feedback-text.ts";
+import { feedbackText } from "../teaching/grading/feedback-text.ts";
 import { isZip } from "../teaching/grading/file-source.ts";
 import { describeChoices, type Grade, gradeClass } from "../teaching/grading/grade-class.ts";
 import { Grader } from "../teaching/grading/grader.ts";
@@ -26,7 +24,9 @@ import type { Layout } from "../teaching/grading/layouts.ts";
 import { countHeld, formatRowsAsCsv, remarkOf, type Report, type Row } from "../teaching/grading/report.ts";
 import type { Work } from "../teaching/grading/student-work.ts";
 import { GradingError } from "../teaching/grading/supervise.ts";
+import { readTemplate, type Template } from "../teaching/grading/template.ts";
 import { NODE_COMMAND_HINT } from "./command.ts";
+import { prepareFeedbackFolder, withoutFeedback, writeFeedback } from "./feedback-folder.ts";
 import { gradesTable } from "./terminal/grades-table.ts";
 import { adviceLines, ruleLines } from "./terminal/report-lines.ts";
 import type { Paint } from "./terminal/style.ts";
@@ -36,6 +36,8 @@ interface Options {
 	readonly layout: Layout;
 	/** The folder that gets a text for each student. */
 	readonly feedback: string | undefined;
+	/** The file, folder or zip that the students started from. */
+	readonly template: string | undefined;
 }
 
 const NO_SANDBOX =
@@ -44,9 +46,9 @@ const NO_SANDBOX =
 const GRADER_BYTES = 900 * 2 ** 20;
 
 export async function judgeFiles(paths: readonly string[], options: Options, paint: Paint): Promise<void> {
-	const { format, layout, feedback } = options;
-	const found = await readAll(paths, layout);
-	if (feedback !== undefined) prepareFolder(feedback);
+	const { format, feedback } = options;
+	const found = await readAll(paths, options);
+	const feedbackFolder = feedback === undefined ? "" : prepareFeedbackFolder(feedback);
 	printNotes([NO_SANDBOX, ...describeClass(found)]);
 	const isDetailed = format === "text" && found.works.length === 1;
 	await untilInterrupted(async (signal) => {
@@ -64,7 +66,7 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 			process.stdout.write(`${lines.join("\n")}\n`);
 		}
 		// A folder with the texts of only some students could be handed back by mistake.
-		if (feedback !== undefined && !signal.aborted) writeFeedback(feedback, rows);
+		if (feedback !== undefined && !signal.aborted) printNotes(await writeFeedback(feedbackFolder, feedback, rows));
 		process.exitCode = passed ? 0 : 1;
 		if (!signal.aborted) return;
 		process.stderr.write('Stopped. The remaining students are marked "Not graded".\n');
@@ -77,7 +79,11 @@ function printNotes(notes: readonly string[]): void {
 }
 
 /** Among several paths, one that cannot be read may be a student's, and so costs only its own row. */
-async function readAll(paths: readonly string[], layout: Layout): Promise<ClassWork> {
+async function readAll(
+	paths: readonly string[],
+	{ layout, feedback, template: templatePath }: Options,
+): Promise<ClassWork> {
+	const template = templatePath === undefined ? undefined : await openTemplate(templatePath);
 	const all: Download[] = [];
 	const errors: DownloadError[] = [];
 	for (const path of paths) {
@@ -91,11 +97,25 @@ async function readAll(paths: readonly string[], layout: Layout): Promise<ClassW
 		}
 	}
 	if (errors.length === paths.length) throw new CommandError(`judge: ${sanitize(errors[0]!.message)}`);
-	const found = await readClass(all, layout);
+	const found = await readClass(feedback === undefined ? all : withoutFeedback(all, feedback), layout, template);
 	if (found.studentCount === 0) {
 		throw new UsageError(`judge: ${paths.join(", ")} contains no files: pass a folder with .py, .ts or .js files`);
 	}
 	return found;
+}
+
+async function openTemplate(path: string): Promise<Template> {
+	if (!existsSync(path)) {
+		throw new UsageError(
+			`--template: ${path} does not exist: pass the file, folder or zip that you gave to the students`,
+		);
+	}
+	try {
+		return await readTemplate(await readPath(path));
+	} catch (error) {
+		if (!(error instanceof DownloadError || error instanceof GradingError)) throw error;
+		throw new UsageError(`--template: ${sanitize(error.message)}`);
+	}
 }
 
 async function readPath(path: string): Promise<Download> {
@@ -135,30 +155,6 @@ async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: Abo
 function countGraders(): number {
 	const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
 	return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / GRADER_BYTES)));
-}
-
-/** Checked before the grading, which may take minutes. The lecturer may have edited earlier texts. */
-function prepareFolder(folder: string): void {
-	let names: string[];
-	try {
-		mkdirSync(folder, { recursive: true });
-		names = readdirSync(folder);
-	} catch (error) {
-		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
-	}
-	if (names.length > 0) throw new UsageError(`--feedback: ${folder} is not empty: choose a new folder`);
-}
-
-function writeFeedback(folder: string, rows: readonly Row[]): void {
-	try {
-		for (const [name, text] of feedbackFiles(rows)) {
-			mkdirSync(dirname(join(folder, name)), { recursive: true });
-			writeFileSync(join(folder, name), text);
-		}
-	} catch (error) {
-		throw new CommandError(`--feedback: ${explainFileError(error, folder)}`);
-	}
-	printNotes([`Wrote a feedback file for each student to ${folder}.`, ...describeUpload(rows)]);
 }
 
 function toJson(row: Row): object {

@@ -95,8 +95,16 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			.option("feedback", {
 				type: "string",
 				requiresArg: true,
-				describe: "with files: write a feedback file for each student to this new folder",
+				describe:
+					"with files: write a feedback file for each student to this folder, or to FOLDER-2 and so on if it is not empty",
 				coerce: (text: unknown) => parseOption(path, { source: "--feedback", text: String(text) }),
+			})
+			.option("template", {
+				type: "string",
+				requiresArg: true,
+				describe:
+					"with files: the file, folder or zip that students started from (base code); its unchanged files earn no points",
+				coerce: (text: unknown) => parseOption(path, { source: "--template", text: String(text) }),
 			})
 			.option("layout", {
 				type: "string",
@@ -133,14 +141,18 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 			if (argv.csv && argv.json) throw new UsageError("judge: pass either --csv or --json, not both");
 			const { judgeFiles } = await import("./judge-files.ts");
 			const format = (["csv", "json"] as const).find((name) => argv[name]) ?? "text";
-			return judgeFiles(files, { format, layout: argv.layout ?? "auto", feedback: argv.feedback }, paint);
+			return judgeFiles(
+				files,
+				{ format, layout: argv.layout ?? "auto", feedback: argv.feedback, template: argv.template },
+				paint,
+			);
 		}
 		if (command.length === 0) {
 			throw new UsageError(`judge: pass a file that defines respond, or ${NODE_COMMAND_HINT}`);
 		}
 		if (argv.csv) throw new UsageError("judge: --csv applies only to files; use --json for a complete node");
-		if (argv.layout !== undefined) throw new UsageError("judge: --layout applies only to files: remove it");
-		if (argv.feedback !== undefined) throw new UsageError("judge: --feedback applies only to files: remove it");
+		const fileOption = (["layout", "feedback", "template"] as const).find((name) => argv[name] !== undefined);
+		if (fileOption !== undefined) throw new UsageError(`judge: --${fileOption} applies only to files: remove it`);
 		if (argv.network) return judgeAsNetwork(command, config["start-within"] * 1_000, argv.json);
 		const checks = config.check === null ? checksUpTo(config.level) : [config.check];
 		const startedAt = performance.now();

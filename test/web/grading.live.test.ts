@@ -72,6 +72,19 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		expect(await page.getByRole("rowheader").allTextContents()).toEqual(["ann", "bob", "Zo\u00EB (41)"]);
 	});
 
+	test("grades again when a template is added or removed", async () => {
+		const files = writeFolder(bed.folder(), { "ann/respond.js": "", "ann/example.js": solutionOf("js") });
+		const page = await browser.newPage();
+		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
+		await page.getByLabel("Choose a folder").setInputFiles(files);
+		await page.getByText("The score comes from example.js").waitFor();
+		await page.getByLabel("Template zip or files").setInputFiles(join(files, "ann/example.js"));
+		await page.getByText("pass in 0 of 1 submission").waitFor();
+		expect(await page.locator("td.file").allTextContents()).toEqual(["respond.js"]);
+		await page.getByRole("button", { name: "Remove the template" }).click();
+		await page.getByText("pass in 1 of 1 submission").waitFor();
+	});
+
 	test("a limit costs only one row or one bonus, and is named", { timeout: 300_000 }, async () => {
 		const submissions = join(folder, "limits");
 		for (const [files] of AT_THE_LIMITS) writeFolder(submissions, files);

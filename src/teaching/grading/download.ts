@@ -1,6 +1,6 @@
 // Reads a folder or a zip archive into the rows of the table, for the command and for the page alike.
 import { FilesWithArchives } from "./archives.ts";
-import { isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
+import { hasStandardName, isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { type FileSource, isOtherArchive, isRoster, isZip, NOT_A_ZIP } from "./file-source.ts";
 import { type Entry, isSource, leavesOf, readTree } from "./folder-tree.ts";
 import { findHandouts, markTemplateFiles } from "./handouts.ts";
@@ -10,6 +10,7 @@ import { Rosters } from "./rosters.ts";
 import { readWork, type Student, type Work } from "./student-work.ts";
 import { detectPlatforms, findStudents } from "./students.ts";
 import { languageOf, type Submission, type Unreadable } from "./submissions.ts";
+import { applyTemplate, normalize, type Template } from "./template.ts";
 
 export interface ClassWork {
 	readonly studentCount: number;
@@ -51,26 +52,37 @@ export async function openDownload(path: string, source: FileSource): Promise<Do
 	return { tree, files };
 }
 
-/** All downloads form one class, because names and handouts are determined by comparing students. */
-export async function readClass(downloads: readonly Download[], layout: Layout): Promise<ClassWork> {
-	const trees = markTemplateFiles(downloads.map(({ tree }) => tree));
-	const parts = trees.map((tree, index) => ({ ...downloads[index]!, ...studentsIn(tree, layout) }));
+/** All downloads form one class, because names, and handouts without a template, are found by comparing students. */
+export async function readClass(
+	downloads: readonly Download[],
+	layout: Layout,
+	template?: Template,
+): Promise<ClassWork> {
+	const unmarked = downloads.map(({ tree }) => tree);
+	const trees = template ? unmarked.map((tree) => applyTemplate(tree, template)) : markTemplateFiles(unmarked);
+	const parts = trees.map((tree, index) => ({
+		...downloads[index]!,
+		...studentsIn(tree, layout, template !== undefined),
+	}));
 	const allStudents = parts.flatMap(({ students }) => students);
 	const identities = await identifyAll(parts, layout);
 	const gradesAll = layout === "files";
-	const handouts = findHandouts(gradesAll ? [] : allStudents);
+	const handouts = findHandouts(gradesAll || template ? [] : allStudents);
 	const notes = [...parts.flatMap((part) => part.notes), ...handouts.notes];
+	if (template) notes.push(describeTemplate(trees, downloads, template));
 	const works: Work[] = [];
 	for (const { students, tree, files, submission } of parts) {
 		const unsorted: Work[] = [];
 		for (const student of students) {
 			const identity = identities.get(student)!;
 			if (submission === undefined) {
-				const own = await readWork(student, files.read, { identity, handouts: handouts.paths, gradesAll });
+				const own = await readWork(student, files.read, { identity, handouts: handouts.paths, template, gradesAll });
 				unsorted.push(...own.works);
 				notes.push(...own.notes);
 			} else {
-				const solutions = [{ submission, name: tree.name, isMeant: true }];
+				const solutions = [
+					{ submission, name: tree.name, isMeant: true, isUnchanged: isUnchanged(submission, template) },
+				];
 				unsorted.push({ student: identity, solutions, passedOver: [], problems: [] });
 			}
 		}
@@ -81,8 +93,24 @@ export async function readClass(downloads: readonly Download[], layout: Layout):
 	return { studentCount: allStudents.length, works, notes };
 }
 
-function studentsIn(tree: Entry, layout: Layout): ReturnType<typeof findStudents> {
-	if (tree.children !== null) return findStudents(tree, layout);
+/** A starter that imports the student's own code counts as changed. */
+function isUnchanged(submission: Download["submission"], template: Template | undefined): boolean {
+	if (template === undefined || submission === undefined || "reason" in submission) return false;
+	const { file, code, helpers } = submission;
+	const isStarter = hasStandardName(file) && template.starters.has(normalize(code));
+	return [code, ...(isStarter ? Object.values(helpers) : [])].every((text) => template.contents.has(normalize(text)));
+}
+
+/** A count of 0 tells the lecturer that the template may be the wrong one. */
+function describeTemplate(trees: readonly Entry[], downloads: readonly Download[], template: Template): string {
+	const inFolders = trees.flatMap(leavesOf).filter(({ unchanged }) => unchanged);
+	const count = inFolders.length + downloads.filter(({ submission }) => isUnchanged(submission, template)).length;
+	if (count === 0) return "No submitted file matches the template.";
+	return `${count} submitted ${count === 1 ? "file matches the template and earns" : "files match the template and earn"} no points.`;
+}
+
+function studentsIn(tree: Entry, layout: Layout, hasTemplate: boolean): ReturnType<typeof findStudents> {
+	if (tree.children !== null) return findStudents(tree, layout, hasTemplate);
 	return { students: [{ platforms: [], entries: [tree], files: [], helpers: [] }], notes: [] };
 }
 

@@ -17,8 +17,6 @@ export const TICKS: Readonly<Record<Status, string>> = {
 export const OPEN_MARK = "\u25CB";
 
 const LABEL_COLUMNS = 11;
-/** File systems allow 255 bytes, and a character may take four. */
-const MAX_NAME_CHARACTERS = 55;
 
 export function feedbackText(row: Row): string {
 	const { student } = row;
@@ -40,41 +38,6 @@ function paragraphsOf(row: Row, heading: readonly string[]): string[][] {
 	const success = [[...heading, `Result: finished, ${verdictOf(row)}. Well done!`], ruleLines(row)];
 	if (!Object.values(row.statuses).includes("fails")) return success;
 	return [...success, ["If you want to go further, here is an optional step:", headingOf({ ...row, file: row.name })]];
-}
-
-/**
- * The texts by the names of their files, which are valid and distinct on every system. Those of
- * students with the same name end with the path of their submission, which tells them apart.
- * Students from Moodle or Canvas get a second copy in a subfolder, named for the bulk upload.
- */
-export function feedbackFiles(rows: readonly Row[]): Map<string, string> {
-	const files = new Map<string, string>();
-	const taken = new Set<string>();
-	const byStudent = Map.groupBy(rows, ({ student }) => student.name.toLowerCase());
-	for (const row of rows) {
-		const allowed = sanitize(row.student.name.normalize().toWellFormed()).replaceAll(/[<>:"/\\|?*]|^\./g, "_");
-		const start = Array.from(allowed).slice(0, MAX_NAME_CHARACTERS).join("");
-		let name = `${start}-feedback.txt`;
-		for (let count = 2; taken.has(name.toLowerCase()); count++) name = `${start}-${count}-feedback.txt`;
-		taken.add(name.toLowerCase());
-		const hasNamesake = byStudent.get(row.student.name.toLowerCase())!.length > 1;
-		files.set(name, feedbackText(row) + (hasNamesake ? `\nSubmission: ${sanitize(row.file)}\n` : ""));
-	}
-	for (const [path, own] of Map.groupBy(rows, ({ student }) => student.uploadPath)) {
-		if (path !== "") files.set(path, own.map(feedbackText).join("\n"));
-	}
-	return files;
-}
-
-/** Explains the bulk upload, if there is one, and lists the students that it will not reach. */
-export function describeUpload(rows: readonly Row[]): string[] {
-	const folders = new Set(rows.flatMap(({ student }) => student.uploadPath.split("/").slice(0, -1)));
-	const notes = [...folders].map(
-		(name) => `To return the feedback in bulk, zip its ${name}/ subfolder and upload that.`,
-	);
-	const missing = rows.flatMap(({ student }) => (student.uploadPath === "" ? formatIdentity(student) : []));
-	if (notes.length === 0 || missing.length === 0) return notes;
-	return [...notes, `The bulk upload omits students whose files have no upload id: ${missing.join(", ")}.`];
 }
 
 /** "3." for a required rule, and "Bonus:" for the others. */

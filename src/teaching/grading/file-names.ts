@@ -1,8 +1,15 @@
 // What the name of a file or folder says about its owner and its version.
 
+/**
+ * A Canvas group such as group_7. An original file name can start with a number too, so a number belongs to
+ * the group's name only if it follows a word for "group", or is much shorter than the two ids after it.
+ */
+const NUMBERED_GROUP = String.raw`(?:(?!_\d+_).)*?(?:(?:group|team|pair)_\d{1,3}|_\d\d?(?=_\d{3,}_(?:\d{5,}_|(?:text|link)\.html$)))`;
 /** NAME_[LATE_]USER_UPLOAD_ORIGINAL; with anonymous grading, anon_ID stands for the name and user. */
-const CANVAS =
-	/^(?:(?:late_)?anon_(?<alias>[^_]+)|(?<name>.*?)_(?:late_)?(?<id>\d+))_(?:(?<upload>\d+)_(?<original>.+)|(?:text|link)\.html)$/is;
+const CANVAS = new RegExp(
+	String.raw`^(?:(?:late_)?anon_(?<alias>[^_]+)|(?<name>${NUMBERED_GROUP}|.*?)_(?:late_)?(?<id>\d+))_(?:(?<upload>\d+)_(?<original>.+)|(?:text|link)\.html)$`,
+	"is",
+);
 const PATTERNS = {
 	// NAME_ID_assignsubmission_file is a folder, or the start of each file's name.
 	Moodle: /^(?<name>.+?)_assign(?:submission|feedback)_[a-z]+_?(?<original>.*)$/s,

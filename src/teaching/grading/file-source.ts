@@ -31,6 +31,20 @@ export function folderOf(path: string): string {
 	return path.slice(0, path.lastIndexOf("/") + 1);
 }
 
+export function baseName(path: string): string {
+	return path.slice(folderOf(path).length);
+}
+
+/** A notebook, or code in a language that the grader does not run. */
+export function isOtherCode(path: string): boolean {
+	return /\.(ipynb|pyw|[jt]sx|java|kt|scala|go|rs|c|cc|cpp|cs|rb|php|swift|hs)$/i.test(path);
+}
+
+/** A text file that the grader does not run, but searches for a solution. */
+export function mayContainCode(path: string): boolean {
+	return isOtherCode(path) || /\.(txt|md|rtf|html?)$/i.test(path);
+}
+
 export function isZip(path: string): boolean {
 	return /\.zip$/i.test(path);
 }

@@ -17,8 +17,10 @@ export interface Entry {
 	/** null for a file. */
 	readonly children: readonly Entry[] | null;
 	readonly isClone?: true;
-	/** See markTemplateFiles() in handouts.ts. */
+	/** Whether this is an extra file or subfolder of the template, and so must not be mistaken for a student. */
 	readonly isFromTemplate?: boolean;
+	/** Set if the template that the lecturer has named has a source file with the same content. */
+	readonly unchanged?: "starter" | "handout" | undefined;
 	/** Why the contents are missing. */
 	readonly problem?: string;
 	/** What a source file does with `respond`. A file that "exports" it has it by another name, or from an import. */
@@ -62,6 +64,11 @@ export function isSolution({ name, children, respond }: Entry): boolean {
 
 export function isSource({ path }: Entry): boolean {
 	return languageOf(path) !== null;
+}
+
+export function hasOnlyTemplateSolutions(entries: readonly Entry[]): boolean {
+	const solutions = entries.flatMap(leavesOf).filter(isSolution);
+	return solutions.length > 0 && solutions.every(({ isFromTemplate }) => isFromTemplate);
 }
 
 export function hasWork(entry: Entry): boolean {

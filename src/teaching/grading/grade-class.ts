@@ -1,7 +1,7 @@
 // Grades a class, several students at a time, for the command and for the page alike. A student's
 // row has the best of their solutions. The order of the rows does not depend on which ends first.
 import { isFinished, REQUIRED_RULES } from "../exercise/rules.ts";
-import { countHeld, notGradedReport, type Report, type Row } from "./report.ts";
+import { countHeld, failureReport, notGradedReport, type Report, type Row } from "./report.ts";
 import type { Solution, Work } from "./student-work.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 
@@ -20,6 +20,7 @@ interface Dependencies {
 type Result = Solution & { readonly report: Report };
 
 const INTERRUPTED = "Grading was interrupted.";
+const UNCHANGED = "The file is unchanged from the template, so it earns no points.";
 
 export async function gradeClass(
 	works: readonly Work[],
@@ -34,7 +35,9 @@ export async function gradeClass(
 			const results: Result[] = [];
 			for (const solution of work.solutions) {
 				if (signal.aborted || hasFailed) return;
-				results.push({ ...solution, report: await grade(solution.submission) });
+				const { submission, isUnchanged } = solution;
+				const report = isUnchanged ? failureReport(submission.file, UNCHANGED) : await grade(submission);
+				results.push({ ...solution, report });
 			}
 			if (signal.aborted || hasFailed) return;
 			rows[index] = rowOf(work, results);
@@ -51,10 +54,11 @@ export async function gradeClass(
 	return works.map((work, index) => rows[index] ?? interruptedRow(work));
 }
 
-function rowOf({ student, passedOver, problems }: Work, results: readonly Result[]): Row {
+function rowOf({ student, passedOver, problems, doubts = [] }: Work, results: readonly Result[]): Row {
 	const [best, ...rest] = results.toSorted((a, b) => compareScores(b.report, a.report)) as [Result, ...Result[]];
 	const others = rest.filter(({ isMeant }) => isMeant).map(({ report, name }) => ({ ...report, name }));
-	const sentences = [...problems];
+	const sentences = [...(best.report.isGraded ? (best.caveats ?? []) : []), ...problems];
+	if (!isFinished(best.report.statuses)) sentences.push(...doubts);
 	if (others.length > 0) sentences.push(`Also handed in: ${others.map(describeScore).join(", ")}.`);
 	if (passedOver.length > 0) sentences.push(`Passed over: ${passedOver.join(", ")}.`);
 	return { ...best.report, student, name: best.name, others, notice: sentences.join(" ") };

@@ -1,17 +1,18 @@
-// Recognizes files that came with the class template, such as an example from the lecture. They must
-// neither earn a grade nor be mistaken for students. A main answer is never a handout: students who
-// follow the starter often end up with identical files.
+// Infers which files came with the class template, such as an example from the lecture, if the lecturer
+// has not named it (template.ts). They must neither earn a grade nor be mistaken for students. A main
+// answer is never a handout: students who follow the starter often end up with identical files.
 import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
-import { type Entry, isSolution, leavesOf } from "./folder-tree.ts";
+import { type Entry, hasOnlyTemplateSolutions, isSolution, leavesOf } from "./folder-tree.ts";
 import { type OwnFile, ranked, type Student } from "./student-work.ts";
+import { normalize } from "./template.ts";
 
 /** Names that students give to a later version of their own answer. */
 const REVISION = /(^|\/)respond[ _-]*(final|fixed|new|v?\d+)[^/]*$/i;
 
 /**
- * A handout is an additional file that more than half of the students with code have in identical
- * form. Returns the paths of all copies, and one note per handout.
+ * A handout is an additional file that at least two students have in identical form.
+ * Returns the paths of all copies, and one note per handout.
  */
 export function findHandouts(students: readonly Student[]): { paths: Set<string>; notes: string[] } {
 	const works = students.map(({ files }) => files.filter(mayBeGraded)).filter((files) => files.length > 0);
@@ -26,10 +27,14 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 		const additional = copies.filter(({ file, work }) => isAdditional(file, work, countCopies));
 		// Matching by name includes a student who submitted nothing but the handout.
 		const names = new Set(additional.map(({ file }) => file.plain));
-		const handouts = copies.filter(({ file }) => names.has(file.plain));
+		const handouts = copies.filter(
+			(copy) => additional.includes(copy) || (names.has(copy.file.plain) && !hasGenericName(copy.file.name)),
+		);
 		const count = countStudents(handouts);
-		const isWidespread = count > Math.max(1, works.length / 2);
-		if (!isWidespread || countStudents(additional) < count / 2) continue;
+		const evidence = handouts.filter((copy) => additional.includes(copy) || isBackup(copy.file.name));
+		if (countStudents(evidence) < Math.max(2, count / 2)) continue;
+		// Partners may share an answer under a name of their own, and leave the starter next to it.
+		if (count < works.length && handouts.every(({ file, work }) => isOnlyAnswer(file, work))) continue;
 		for (const { file } of handouts) paths.add(file.path);
 		notes.push(`Skipped ${handouts[0]!.file.name} as a handout: ${count} students have an identical copy.`);
 	}
@@ -51,11 +56,11 @@ export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
 	const groups = [...Map.groupBy(extras, (file) => `${file.name}\n${contentOf(file)}`).values()];
 	const repeated = groups.filter((copies) => copies.some(({ path }) => path !== copies[0]!.path));
 	const paths = new Set(repeated.flat().map(({ path }) => path));
-	const mark = (entry: Entry): Entry => ({
-		...entry,
-		isFromTemplate: paths.has(entry.path),
-		children: entry.children?.map(mark) ?? null,
-	});
+	const mark = (entry: Entry): Entry => {
+		if (entry.children === null) return { ...entry, isFromTemplate: paths.has(entry.path) && isSolution(entry) };
+		const children = entry.children.map(mark);
+		return { ...entry, children, isFromTemplate: hasOnlyTemplateSolutions(children) };
+	};
 	return trees.map(mark);
 }
 
@@ -82,6 +87,13 @@ function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (fil
 	return main !== file && main!.series !== file.series;
 }
 
+/** Whether the student's other files are untouched starters, and this one is not named or filed like an example. */
+function isOnlyAnswer(file: OwnFile, work: readonly OwnFile[]): boolean {
+	const name = file.name.slice(wrapperOf(work).length);
+	const isLikeExample = isBackup(name) || /\/|demo|lecture|sample/i.test(name);
+	return !isLikeExample && work.every((other) => other === file || other.respond === "starter");
+}
+
 /** The folder that contains all of a student's files, such as "ann-homework/". */
 function wrapperOf(work: readonly OwnFile[]): string {
 	let folder = folderOf(work[0]!.name);
@@ -100,9 +112,8 @@ function mayBeGraded(file: Entry): boolean {
 	return file.source !== undefined && (isSolution(file) || file.respond !== undefined);
 }
 
-/** Git and editors change line endings without the student touching the file. */
 function contentOf({ source }: Entry): string {
-	return source!.code.replaceAll("\r", "").trim();
+	return normalize(source!.code);
 }
 
 function foldersIn(entry: Entry): Entry[] {

@@ -1,6 +1,8 @@
 // Determines each student's name and platform ids once, for the table, the CSV and the feedback.
 import { ownerIn, parsePlatformName, type Platform, withoutExtension } from "./file-names.ts";
+import { isOtherArchive, isZip } from "./file-source.ts";
 import type { Rosters } from "./rosters.ts";
+import { languageOf } from "./submissions.ts";
 
 /** A field is "" if the download does not provide it. */
 export interface Identity {
@@ -10,8 +12,14 @@ export interface Identity {
 	readonly email: string;
 	/** The other members of a group submission. */
 	readonly partners: string;
-	/** Where to write the feedback so that the platform's bulk upload assigns it to this student. */
-	readonly uploadPath: string;
+	/** What the student uploaded to Moodle or Canvas, the latest first. Empty for other platforms. */
+	readonly uploads: readonly Upload[];
+}
+
+interface Upload {
+	readonly path: string;
+	/** Where to write feedback so that the bulk upload attaches it to this upload; "" if it would not open there. */
+	readonly feedbackPath: string;
 }
 
 /** Where one student's work was found. */
@@ -23,13 +31,23 @@ export interface Origin {
 	readonly rosters: Rosters;
 }
 
-type Label = NonNullable<ReturnType<typeof parsePlatformName>> & { readonly text: string; readonly folder: string };
+type Label = NonNullable<ReturnType<typeof parsePlatformName>> & {
+	readonly text: string;
+	readonly folder: string;
+	readonly isFolder: boolean;
+};
 
 /** File systems allow 255 bytes, and a character can take four. */
 const MAX_NAME_CHARACTERS = 45;
 
 export function named(name: string): Identity {
-	return { name, id: "", email: "", partners: "", uploadPath: "" };
+	return { name, id: "", email: "", partners: "", uploads: [] };
+}
+
+/** The path of a row's feedback in the bulk upload, or "". It replies to the graded file if possible. */
+export function uploadPathOf({ student, file }: { readonly student: Identity; readonly file: string }): string {
+	const usable = student.uploads.filter(({ feedbackPath }) => feedbackPath !== "");
+	return (usable.find(({ path }) => `${file}/`.startsWith(`${path}/`)) ?? usable[0])?.feedbackPath ?? "";
 }
 
 /** For example "Ann Lee (4101)". The id distinguishes students with the same name. */
@@ -44,34 +62,41 @@ export function formatIdentity({ name, id }: Pick<Identity, "name" | "id">): str
 export async function identify(origins: readonly Origin[], isPathList: boolean): Promise<Identity[]> {
 	const allSegments = origins.map(({ paths }) => segmentsOf(paths[0]!));
 	const sharedDepth = isPathList ? countSharedParts(allSegments) : Infinity;
-	const labels = origins.map((origin) => latestLabel(origin, sharedDepth));
-	const blackboardNames = labels.flatMap((label) => (label?.platform === "Blackboard" ? label.name : []));
+	const labels = origins.map((origin) => labelsOf(origin, sharedDepth));
+	const blackboardNames = labels.flatMap(([label]) => (label?.platform === "Blackboard" ? label.name : []));
 	const identities: Identity[] = [];
 	for (const [index, { paths, rosters }] of origins.entries()) {
-		const label = labels[index];
-		if (label === undefined) {
+		const own = labels[index]!;
+		if (own.length === 0) {
 			const name = nameFromPath(paths[0]!, allSegments, sharedDepth);
 			identities.push(await fromRoster(name, undefined, rosters));
-		} else identities.push(await fromLabel(label, rosters, blackboardNames));
+		} else identities.push(await fromLabels(own, rosters, blackboardNames));
 	}
 	return identities;
 }
 
-/** Canvas accepts feedback only for a file of the current submission, so the latest upload wins. */
-function latestLabel({ paths, platforms }: Origin, sharedDepth: number): Label | undefined {
+/** The names that the platform gave to the student's files, the latest upload first. */
+function labelsOf({ paths, platforms }: Origin, sharedDepth: number): Label[] {
 	const labels = paths.flatMap((path) =>
 		segmentsOf(path).flatMap((text, depth, segments) => {
 			const label = depth >= Math.min(sharedDepth, segments.length - 1) && parsePlatformName(text, platforms);
-			return label ? { ...label, text, folder: [...segments.slice(0, depth), ""].join("/") } : [];
+			return label
+				? { ...label, text, isFolder: !path.endsWith(text), folder: [...segments.slice(0, depth), ""].join("/") }
+				: [];
 		}),
 	);
 	const own = labels.filter(({ student }) => student === labels[0]!.student);
-	return own.toSorted((a, b) => b.upload - a.upload)[0];
+	return own.toSorted((a, b) => b.upload - a.upload);
 }
 
-async function fromLabel(label: Label, rosters: Rosters, blackboardNames: readonly string[]): Promise<Identity> {
+async function fromLabels(
+	labels: readonly Label[],
+	rosters: Rosters,
+	blackboardNames: readonly string[],
+): Promise<Identity> {
+	const label = labels[0]!;
 	if (label.platform === "Moodle") return fromMoodle(label);
-	if (label.platform === "Canvas") return fromCanvas(label);
+	if (label.platform === "Canvas") return fromCanvas(labels);
 	if (label.platform === "Gradescope") return fromRoster(label.text, label.folder, rosters);
 	const receipt = label.text.replace(/(?<=_\d{4}(-\d\d){5})([_.].*)?$/s, ".txt");
 	const stated = await rosters.blackboardUser(label.folder + receipt);
@@ -88,18 +113,36 @@ function fromMoodle(label: Label): Identity {
 	const [, name, id] = /^(.+)_(\d+)$/s.exec(label.name) ?? [];
 	if (name === undefined || id === undefined) return named(label.name);
 	const prefix = safeName(name.replaceAll("_", " "));
-	return { ...named(name), id, uploadPath: `moodle/${prefix}_${id}_assignsubmission_file_feedback.txt` };
+	const feedbackPath = `moodle/${prefix}_${id}_assignsubmission_file_feedback.txt`;
+	return { ...named(name), id, uploads: [{ path: label.folder + label.text, feedbackPath }] };
 }
 
 /**
  * Canvas's importer (infer_comment_context_from_filename) needs the user id, or the anonymous id,
- * followed by the id of an uploaded file. A text or link submission has no such file.
+ * followed by the id of an uploaded file. It takes the first numbers between underscores for these ids,
+ * so the name must not contain one. A text or link submission has no uploaded file.
  */
-function fromCanvas({ name, id, text, original }: Label): Identity {
-	const upload = /(\d+)_$/.exec(text.slice(0, -original.length))?.[1];
-	const prefix = id === "" ? `anon_${safeName(name)}` : `${safeName(name)}_${id}`;
-	const uploadPath = upload === undefined ? "" : `canvas/${prefix}_${upload}_feedback.txt`;
-	return { ...named(name || text), id: id || name, uploadPath };
+function fromCanvas(labels: readonly Label[]): Identity {
+	const { name, id, text } = labels[0]!;
+	const withoutNumbers = safeName(name)
+		.replace(/^\d+(?=_|$)/, "group$&")
+		.replaceAll(/_(?=\d+(_|$))/g, "-");
+	const prefix = id === "" ? `anon_${safeName(name)}` : `${withoutNumbers}_${id}`;
+	const uploads = labels.map((label) => {
+		const upload = /(\d+)_$/.exec(label.text.slice(0, -label.original.length))?.[1];
+		const extension = feedbackExtension(label, labels);
+		const feedbackPath = upload && extension ? `canvas/${prefix}_${upload}_feedback.${extension}` : "";
+		return { path: label.folder + label.text, feedbackPath };
+	});
+	return { ...named(name || text), id: id || name, uploads };
+}
+
+/** Canvas gives the feedback the name of the upload, so it opens only if both have the same format. */
+function feedbackExtension({ original, upload, isFolder }: Label, all: readonly Label[]): "txt" | "zip" | undefined {
+	if (all.some((other) => other.upload === upload && isOtherArchive(other.original))) return undefined;
+	// A folder is an upload that the lecturer has extracted.
+	if (isZip(original) || isFolder) return "zip";
+	return languageOf(original) !== null || /\.(txt|md)$/i.test(original) ? "txt" : undefined;
 }
 
 async function fromRoster(name: string, parent: string | undefined, rosters: Rosters): Promise<Identity> {

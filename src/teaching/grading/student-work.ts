@@ -11,11 +11,13 @@ import {
 	type Platform,
 	versionIn,
 } from "./file-names.ts";
-import { folderOf } from "./file-source.ts";
+import { baseName, folderOf } from "./file-source.ts";
 import { type Entry, explainMissingWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
 import type { Identity } from "./identity.ts";
 import { MAX_SOLUTIONS } from "./limits.ts";
 import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
+import type { Template } from "./template.ts";
+import { findUnchecked } from "./unchecked-files.ts";
 
 /** A file of a student. A platform has often renamed it, and added the numbers below to its name. */
 export interface OwnFile extends Entry {
@@ -52,6 +54,10 @@ export interface Solution {
 	readonly name: string;
 	/** false for a file that only may be a solution. That is mentioned only if it has the best score. */
 	readonly isMeant: boolean;
+	/** true for an unchanged file of the template, which scores 0 without being run. */
+	readonly isUnchanged?: boolean;
+	/** The sentences for the row if this solution decides the score. */
+	readonly caveats?: readonly string[];
 }
 
 /** What becomes one row of the table. */
@@ -63,6 +69,8 @@ export interface Work {
 	readonly passedOver: readonly string[];
 	/** A sentence for each file that was left out, although it might be a solution. */
 	readonly problems: readonly string[];
+	/** The sentences for the row if it is unfinished: they name files that might have scored higher. */
+	readonly doubts?: readonly string[];
 }
 
 const MAX_NAMED_PROBLEMS = 10;
@@ -78,6 +86,14 @@ const LIKELIEST_FIRST: Ranking = [
 	({ isSuperseded }) => !isSuperseded,
 	({ name }) => -name.split("/").length,
 	({ upload }) => upload,
+];
+
+/** Chooses the main answer: the file that a lecturer expects the score to come from. */
+const MAIN_FIRST: Ranking = [
+	isSolution,
+	({ name }) => !isBackup(name),
+	({ name }) => hasStandardName(name),
+	({ name }) => -name.split("/").length,
 ];
 
 /** A file's `name` becomes its path within the student's work, without what a platform has added. */
@@ -103,14 +119,21 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 
 interface WorkOptions {
 	readonly identity: Identity;
-	/** The paths of files that can be imported, but are not graded. */
+	/** The paths of the inferred handouts, which can be imported, but are not graded. */
 	readonly handouts: ReadonlySet<string>;
+	readonly template: Template | undefined;
 	readonly gradesAll: boolean;
 }
 
 /** Returns one Work, or one for each solution if `gradesAll` is set. */
-export async function readWork(student: Student, read: ReadFile, { identity, handouts, gradesAll }: WorkOptions) {
-	const files = student.files.filter(({ path }) => !handouts.has(path));
+export async function readWork(
+	found: Student,
+	read: ReadFile,
+	{ identity, handouts, template, gradesAll }: WorkOptions,
+) {
+	const student = { ...found, files: found.files.map((file) => resolveStarter(file, found)) };
+	const isHandout = ({ path, unchanged }: Entry): boolean => handouts.has(path) || unchanged === "handout";
+	const files = student.files.filter((file) => !isHandout(file));
 	const candidates = ranked(candidatesAmong(files), LIKELIEST_FIRST);
 	const current = gradesAll
 		? candidates.filter((file, index) => index === 0 || isSolution(file))
@@ -119,37 +142,69 @@ export async function readWork(student: Student, read: ReadFile, { identity, han
 	const problems = unread
 		.slice(0, MAX_NAMED_PROBLEMS)
 		.map(({ path, problem }) => `${path} could not be read: ${problem}.`);
+	const unchecked = await findUnchecked(
+		files.filter((file) => !candidates.includes(file)),
+		read,
+		template,
+	);
+	const hasOnlyStarter = current.some(isStarter) && current.filter(isSolution).every(isStarter);
+	const doubts = [
+		...listNames("Not checked", hasOnlyStarter ? unchecked.documents : unchecked.solutions),
+		...listNames(
+			"Skipped as a handout",
+			student.files.filter(({ path }) => handouts.has(path)),
+		),
+	];
 	const workOf = (solutions: readonly Solution[], passedOver: readonly OwnFile[] = []): Work => ({
 		student: identity,
 		solutions,
 		passedOver: passedOver.map(({ path }) => path),
 		problems,
+		doubts,
 	});
 	// The real work is likely to be in the file that could not be read.
 	const isWorkUnread = unread.length > 0 && !current.some(isWritten);
 	if (current.length === 0 || isWorkUnread) {
-		const handout = student.files.find(({ path }) => handouts.has(path));
+		const handout = student.files.find(isHandout);
 		const submission =
 			handout !== undefined && unread.length === 0
 				? { file: student.entries[0]!.path, reason: `No solution was found other than the handout ${handout.name}.` }
 				: await explainMissingWork(
-						student.entries.filter(({ path }) => !handouts.has(path)),
+						student.entries.filter((entry) => !isHandout(entry)),
 						read,
 					);
 		const name = files.find(({ path }) => path === submission.file)?.name ?? "";
-		return { works: [{ ...workOf([{ submission, name, isMeant: true }]), problems: [] }], notes: problems };
+		const others = unchecked.solutions.filter(({ path }) => path !== submission.file);
+		const work = {
+			...workOf([{ submission, name, isMeant: true }]),
+			problems: [],
+			doubts: listNames("Not checked", others),
+		};
+		return { works: [work], notes: problems };
 	}
 
 	const graded = new Map<OwnFile, Solution>();
 	const contents = new Set<string>();
 	const skipped: OwnFile[] = [];
+	const [unrunnable] = hasOnlyStarter ? unchecked.solutions : [];
+	if (unrunnable !== undefined) {
+		const names = unchecked.solutions.map(({ name }) => name).join(", ");
+		const reason = `The starter is untouched. The solution may be in ${names}, which the grader cannot run.`;
+		graded.set(unrunnable, { submission: { file: unrunnable.path, reason }, name: unrunnable.name, isMeant: true });
+	}
+	const main = ranked([...current, ...candidates.filter(isStarter)], MAIN_FIRST)[0]!;
 	for (const file of current) {
+		if (unrunnable !== undefined && isStarter(file)) continue;
 		const submission = await readMain(file, student, read);
 		const content = JSON.stringify({ ...submission, file: "" });
 		if (!gradesAll && contents.has(content)) continue;
 		contents.add(content);
 		if (!gradesAll && graded.size === MAX_SOLUTIONS) skipped.push(file);
-		else graded.set(file, { submission, name: file.name, isMeant: isSolution(file) });
+		else {
+			const caveats = gradesAll ? [] : caveatsOf(file, main, student, isHandout);
+			const isUnchanged = file.unchanged !== undefined;
+			graded.set(file, { submission, name: file.name, isMeant: isSolution(file), isUnchanged, caveats });
+		}
 	}
 	if (skipped.some(isSolution)) problems.push(`Only ${MAX_SOLUTIONS} of ${identity.name}'s solutions were graded.`);
 	const notes = [...problems];
@@ -160,6 +215,38 @@ export async function readWork(student: Student, read: ReadFile, { identity, han
 	const passedOver = files.filter((file) => isSolution(file) && !graded.has(file));
 	notes.push(...describeAssumptions(current, passedOver));
 	return { works: [workOf([...graded.values()], passedOver)], notes };
+}
+
+/** An unchanged main file of the template is an untouched starter, unless it imports the student's own code. */
+function resolveStarter(file: OwnFile, { files, helpers }: Student): OwnFile {
+	if (file.unchanged === undefined) return file;
+	const isMain = hasStandardName(file.name);
+	// An example that was copied over the starter scores 0, like the starter itself.
+	if (file.unchanged === "handout") {
+		return isMain && !file.name.includes("/") ? { ...file, unchanged: "starter", respond: "starter" } : file;
+	}
+	const hasOwnCode = isMain && importsOf(file, [...files, ...helpers]).some(({ unchanged }) => unchanged === undefined);
+	return hasOwnCode ? { ...file, unchanged: undefined } : { ...file, respond: "starter" };
+}
+
+/** Explains in what way a score from `file` would not be the score of the student's main answer. */
+function caveatsOf(file: OwnFile, main: OwnFile, student: Student, isHandout: (file: Entry) => boolean): string[] {
+	const caveats: string[] = [];
+	if (file !== main) caveats.push(`The score comes from ${file.name}, not from ${main.name}.`);
+	else if (isBackup(baseName(file.name)) && ownerIn(file.name) === "") {
+		caveats.push(`The score comes from ${file.name}, which may not be the student's answer.`);
+	}
+	if (student.files.some(({ attempt }) => attempt > file.attempt)) {
+		caveats.push("The score comes from an earlier attempt.");
+	}
+	const borrowed = importsOf(file, [...student.files, ...student.helpers]).filter(
+		(each) => (isHandout(each) || each.unchanged !== undefined) && isSolution(each),
+	);
+	return [...caveats, ...listNames("The score may come from an imported handout", borrowed)];
+}
+
+function listNames(label: string, files: readonly OwnFile[]): string[] {
+	return files.length === 0 ? [] : [`${label}: ${files.map(({ name }) => name).join(", ")}.`];
 }
 
 /** Points out files that may be another person's, and different code that a later upload replaced. */
@@ -194,13 +281,16 @@ function currentOf(candidates: readonly OwnFile[]): readonly OwnFile[] {
 	const attempts = candidates.some(isSolution) ? candidates.filter(isSolution) : candidates;
 	const latest = Math.max(...attempts.map(({ attempt }) => attempt));
 	const ofLatest = candidates.filter(({ attempt }) => attempt === latest);
-	const isStarter = ({ respond }: OwnFile): boolean => respond === "starter";
 	// Canvas renames a file that is handed in again: respond.py becomes respond-1.py.
 	const replaces = (later: OwnFile, file: OwnFile): boolean =>
 		later.plain === file.plain && later.name !== file.name && later.upload > file.upload && !isStarter(later);
 	const current = ofLatest.filter((file) => !ofLatest.some((other) => replaces(other, file)));
 	const hasOwnSolution = current.some((file) => isSolution(file) && !isStarter(file));
 	return hasOwnSolution ? current.filter((file) => !isStarter(file)) : current;
+}
+
+function isStarter({ respond }: OwnFile): boolean {
+	return respond === "starter";
 }
 
 function isWritten(file: OwnFile): boolean {

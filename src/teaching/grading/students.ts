@@ -10,7 +10,9 @@ import {
 	parsePlatformName,
 	type Platform,
 	PLATFORMS,
+	versionIn,
 } from "./file-names.ts";
+import { isOtherCode } from "./file-source.ts";
 import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
 import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
@@ -24,11 +26,16 @@ const TWO_READINGS =
 /**
  * First takes the entries that a platform has named, grouped by person. Each remaining file or folder
  * is one student, unless it is an extra (withoutExtras) or a folder of several students (holdsStudents).
+ * With a template, a student must get the same row alone as in a class, so their own files decide more.
  */
-export function findStudents(root: Entry, layout: Layout): { students: Student[]; notes: string[] } {
+export function findStudents(
+	root: Entry,
+	layout: Layout,
+	hasTemplate: boolean,
+): { students: Student[]; notes: string[] } {
 	const notes: string[] = [];
-	if (isOneStudent(root)) return { students: [studentOf([root])], notes };
-	const platforms = detectPlatforms(root, layout);
+	if (isOneStudent(root) || (hasTemplate && isOneProject(root))) return { students: [studentOf([root])], notes };
+	const platforms = detectPlatforms(root, layout, hasTemplate);
 	const labelled = labelledIn(root, platforms);
 	const used = [...new Set(labelled.map(({ platform }) => platform))].join(" and ");
 	if (used !== "") notes.push(`Assumed that ${root.path || "this"} is a download from ${used}.`);
@@ -44,11 +51,21 @@ export function findStudents(root: Entry, layout: Layout): { students: Student[]
 		const { own, helpers } = withoutExtras(entries, children!.length > 1);
 		const extras = entries.filter((entry) => !own.includes(entry));
 		if (extras.length > 0) notes.push(`Assumed that these are not submissions: ${listPaths(extras)}.`);
+		const attachments = extras.filter(
+			(file) => file.children === null && !isSource(file) && file.problem === undefined,
+		);
 		const isAlone = own.length === 1 && entries.length === children!.length;
-		const areSections = isAlone || 2 * own.filter((entry) => holdsStudents(entry, false)).length >= own.length;
+		const areSections =
+			isAlone || 2 * own.filter((entry) => holdsStudents(entry, false, hasTemplate)).length >= own.length;
 		return own.flatMap((entry) => {
-			if (isSource(entry)) return { platforms: [], entries: [entry], files: looseFiles([entry]), helpers };
-			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections))) return studentOf([entry]);
+			if (isSource(entry)) {
+				const owner = ownerOf(entry);
+				const attached = attachments.filter((file) => `${ownerOf(file)} `.startsWith(`${owner} `));
+				return { platforms: [], entries: [entry], files: looseFiles([entry, ...attached]), helpers };
+			}
+			if (layout === "folders" || !(hasTaken(entry) || holdsStudents(entry, areSections, hasTemplate))) {
+				return studentOf([entry]);
+			}
 			notes.push(`Assumed that ${entry.path} contains several students.`);
 			return othersIn(entry);
 		});
@@ -61,9 +78,9 @@ function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = [
 }
 
 /** The platforms whose naming patterns apply to this download. */
-export function detectPlatforms(root: Entry, layout: Layout): Platform[] {
+export function detectPlatforms(root: Entry, layout: Layout, hasTemplate = false): Platform[] {
 	if (layout !== "auto" && layout !== "files") return PLATFORMS.filter((platform) => platform === LAYOUTS[layout]);
-	const isCanvas = layout === "auto" && fitsCanvas(canvasGroups(root));
+	const isCanvas = layout === "auto" && fitsCanvas(canvasGroups(root), hasTemplate);
 	return PLATFORMS.filter((platform) => platform !== "Canvas" || isCanvas);
 }
 
@@ -93,7 +110,7 @@ function labelledIn({ children }: Entry, platforms: readonly Platform[]): { plat
  * of Canvas also matches ordinary names, such as cs_101_1001_ann.py or 2026_01_15_ann.py. In a real
  * download the first part varies or the last repeats, and a user has one name and mostly one solution.
  */
-function fitsCanvas(groups: readonly Entry[][]): boolean {
+function fitsCanvas(groups: readonly Entry[][], hasTemplate: boolean): boolean {
 	const labels = groups.map(([first]) => parsePlatformName(first!.name, ["Canvas"])!);
 	const names = new Set(labels.map(({ name }) => name));
 	const users = new Set(labels.map(({ id, name }) => id || name));
@@ -103,8 +120,14 @@ function fitsCanvas(groups: readonly Entry[][]): boolean {
 	const areDistinct = users.size === groups.length && names.size > Math.max(1, 0.75 * groups.length);
 	// Logs and photos have such names too: node_5001_1_out.log, IMG_2026_01_15.png.
 	if (!areDistinct && !groups.flat().some(hasWork)) return false;
-	const ambiguous = uploads.filter((files) => {
-		const solutions = files.filter((file) => isSolution(file) && !file.isSuperseded && !isBackup(file.name));
+	const answers = uploads.map((files) =>
+		files.filter((file) => isSolution(file) && !file.isSuperseded && !isBackup(file.name) && !file.unchanged),
+	);
+	const hasOneAuthor = (files: readonly OwnFile[]): boolean =>
+		files.length < 2 || files.filter(({ name }) => hasStandardName(name)).length === 1 || areRenamings(files);
+	const areUnique = users.size === groups.length && names.size === groups.length;
+	if (hasTemplate && areUnique && answers.every(hasOneAuthor)) return true;
+	const ambiguous = answers.filter((solutions) => {
 		const tops = new Set(solutions.map(({ upload, name }) => `${upload}/${name.split("/")[0]}`));
 		const isOneWork = [...tops].filter(hasStandardName).length === 1 || (names.size > 2 && areRenamings(solutions));
 		return tops.size > 1 && !(areDistinct && isOneWork);
@@ -124,8 +147,26 @@ function isOneStudent(root: Entry): boolean {
 	const main = root.children!.find(isStandardSolution);
 	const imported = importedBy(main ? [main] : [], root.children!);
 	const isOwn = (entry: Entry): boolean =>
-		isTemplate(entry) || (!hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name)));
+		entry.isFromTemplate === true || (!hasWork(entry) && (ownerOf(entry) === "" || isTestFile(entry.name)));
 	return main !== undefined && root.children!.every((each) => each === main || imported.includes(each) || isOwn(each));
+}
+
+/**
+ * Whether the chosen folder is one student's copy of the template, even if it has further solutions. Numbered
+ * copies such as "respond (1).js" may be downloads from different students, and so may files named after people.
+ */
+function isOneProject(root: Entry): boolean {
+	const children = root.children!;
+	const hasTemplateCode = children.some((entry) => entry.unchanged !== undefined);
+	const own = children.filter((entry) => entry.isFromTemplate !== true);
+	const series = own.filter(hasWork).map(({ name }) => versionIn(name).series);
+	return (
+		children.some(isStandardSolution) &&
+		new Set(series).size === series.length &&
+		own.every((entry) => ownerOf(entry) === "" || (hasTemplateCode && entry.children === null)) &&
+		labelledIn(root, PLATFORMS).length === 0 &&
+		!holdsStudents(root, false, true)
+	);
 }
 
 /**
@@ -133,14 +174,18 @@ function isOneStudent(root: Entry): boolean {
  * Files that lie side by side may share a helper, but none may import another student's work.
  */
 function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: Entry[]; helpers: OwnFile[] } {
-	const helpers = importedBy(entries.filter(isSolution), entries).filter((entry) => !hasWork(entry));
+	const isBaseCode = (entry: Entry): boolean =>
+		entry.isFromTemplate === true && leavesOf(entry).some(({ unchanged }) => unchanged) && !isStandardSolution(entry);
+	const baseCode = entries.some((entry) => hasWork(entry) && !isBaseCode(entry)) ? entries.filter(isBaseCode) : [];
+	const helpers = [...importedBy(entries.filter(isSolution), entries).filter((entry) => !hasWork(entry)), ...baseCode];
 	const rest = entries.filter((entry) => !helpers.includes(entry));
 	const own = new Set(rest.filter((entry) => entry.path.endsWith("/") || hasWork(entry) || entry.respond));
 	const owners = [...own].map(ownerOf);
 	for (const file of [...rest.filter(isSource), ...rest]) {
 		if (own.has(file) || isTestFile(file.name) || DATA_FILE.test(file.name)) continue;
 		const owner = ownerOf(file);
-		const isReport = isDocument(file.name) && owners.some((each) => owner.startsWith(`${each} `));
+		const isReport =
+			(isDocument(file.name) || isOtherCode(file.name)) && owners.some((each) => owner.startsWith(`${each} `));
 		const mayBeWork = isSource(file) || file.problem !== undefined || !hasSeveral;
 		if (owner === "" ? !mayBeWork : isReport || owners.includes(owner)) continue;
 		own.add(file);
@@ -154,19 +199,20 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
  * under two people's names, or a subfolder that holds students. If such a folder is expected here
  * (`isLikely`, or a name such as "section"), less evidence is enough.
  */
-function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolean): boolean {
+function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolean, hasTemplate: boolean): boolean {
 	if (all === null || isClone === true) return false;
-	const children = all.filter((entry) => !isTemplate(entry));
+	const children = all.filter((entry) => entry.isFromTemplate !== true);
 	const named = children.filter((entry) => ownerOf(entry) !== "");
 	const parts = importedBy(children.filter(isStandardSolution), children);
 	const authors = new Set(named.filter((entry) => hasWork(entry) && !parts.includes(entry)).map(ownerOf));
 	if (authors.size > 1) return true;
-	const isExpected = isLikely || CLASS_FOLDER.test(name);
+	const isProject = hasTemplate && all.some((entry) => isStandardSolution(entry) || entry.isFromTemplate);
+	const isExpected = (isLikely && !isProject) || CLASS_FOLDER.test(name);
 	if (children.some(isStandardSolution)) return isExpected && authors.size > 0;
 	const people = new Set(named.filter((entry) => hasWork(entry) || !isSource(entry)).map(ownerOf));
 	if (isExpected && people.size > 1 && (authors.size > 0 || !children.some(hasWork))) return true;
 	const folders = children.filter((entry) => entry.children !== null);
-	const inner = folders.filter((entry) => holdsStudents(entry, isLikely && folders.length === 1));
+	const inner = folders.filter((entry) => holdsStudents(entry, isLikely && folders.length === 1, hasTemplate));
 	return inner.some((entry) => !isBackup(entry.name));
 }
 
@@ -184,11 +230,6 @@ function looseFiles(entries: readonly Entry[]): OwnFile[] {
 
 function ownerOf({ name, path, children }: Entry): string {
 	return children === null && DATA_FILE.test(name) ? "" : ownerIn(path);
-}
-
-function isTemplate(entry: Entry): boolean {
-	const solutions = leavesOf(entry).filter(isSolution);
-	return solutions.length > 0 && solutions.every(({ isFromTemplate }) => isFromTemplate);
 }
 
 function isStandardSolution({ name, children }: Entry): boolean {

@@ -2,7 +2,7 @@
 // failure becomes an ArchiveError that names the cause.
 import { type FileEntry, Reader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
-import { foldersOf, isClutter, isReceipt, isRoster, isZip } from "./file-source.ts";
+import { foldersOf, isClutter, isRoster, isZip, mayContainCode } from "./file-source.ts";
 import { ARCHIVE_LIMITS as LIMITS, MAX_DEPTH, MAX_SOURCE_BYTES, TOO_LARGE } from "./limits.ts";
 import { languageOf } from "./submissions.ts";
 
@@ -104,7 +104,7 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 		if (kept.length > MAX_PATH_CHARACTERS) continue;
 		const isFile = !entry.directory && end === -1;
 		paths.add(isFile ? kept : `${kept}/`);
-		if (isFile && (isZip(kept) || isRoster(kept) || isReceipt(kept) || languageOf(kept) !== null)) {
+		if (isFile && (isZip(kept) || isRoster(kept) || mayContainCode(kept) || languageOf(kept) !== null)) {
 			files.set(kept, entry);
 		}
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
@@ -127,14 +127,18 @@ async function storedBytesOf({ offset, compressedSize }: FileEntry, outer: Bytes
 	return sliceOf(outer, offset + headerBytes, compressedSize);
 }
 
-/** Where the files are that grading may read: the code, and then as many archives as the limit allows. */
+/** Where the files are that grading may read: the code, and then as many others as the limit allows. */
 function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 	const nextOffsets = new Map(offsets.map((offset, index) => [offset, offsets[index + 1] ?? bytes.size]));
 	const archives = [...files.values()].filter(({ filename }) => isZip(filename));
-	const code = [...files.values()].filter((file) => !isZip(file.filename) && file.uncompressedSize <= MAX_SOURCE_BYTES);
+	const small = [...files.values()].filter(
+		(file) => !isZip(file.filename) && file.uncompressedSize <= MAX_SOURCE_BYTES,
+	);
+	const code = small.filter(({ filename }) => languageOf(filename) !== null);
+	const texts = small.filter(({ filename }) => languageOf(filename) === null);
 	const ranges: Range[] = [];
 	let freeBytes = LIMITS.keptBytes;
-	for (const { offset: start } of [...code, ...archives]) {
+	for (const { offset: start } of [...code, ...archives, ...texts]) {
 		const end = Math.min(nextOffsets.get(start)!, bytes.size);
 		if (end <= start || end - start > freeBytes) continue;
 		freeBytes -= end - start;

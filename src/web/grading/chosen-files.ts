@@ -1,16 +1,32 @@
 // Finds the students among the files that a lecturer has chosen in the browser's dialog.
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "../../teaching/grading/limits.ts";
-import { type ClassWork, openDownload, readClass, refuseUnknownFile } from "../../teaching/grading/download.ts";
+import {
+	type ClassWork,
+	type Download,
+	openDownload,
+	readClass,
+	refuseUnknownFile,
+} from "../../teaching/grading/download.ts";
 import { type FileSource, foldersOf, isZip } from "../../teaching/grading/file-source.ts";
 import type { Layout } from "../../teaching/grading/layouts.ts";
+import { readTemplate } from "../../teaching/grading/template.ts";
 
 export type ChosenFile = File & { readonly webkitRelativePath: string };
 
 /**
  * The names of the submissions begin with that of the chosen folder, as those of the command do.
- * Rejects with a DownloadError.
+ * Rejects with a DownloadError, or with a GradingError if the template is unusable.
  */
-export async function readChosenFiles(files: readonly ChosenFile[], layout: Layout = "auto"): Promise<ClassWork> {
+export async function readChosenFiles(
+	files: readonly ChosenFile[],
+	layout: Layout = "auto",
+	templateFiles: readonly ChosenFile[] = [],
+): Promise<ClassWork> {
+	const template = templateFiles.length === 0 ? undefined : await readTemplate(await openChosen(templateFiles));
+	return readClass([await openChosen(files)], layout, template);
+}
+
+function openChosen(files: readonly ChosenFile[]): Promise<Download> {
 	const byPath = new Map(files.map((file) => [file.webkitRelativePath || file.name, file]));
 	const folders = foldersOf(byPath.keys());
 	const [first = "", ...others] = folders.get("") ?? [];
@@ -32,5 +48,5 @@ export async function readChosenFiles(files: readonly ChosenFile[], layout: Layo
 			return new Uint8Array(await file.arrayBuffer());
 		},
 	};
-	return readClass([await openDownload(isDownload ? first : "", source)], layout);
+	return openDownload(isDownload ? first : "", source);
 }

@@ -3,7 +3,7 @@
 import { useEffect, useRef, useState } from "preact/hooks";
 import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { describeClass, DownloadError } from "../../teaching/grading/download.ts";
-import { describeUpload } from "../../teaching/grading/feedback-text.ts";
+import { describeUpload } from "../../teaching/grading/feedback-files.ts";
 import { describeChoices, gradeClass } from "../../teaching/grading/grade-class.ts";
 import { type Layout, LAYOUTS } from "../../teaching/grading/layouts.ts";
 import { GradingError } from "../../teaching/grading/supervise.ts";
@@ -14,6 +14,8 @@ import "./grading.css";
 
 interface Choice {
 	readonly files: readonly ChosenFile[];
+	/** Empty if the lecturer has not named a template. */
+	readonly template: readonly ChosenFile[];
 	readonly layout: Layout;
 }
 
@@ -21,7 +23,7 @@ interface Choice {
 const MAX_GRADERS = 4;
 
 export function Grading() {
-	const [choice, setChoice] = useState<Choice>({ files: [], layout: "auto" });
+	const [choice, setChoice] = useState<Choice>({ files: [], template: [], layout: "auto" });
 	const [progress, setProgress] = useState<Progress | null>(null);
 	/** Choosing other files, or leaving the page, ends the run before. */
 	const latestRun = useRef(new AbortController());
@@ -33,11 +35,13 @@ export function Grading() {
 		const run = (latestRun.current = new AbortController());
 		void grade(next, run.signal, (shown) => run === latestRun.current && setProgress(shown));
 	};
-	const onFiles = ({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
-		choose({ ...choice, files: [...input.files!] });
-		// The same folder can then be chosen again.
-		input.value = "";
-	};
+	const onChosen =
+		(field: "files" | "template") =>
+		({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
+			choose({ ...choice, [field]: [...input.files!] });
+			// The same folder can then be chosen again.
+			input.value = "";
+		};
 	return (
 		<main class="grading" aria-busy={progress?.stage === "reading" || progress?.stage === "grading"}>
 			<a href="#exercise">Exercise</a>
@@ -49,10 +53,10 @@ export function Grading() {
 			</p>
 			<p class="wrap">
 				<label class="chooser">
-					Choose a zip or individual files <input type="file" multiple onChange={onFiles} />
+					Choose a zip or individual files <input type="file" multiple onChange={onChosen("files")} />
 				</label>
 				<label class="chooser" title="Browsers skip empty folders.">
-					Choose a folder <input type="file" {...{ webkitdirectory: true }} onChange={onFiles} />
+					Choose a folder <input type="file" {...{ webkitdirectory: true }} onChange={onChosen("files")} />
 				</label>
 				<label>
 					Layout{" "}
@@ -69,6 +73,24 @@ export function Grading() {
 				</label>
 				{choice.files.length > 0 && <span class="chosen">Chosen: {describeChoice(choice.files)}</span>}
 			</p>
+			<p>
+				If you gave students a starter or examples, add them as the template (base code). Unchanged copies earn no
+				points.
+			</p>
+			<p class="wrap">
+				<label class="chooser">
+					Template zip or files <input type="file" multiple onChange={onChosen("template")} />
+				</label>
+				<label class="chooser">
+					Template folder <input type="file" {...{ webkitdirectory: true }} onChange={onChosen("template")} />
+				</label>
+				{choice.template.length > 0 && (
+					<>
+						<span class="chosen">Template: {describeChoice(choice.template)}</span>
+						<button onClick={() => choose({ ...choice, template: [] })}>Remove the template</button>
+					</>
+				)}
+			</p>
 			{progress !== null && <Results {...progress} onStop={() => latestRun.current.abort()} />}
 			<p class="soft">
 				A submission is finished when it passes these rules from the original exercise. All other rules are a bonus.
@@ -83,7 +105,7 @@ export function Grading() {
 }
 
 async function grade(
-	{ files, layout }: Choice,
+	{ files, layout, template }: Choice,
 	signal: AbortSignal,
 	show: (progress: Progress) => void,
 ): Promise<void> {
@@ -91,7 +113,7 @@ async function grade(
 	const update = (changes: Partial<Progress>): void => show((progress = { ...progress, ...changes }));
 	update({});
 	try {
-		const found = await readChosenFiles(files, layout);
+		const found = await readChosenFiles(files, layout, template);
 		if (found.works.length === 0) return update({ stage: "failed", error: "There are no files in this folder" });
 		update({ stage: "grading", total: found.works.length, notes: describeClass(found) });
 		const count = Math.min(MAX_GRADERS, navigator.hardwareConcurrency || 1);

@@ -1,13 +1,13 @@
 // The grades of a class as the grading page shows them: whether the grading is still running, the table,
 // and the downloads. Each row opens to the text for its student.
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
-import { feedbackFiles, feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
+import { feedbackFiles, zipFiles } from "../../teaching/grading/feedback-files.ts";
+import { feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { countOutcomes } from "../../teaching/grading/grade-class.ts";
 import { formatIdentity } from "../../teaching/grading/identity.ts";
 import { formatRowsAsCsv, remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
 import { plural } from "../common/format.ts";
 import { TableHead } from "../common/ui.tsx";
-import { zipTexts } from "./zip-texts.ts";
 
 export interface Progress {
 	readonly stage: "reading" | "grading" | "done" | "stopped" | "failed";
@@ -82,7 +82,8 @@ function Downloads({ rows }: { readonly rows: readonly Row[] }) {
 }
 
 async function saveFeedback(rows: readonly Row[]): Promise<void> {
-	const href = URL.createObjectURL(await zipTexts(feedbackFiles(rows)));
+	const zip = await zipFiles(await feedbackFiles(rows));
+	const href = URL.createObjectURL(new Blob([zip], { type: "application/zip" }));
 	Object.assign(document.createElement("a"), { href, download: "feedback.zip" }).click();
 	setTimeout(() => URL.revokeObjectURL(href), DOWNLOAD_START_MS);
 }

@@ -2,7 +2,7 @@
 // AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a random series
 // of events. The server is a fake on this machine.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import * as fc from "fast-check";
@@ -60,8 +60,8 @@ argparse.ArgumentParser().parse_args([])
 get_assignments([types.SimpleNamespace(uid=key, n=int(n)) for _, key, n in listed()])
 while "--timeout" not in sys.argv:
     for _, key, n in listed():
-        stat = open(f"p{n}.stat").read() if os.path.exists(f"p{n}.stat") else "Iter# = 0"
-        ask(t="ap", k=key, p=100 * int(stat.split("Iter# = ")[-1].partition(" ")[0] or 0) / int(n))
+        stat = open(f"p{n}.stat").read() if os.path.exists(f"p{n}.stat") else ""
+        ask(t="ap", k=key, p="".join(re.findall("([0-9.]+)%", stat)) or 0)
     time.sleep(0.5)
 `;
 
@@ -177,6 +177,21 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 				expect(read("results.json.txt")).toContain('"exponent":4441');
 				expect(read("worktodo.txt")).toBe(inherited);
 				expect(idsOf("ap").filter((id) => inherited.includes(String(id)))).toEqual([]);
+			});
+
+			it("reports our own saves as status shows them, even if a progress file is outdated", async () => {
+				await serve({}, real);
+				cpSync(new URL("../../old-data/0928ff9b-work/data", import.meta.url), join(folder, "gimps-data"), {
+					recursive: true,
+				});
+				put("gimps-data/paused", "");
+				put("worktodo.txt", `PRP=${idOf(1)},1,2,132059,-1,99,0\nPminus1=${idOf(2)},1,2,220573,-1,93000,93000\n`);
+				put("p132059.stat", "Iter# = 1 [ 0.000757% complete] [ 1.0000 msec/iter]\n");
+				const shown = (await status()).match(/[\d.]+(?= %)/g)!.map(Number);
+				start();
+				await until("both are reported", () => idsOf("ap").length > 1);
+				const reported = [1, 2].map((n) => Number(server!.calls.find(({ t, k }) => t === "ap" && k === idOf(n))!["p"]));
+				expect(reported).toEqual(shown.map((percent) => expect.closeTo(percent, 1)));
 			});
 
 			it("reports the progress of a Prime95 test that is not running, from the first contact", async () => {

@@ -3,7 +3,7 @@ import { TextReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js/lib/zip-
 import { expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { readChosenFiles } from "../../../src/web/grading/chosen-files.ts";
-import { zipTexts } from "../../../src/web/grading/zip-texts.ts";
+import { zipFiles } from "../../../src/teaching/grading/feedback-files.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
 import { type Files, zipOf } from "./handed-in.ts";
@@ -114,7 +114,7 @@ test("the page's zip of texts can be read again", async () => {
 		["M\u00FCller.py", CODE],
 		["bob.py", "# \u2713"],
 	]);
-	const zip = new Uint8Array(await (await zipTexts(texts)).arrayBuffer());
+	const zip = await zipFiles(texts);
 	expect(await read({ "c.zip": zip })).toMatchObject([
 		{ code: "# \u2713" },
 		{ file: "c.zip/M\u00FCller.py", code: CODE },

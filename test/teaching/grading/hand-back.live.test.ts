@@ -5,6 +5,7 @@ import { afterEach, describe, expect, test } from "vitest";
 import { starterOf } from "../../../src/teaching/exercise/functions.ts";
 import { asDownload, readDownload, readSubmissionFile } from "../../../src/teaching/grading/disk-submissions.ts";
 import { readClass } from "../../../src/teaching/grading/download.ts";
+import { uploadPathOf } from "../../../src/teaching/grading/identity.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { prefixed } from "./classes.ts";
 import { type Files, writeFolder, zipOf } from "./handed-in.ts";
@@ -133,11 +134,12 @@ submission_1:
 
 	test.each([
 		[["van_Berg_41_assignsubmission_file/respond.js"], "moodle/van Berg_41_assignsubmission_file_feedback.txt"],
-		[["lee_41_99_respond.js", "lee_LATE_41_100_report.pdf"], "canvas/lee_41_100_feedback.txt"],
+		[["lee_41_99_respond.js", "lee_LATE_41_100_report.pdf"], "canvas/lee_41_99_feedback.txt"],
 		[["LATE_anon_x7Qz_70_respond.js"], "canvas/anon_x7Qz_70_feedback.txt"],
 		[["lee_41_text.html", "roe_42_70_respond.js"], ""],
 	])("names the upload for %j", async (paths, uploadPath) => {
-		expect((await read(solutionsAt(...paths))).students[0]).toMatchObject({ uploadPath });
+		const { student, solutions } = (await read(solutionsAt(...paths))).works[0]!;
+		expect(uploadPathOf({ student, file: solutions[0]!.submission.file })).toBe(uploadPath);
 	});
 
 	test("warns when two people may share a row", async () => {

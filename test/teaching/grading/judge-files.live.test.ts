@@ -135,10 +135,29 @@ test("each student gets a text, and earlier texts are not overwritten", async ()
 	expect(read("Ann")).toMatch(/^Feedback for Ann\nFile: Ann\.js\n[^]*\u2713 5\.[^]*\u2717 6\.[^]*Hint/);
 	expect(read("ann-2")).toMatch(/Result: finished[^]*\nSubmission: .*ann/);
 	expect(read("Bob")).toMatch(/not graded\n\n.*damaged/);
-	expect(await judge("--feedback", texts, folder)).toMatchObject({
-		code: 2,
-		stderr: expect.stringContaining("not empty"),
+});
+
+test("grading again gives all grades and current feedback, and keeps the lecturer's edits", async () => {
+	const folder = writeFolder(bed.folder(), { "Ann_41_assignsubmission_file_respond.js": "" });
+	const args = ["--csv", "--feedback", `${folder}/feedback/`, folder];
+	expect((await judge(...args)).stderr).toContain('enable "Feedback files"');
+	writeFolder(folder, { "feedback/Ann-feedback.txt": "Edited", "bob.js": solutionOf("js") });
+	const { stdout, stderr } = await judge(...args);
+	expect(gradesIn(stdout).map(([rules]) => rules)).toEqual([0, 8]);
+	expect(stderr).toContain(join(folder, "feedback-2"));
+	expect(readdirSync(join(folder, "feedback-2"))).toEqual(["Ann-feedback.txt", "bob-feedback.txt", "moodle"]);
+	expect(readFileSync(join(folder, "feedback/Ann-feedback.txt"), "utf8")).toBe("Edited");
+});
+
+test.each(["base", "base/example.js", "base.zip"])("an unchanged file of --template %s earns nothing", async (name) => {
+	const code = solutionOf("js");
+	const folder = writeFolder(bed.folder(), {
+		"base/example.js": code,
+		"base.zip": await zipOf({ "hw/example.js": code }),
+		"ann.js": code.replaceAll("\n", "\r\n"),
 	});
+	const { stdout } = await judge("--csv", "--template", join(folder, name), join(folder, "ann.js"));
+	expect(gradesIn(stdout)).toEqual([[0, 0, expect.stringContaining("unchanged from the template")]]);
 });
 
 test("a download that cannot be read is an error, but one of several paths costs only its row", async () => {
@@ -158,6 +177,7 @@ test("a zip above 4 GiB is read", async ({ skip }) => {
 });
 
 test.each([
+	[["--template", "missing", "respond.py"], /--template: missing does not exist/],
 	[["missing.py"], /missing\.py does not exist/],
 	[["--level", "4", "respond.py"], /--level does not apply to files/],
 	[["--layout", "canva", "."], /--layout: must be one of auto, canvas/],
