@@ -126,7 +126,7 @@ describe("an invitation", () => {
 		);
 	});
 
-	it("in any saved mail is read correctly or refused", async () => {
+	it("in any saved mail is read correctly or refused", { tags: "long" }, async () => {
 		const part = `Content-Type: text/plain\nContent-Transfer-Encoding: base64\n\n${btoa(text)}\n`;
 		const samples = [
 			text.replaceAll(/^/gm, "> "),
@@ -188,7 +188,7 @@ it("Prime95's save and its spool file are read or refused", async () => {
 	await expectValueOrOwnError(mutations([spool, spool.slice(0, 24)], 500), (text) => decodeSpool(bytesOf(text)));
 });
 
-it("the header of a proof is read or refused", async () => {
+it("the header of a proof is read or refused", { tags: "long" }, async () => {
 	const samples = [
 		encodeHeader(1, "M89") + "\u0001".repeat(24),
 		encodeHeader(1, "(M11)/23") + "\u0001".repeat(4),

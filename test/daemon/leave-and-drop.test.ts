@@ -74,7 +74,7 @@ it("a paused node reserves nothing in place of a dropped test", () => {
 	expect(ada.core.shared!.tests.size).toBe(1);
 });
 
-it("a dropped check is not begun again, and its result stays unverified", () => {
+it("a dropped check is not begun again, and its result stays unverified", { tags: "long" }, () => {
 	const { network, ada, explain, runUntil } = startClub({ startsTrusted: true, doubleCheck: 1 });
 	const { tests } = ada.core.shared!;
 	runUntil(() => tests.isCheck(tests.oldest!));

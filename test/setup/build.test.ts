@@ -1,6 +1,6 @@
 import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
-import { foldersToBuild } from "./build.ts";
+import { foldersToBuild } from "./folders-to-build.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 

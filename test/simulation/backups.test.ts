@@ -1,3 +1,4 @@
+/** @module-tag long */
 // A member restores a backup of its folder, after its peer has received later results.
 import { describe, expect, it } from "vitest";
 import { recordsOf } from "../../src/search/batch.ts";
@@ -57,7 +58,7 @@ function afterRestore() {
 }
 
 describe("a restored backup loses no result", () => {
-	it("and keeps its key if a peer answers after some seconds", () => {
+	it("and keeps its key if a peer answers after some seconds", { tags: "quick" }, () => {
 		const { hub, member, firstKey, search, expectNothingLost } = afterRestore();
 		hub.stall(8_000);
 		search(THIRD);

@@ -1,4 +1,4 @@
-/** @module-tag rounds */
+/** @module-tag long */
 // Networks in which each node dials few others (--links). Messages and work have to travel through
 // other nodes, and a node that loses a link has to find another.
 import { expect, it } from "vitest";

@@ -2,7 +2,7 @@
 // Mutation testing of the simulation itself: each bug that mutations.ts puts into the nodes must be
 // detected by one of the first seeds.
 import { expect, it } from "vitest";
-import { MUTATION_NAMES } from "./mutations.ts";
+import { MUTATION_NAMES, type MutationName } from "./mutations.ts";
 import { failureOf, planOf } from "./storm.ts";
 
 /**
@@ -10,8 +10,16 @@ import { failureOf, planOf } from "./storm.ts";
  * change.
  */
 const SEEDS = Array.from({ length: 120 }, (_, index) => index + 1);
+/** The seeds that last detected these mutations are tried first. An outdated entry costs only time. */
+const LAST_DETECTED_BY: Partial<Record<MutationName, number>> = {
+	credit: 2,
+	"eviction-before-reading": 5,
+	"points-for-relays": 4,
+	"endless-leases": 2,
+};
 
 it.each(MUTATION_NAMES)("the mutation %s is detected", (mutation) => {
-	const seed = SEEDS.find((each) => failureOf({ ...planOf(each), mutation }) !== null);
+	const seeds = new Set([LAST_DETECTED_BY[mutation] ?? 1, ...SEEDS]);
+	const seed = [...seeds].find((each) => failureOf({ ...planOf(each), mutation }) !== null);
 	expect(seed).toBeDefined();
 });

@@ -44,7 +44,7 @@ describe("a network", () => {
 		}
 	});
 
-	it("of four nodes that are started an hour apart agrees, too", () => {
+	it("of four nodes that are started an hour apart agrees, too", { tags: "long" }, () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 15))) {
 			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
 				const order = [...network.daemons].sort(() => network.random.next() - 0.5);

@@ -14,7 +14,7 @@ function expectReunion(seed: number, maxSize: number): void {
 // In these, the only peer of most nodes retires after they have restarted.
 const SEEDS_THAT_FAILED = [27, 96];
 
-it.for([...SEEDS_THAT_FAILED, ...seedsOf(2, 6, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
+it.for([...SEEDS_THAT_FAILED, ...seedsOf(1, 6, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
 	expectReunion(seed, 20);
 });
 

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Nodes that have found the same primes while they were apart, and then meet.
 import { expect, it } from "vitest";
 import { Network } from "./network.ts";

@@ -1,35 +1,33 @@
-/** @module-tag rounds */
 // Damaged databases: overwritten, truncated, with a single wrong bit, or made by other programs.
 import { existsSync } from "node:fs";
 import { mkdtemp, readdir, readFile, rename, rm, stat, truncate, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { StorageError } from "../../src/storage/types.ts";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import type { HashedBatch } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS } from "../../src/search/record.ts";
 import { seeded } from "../engine/reference.ts";
-import { isLong } from "../helpers/long.ts";
+import { isFullSweep } from "../helpers/long.ts";
 import { JournalMaker, leaseOf, batchesOf } from "./journal-maker.ts";
+import { describeWithAndWithoutThread } from "./threads.ts";
 import { SEED } from "../helpers/seed.ts";
 
-const ROUNDS = isLong ? 40 : 8;
+const ROUNDS = isFullSweep ? 40 : 8;
 
 interface Filled {
 	readonly key: string;
 	readonly batches: readonly HashedBatch[];
 }
 
-describe("a damaged database", () => {
+describeWithAndWithoutThread("a damaged database", (hasThread) => {
 	let folder = "";
 	let path = "";
 	const reports: string[] = [];
-	// The same code runs with and without a thread, and starting one takes most of the time of these
-	// tests.
 	const open = (): Promise<NodeDatabase> =>
-		openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread: isLong });
+		openNodeDatabase({ folder, onReport: (line) => reports.push(line), hasThread });
 	const filesMovedAside = async (): Promise<string[]> =>
 		(await readdir(folder)).filter((name) => name.startsWith("ledger.sqlite.damaged-"));
 

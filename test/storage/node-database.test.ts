@@ -2,7 +2,7 @@
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { type HashedBatch, batchText } from "../../src/search/batch.ts";
 import { PACKED_NUMBERS, type WireRecord } from "../../src/search/record.ts";
@@ -10,6 +10,7 @@ import { MAX_BATCHES_PER_WANT } from "../../src/search/limits.ts";
 import type { Want } from "../../src/search/payloads.ts";
 import { DEFAULT_LIMITS } from "../../src/net/limits.ts";
 import { JournalMaker, leaseOf, batchesOf, residue } from "./journal-maker.ts";
+import { describeWithAndWithoutThread } from "./threads.ts";
 
 let hasThread = true;
 const open = (folder: string): Promise<NodeDatabase> =>
@@ -43,7 +44,7 @@ async function allRecords(database: NodeDatabase): Promise<(readonly (string | n
 const bytesOf = (batches: readonly HashedBatch[]): number =>
 	batches.reduce((sum, { batch }) => sum + Buffer.byteLength(batchText(batch)), 0);
 
-describe.each([true, false])("the node database, in a separate thread: %s", (isThread) => {
+describeWithAndWithoutThread("the node database", (isThread) => {
 	let folder = "";
 	let database: NodeDatabase;
 

@@ -1,16 +1,15 @@
-/** @module-tag rounds */
 // Reading a node's database without its lock, as `gimps-node results` does.
 import { mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
-import { afterEach, beforeEach, describe, expect, it } from "vitest";
+import { afterEach, beforeEach, expect, it } from "vitest";
 import { type NodeDatabase, openNodeDatabase } from "../../src/storage/node-database.ts";
 import { DatabaseReader } from "../../src/storage/reader.ts";
-import { isLong } from "../helpers/long.ts";
 import { JournalMaker, residue } from "./journal-maker.ts";
+import { describeWithAndWithoutThread } from "./threads.ts";
 
-describe("a reader of a node database", () => {
+describeWithAndWithoutThread("a reader of a node database", (hasThread) => {
 	let folder = "";
 	let database: NodeDatabase | undefined;
 
@@ -22,7 +21,7 @@ describe("a reader of a node database", () => {
 		await rm(folder, { recursive: true });
 	});
 	const open = async (): Promise<NodeDatabase> =>
-		(database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread: isLong }));
+		(database = await openNodeDatabase({ folder, onReport: (line) => expect.unreachable(line), hasThread }));
 
 	it("streams all batches while a daemon writes, including new ones", async () => {
 		const writer = await open();

@@ -8,7 +8,8 @@ import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 
-const RANGE = ["--from", "10000", "--to", "10500"] as const;
+/** Each proof in this range adds about a second to the test. */
+const RANGE = ["--from", "10000", "--to", "10350"] as const;
 
 const bed = new TestBed();
 afterEach(() => bed.close());

@@ -1,17 +1,15 @@
-/** @module-tag rounds */
 // A node is killed at random moments. After each restart it has everything that it published, and
 // no batch number is used twice. With GIMPS_KILLS=100 it is killed more often.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, expect, test, vi } from "vitest";
-import { isLong } from "../../helpers/long.ts";
 import { STEADY_SEARCH } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { storedBatches } from "../../helpers/stored-batches.ts";
 import { until } from "../../helpers/until.ts";
 
-const KILLS = Number(process.env["GIMPS_KILLS"] ?? (isLong ? 3 : 1));
+const KILLS = Number(process.env["GIMPS_KILLS"] ?? 3);
 /**
  * The longest time from its start until it is killed. A batch is signed every 5 s, and many tests
  * end every second.

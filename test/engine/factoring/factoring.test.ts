@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The class Factoring: how far it searches, and the progress that it stores so that a restart
 // repeats little work.
 import { mkdir, mkdtemp, readFile, rm, writeFile } from "node:fs/promises";
@@ -115,7 +116,7 @@ describe("a range of factors", () => {
 	const exponent = 60_000_359;
 	const signal = new AbortController().signal;
 
-	it("skips the factors below it, and does not record them as tried", async () => {
+	it("skips the factors below it, and does not record them as tried", { tags: "quick" }, async () => {
 		const factoring = new Factoring(factoringOptions());
 		expect(await factoring.trialFactor({ exponent, fromK: 5000, toK: 9000 }, signal)).toBeUndefined();
 		expect(await factoring.trialFactor({ exponent, toK: 9000 }, signal)).toBe(120_000_719n);
@@ -158,7 +159,7 @@ describe("a range of factors", () => {
 	});
 });
 
-describe("the progress file of factoring", () => {
+describe("the progress file of factoring", { tags: "quick" }, () => {
 	const signal = new AbortController().signal;
 	const pathOf = (exponent: number): string => join(dataDir, "tests", `M${exponent}-factoring.json`);
 	const factorBelow = async (exponent: number, toK: number) => {

@@ -76,32 +76,36 @@ describe("the choice of bounds for P-1", () => {
 		expect(bestBounds({ exponent: 10_000_019, factoredBits: 65, testsSaved: 0, slots })).toEqual(none);
 	});
 
-	it("grows with the exponent; the probability of a factor grows with the bound and shrinks with the depth", () => {
-		// Exponents, each with the depth in bits up to which trial factoring is worthwhile.
-		const depths = [
-			[1e6, 51],
-			[3e6, 55],
-			[1e7, 61],
-			[3e7, 65],
-			[1e8, 70],
-			[2e8, 73],
-		] as const;
-		const bounds = depths.map(([exponent, factoredBits]) => bestBounds({ exponent, factoredBits, slots }));
-		for (const bound of ["b1", "b2"] as const) {
-			const rising = bounds.map((pair) => pair[bound]);
-			expect(rising).toEqual(rising.toSorted((a, b) => a - b));
-		}
-		expect(bounds[0]?.b1).toBeGreaterThan(1_000);
-		const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) =>
-			factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }),
-		);
-		expect(probabilities).toEqual(probabilities.toSorted((a, b) => a - b));
-		expect(probabilities[3]).toBeLessThan(1);
-		const deeper = [60, 65, 70, 75].map((factoredBits) =>
-			factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }),
-		);
-		expect(deeper).toEqual(deeper.toSorted((a, b) => b - a));
-	});
+	it(
+		"grows with the exponent; the probability of a factor grows with the bound and shrinks with the depth",
+		{ tags: "long" },
+		() => {
+			// Exponents, each with the depth in bits up to which trial factoring is worthwhile.
+			const depths = [
+				[1e6, 51],
+				[3e6, 55],
+				[1e7, 61],
+				[3e7, 65],
+				[1e8, 70],
+				[2e8, 73],
+			] as const;
+			const bounds = depths.map(([exponent, factoredBits]) => bestBounds({ exponent, factoredBits, slots }));
+			for (const bound of ["b1", "b2"] as const) {
+				const rising = bounds.map((pair) => pair[bound]);
+				expect(rising).toEqual(rising.toSorted((a, b) => a - b));
+			}
+			expect(bounds[0]?.b1).toBeGreaterThan(1_000);
+			const probabilities = [1e4, 1e5, 1e6, 1e7].map((b1) =>
+				factorProbability({ exponent: 6e7, factoredBits: 68, b1, b2: 0 }),
+			);
+			expect(probabilities).toEqual(probabilities.toSorted((a, b) => a - b));
+			expect(probabilities[3]).toBeLessThan(1);
+			const deeper = [60, 65, 70, 75].map((factoredBits) =>
+				factorProbability({ exponent: 6e7, factoredBits, b1: 1e6, b2: 3e7 }),
+			);
+			expect(deeper).toEqual(deeper.toSorted((a, b) => b - a));
+		},
+	);
 });
 
 /** 2^power modulo q below 2^53. */

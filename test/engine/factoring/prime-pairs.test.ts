@@ -5,7 +5,7 @@ import { pairUp } from "../../../src/engine/factoring/prime-pairs.ts";
 import { babyStepsOf } from "../../../src/engine/factoring/baby-steps.ts";
 import { isPrime, primesUpTo } from "../../../src/engine/integers/primes.ts";
 
-it("covers all primes in the end, and after each giant step those that it reports", async () => {
+it("covers all primes in the end, and after each giant step those that it reports", { tags: "long" }, async () => {
 	const steps = constantFrom(6, 30, 90, 210, 330);
 	const number = (min: number, max: number) => integer({ min, max });
 	await assert(

@@ -3,7 +3,7 @@ import { euclidStep, gcd, inverse, jacobi, lucasLehmerSymbol } from "../../../sr
 import { lucasLehmerResidue, residueBytes, seeded } from "../reference.ts";
 
 describe("jacobi", () => {
-	it("agrees with the binary algorithm on numbers of every size and shape", () => {
+	it("agrees with the binary algorithm on numbers of every size and shape", { tags: "long" }, () => {
 		const random = seeded(1);
 		for (let i = 0; i < 3000; i++) {
 			const modulus = randomBits(random, 3 + Math.floor(random() * (i % 10 === 0 ? 2000 : 200))) | 1n;
@@ -64,7 +64,7 @@ it("the inverse times the number is 1, for long and short numbers", () => {
 	}
 });
 
-it("a step keeps the common divisor of numbers so long that they are multiplied in pieces", () => {
+it("a step keeps the common divisor of numbers so long that they are multiplied in pieces", { tags: "long" }, () => {
 	const random = seeded(23);
 	const common = 2n ** 61n - 1n;
 	const long = (): bigint => common * ((randomBits(random, 500) << 70_000_000n) / 1_000_003n);

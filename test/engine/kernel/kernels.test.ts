@@ -1,4 +1,4 @@
-/** @module-tag rounds */
+/** @module-tag long */
 // Compares whole residues of every kernel with those of BigInt: for every radix of the first stage,
 // in every shape of a transform, with one thread and with several.
 import { setFlagsFromString } from "node:v8";
@@ -19,7 +19,6 @@ import { defaultShape } from "../../../src/engine/squaring/default-shape.ts";
 import { availableKernels } from "../../../src/engine/squaring/kernels.ts";
 import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
-import { isLong } from "../../helpers/long.ts";
 import { randomBelow, residueBytes, seeded } from "../reference.ts";
 import { SEED } from "../../helpers/seed.ts";
 
@@ -53,8 +52,8 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	test(`${name}: does the same with the large odd radices of long transforms`, () => {
 		const seed = SEED;
 		const random = seeded(seed);
-		for (const oddRadix of isLong ? [9, 15, 25, 33, 35, 63, 65, 75] : [9, 15, 25, 33, 35]) {
-			for (const powerOfTwo of isLong ? [4, 8, 64] : [4]) {
+		for (const oddRadix of [9, 15, 25, 33, 35, 63, 65, 75]) {
+			for (const powerOfTwo of [4, 8, 64]) {
 				const length = 8 * lanes * powerOfTwo * oddRadix;
 				const shape = shapesFor(length, lanes).findLast((each) => each.oddRadix === oddRadix)!;
 				checkAgainstBigInt(name, shape, 1, random, seed);
@@ -106,7 +105,7 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 	});
 }
 
-test.each(isLong ? [5, 8, 16] : [5])("the fastest kernel: %i threads", (threads) => {
+test.each([5, 8, 16])("the fastest kernel: %i threads", (threads) => {
 	const seed = SEED;
 	const kernel = availableKernels()[0]!;
 	// Some of these have fewer groups than threads, and others many more.
@@ -147,7 +146,7 @@ test.each(laneVariants)(
 	},
 );
 
-test.for(VARIANTS.map(({ name }) => name).filter(isNative))("loads %s", (name, { skip }) => {
+test.for(VARIANTS.map(({ name }) => name).filter(isNative))("loads %s", { tags: "quick" }, (name, { skip }) => {
 	const library = openNativeLibrary(name);
 	if ("reason" in library) return skip(library.reason);
 	expect(Object.keys(library.entries)).not.toEqual([]);
@@ -213,7 +212,7 @@ function checkAgainstBigInt(
 	squarer.close();
 }
 
-test("constants are loaded before interleaved operations that use them", () => {
+test("constants are loaded before interleaved operations that use them", { tags: "quick" }, () => {
 	const e = new Emitter({ name: "native-512", lanes: 8, fusedMultiplyAdd: true, independentLanes: false });
 	e.withHoistedConstants(() => {
 		const value = e.load("pointer");

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // An interrupted verification of a proof continues from its save, and reaches the same verdict.
 import { mkdtemp, readdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
@@ -43,7 +44,7 @@ async function verify({ final = 9n, isInterrupted = false } = {}) {
 	return { verdict, squarings };
 }
 
-it("no squaring is repeated, and no save is left", async () => {
+it("no squaring is repeated, and no save is left", { tags: "quick" }, async () => {
 	const first = await verify({ isInterrupted: true });
 	expect(first.squarings).toBeLessThan(SQUARINGS);
 	expect(await verify()).toMatchObject({

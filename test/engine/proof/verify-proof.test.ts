@@ -121,7 +121,7 @@ describe("a false proof", () => {
 		}
 	});
 
-	it("that hides a prime by a root of unity is refused, though its equation holds", async () => {
+	it("that hides a prime by a root of unity is refused, though its equation holds", { tags: "long" }, async () => {
 		const statement = mersenne(1_279, 3);
 		const { modulus } = statement;
 		// Orders that divide 2 (2^1278 - 1), prime and composite. For order 3, the search below happens
@@ -216,26 +216,30 @@ describe("a file that is not a proof", () => {
 		await expect(verifyFile(hole)).rejects.toThrow(/not a residue|bytes, not the/);
 	});
 
-	it("is refused without an unexpected error if a random byte of a valid header was changed", async () => {
-		const seed = SEED;
-		const random = seeded(seed);
-		const start = text.indexOf("M127\n") + 5;
-		for (let round = 0; round < 300; round++) {
-			const changed = Buffer.from(good);
-			const offset = Math.floor(random() * start);
-			changed[offset] = Math.floor(random() * 256);
-			const outcome = await verifyBytes(folder, changed).then(
-				({ refusal }) => refusal ?? "accepted",
-				(error: unknown) => (error instanceof Error && error.name === "EngineError" ? "one line" : String(error)),
-			);
-			// The changed header may still be valid, but then the residues do not fit it.
-			expect(
-				["accepted", "one line", "the squarings do not lead from the start to the residue"],
-				`seed ${seed}, byte ${offset}`,
-			).toContain(outcome);
-			if (outcome === "accepted") expect(changed.equals(good), `seed ${seed}, byte ${offset}`).toBe(true);
-		}
-	});
+	it(
+		"is refused without an unexpected error if a random byte of a valid header was changed",
+		{ tags: "long" },
+		async () => {
+			const seed = SEED;
+			const random = seeded(seed);
+			const start = text.indexOf("M127\n") + 5;
+			for (let round = 0; round < 300; round++) {
+				const changed = Buffer.from(good);
+				const offset = Math.floor(random() * start);
+				changed[offset] = Math.floor(random() * 256);
+				const outcome = await verifyBytes(folder, changed).then(
+					({ refusal }) => refusal ?? "accepted",
+					(error: unknown) => (error instanceof Error && error.name === "EngineError" ? "one line" : String(error)),
+				);
+				// The changed header may still be valid, but then the residues do not fit it.
+				expect(
+					["accepted", "one line", "the squarings do not lead from the start to the residue"],
+					`seed ${seed}, byte ${offset}`,
+				).toContain(outcome);
+				if (outcome === "accepted") expect(changed.equals(good), `seed ${seed}, byte ${offset}`).toBe(true);
+			}
+		},
+	);
 });
 
 function hex(residue: bigint): string {

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The Lucas-Lehmer and PRP tests in this process: their residues, how they resume, and how they
 // detect and repair injected faults.
 import { describe, expect, it, vi } from "vitest";
@@ -25,7 +26,7 @@ describe("Lucas-Lehmer", () => {
 		return run({ ...options, kind: "LL", saveIntervalMs: 0, onSave }).finally(() => vi.restoreAllMocks());
 	};
 
-	it("gives the right residue for every shift, with a Jacobi check after every step", async () => {
+	it("gives the right residue for every shift, with a Jacobi check after every step", { tags: "quick" }, async () => {
 		const random = seeded(3);
 		for (const exponent of [3, 5, 7, 11, 13, 17, 23, 29, 31, 61, 67, 127, 257, 521, 523]) {
 			const shift = Math.floor(random() * exponent);
@@ -121,7 +122,7 @@ describe("PRP", () => {
 		expect(saves).toBeLessThanOrEqual(now / 5_000);
 	});
 
-	it("gives the right type 1 and type 3 residues, whatever the shift", async () => {
+	it("gives the right type 1 and type 3 residues, whatever the shift", { tags: "quick" }, async () => {
 		for (const exponent of [3, 5, 7, 11, 13, 23, 31, 37, 61, 67, 127, 257, 521, 523, 1279]) {
 			const settings = {
 				kind: "PRP",
@@ -158,7 +159,7 @@ describe("PRP", () => {
 		}
 	});
 
-	it("repairs several errors in one test", async () => {
+	it("repairs several errors in one test", { tags: "quick" }, async () => {
 		const exponent = 2281;
 		const faults = [300, 900, 1500, 2270].map((after) => ({ after, position: 0.4, bit: 3 }));
 		const squarer = new FaultySquarer(new BigIntSquarer(exponent), faults);

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Squarings with the transform: known residues, the largest exponent of each length, the choice of
 // lengths and shapes, and the self-check.
 import { readFileSync } from "node:fs";
@@ -84,7 +85,7 @@ describe("the largest exponent of a length", () => {
 	});
 });
 
-test("the shortest length that suffices is chosen", () => {
+test("the shortest length that suffices is chosen", { tags: "quick" }, () => {
 	expect(nextLength(96)).toBe(128);
 	expect(nextLength(MAX_LENGTH)).toBe(MAX_LENGTH);
 	for (const length of LENGTHS) {
@@ -95,27 +96,31 @@ test("the shortest length that suffices is chosen", () => {
 	expect(nextLength(lengthFor(MAX_TRANSFORM_EXPONENT, "wasm-128"))).toBeLessThan(MAX_LENGTH);
 });
 
-test.each(availableKernels())("%s keeps a running product beside the residue, also across a copy", (kernel) => {
-	const squarers = [createSquarer(20_011, { kernel }), new BigIntSquarer(20_011)];
-	const [actual, expected] = squarers.map((squarer) => {
-		squarer.load(3n);
-		squarer.restoreProduct(squarer.digitsOf(5n));
-		return [1, 3].map((blocks) => {
-			for (let block = 0; block < blocks; block++) {
-				squarer.square(20);
-				squarer.multiplyIntoProduct();
-			}
-			return { product: [...squarer.bytesOf(squarer.saveProduct())], residue: squarer.read() };
+test.each(availableKernels())(
+	"%s keeps a running product beside the residue, also across a copy",
+	{ tags: "quick" },
+	(kernel) => {
+		const squarers = [createSquarer(20_011, { kernel }), new BigIntSquarer(20_011)];
+		const [actual, expected] = squarers.map((squarer) => {
+			squarer.load(3n);
+			squarer.restoreProduct(squarer.digitsOf(5n));
+			return [1, 3].map((blocks) => {
+				for (let block = 0; block < blocks; block++) {
+					squarer.square(20);
+					squarer.multiplyIntoProduct();
+				}
+				return { product: [...squarer.bytesOf(squarer.saveProduct())], residue: squarer.read() };
+			});
 		});
-	});
-	expect(actual).toEqual(expected);
-});
+		expect(actual).toEqual(expected);
+	},
+);
 
-test("a number that is not a residue is refused", () => {
+test("a number that is not a residue is refused", { tags: "quick" }, () => {
 	expect(() => createSquarer(607).load(1n << 607n)).toThrow(RangeError);
 });
 
-describe("a kernel is refused before its first use", () => {
+describe("a kernel is refused before its first use", { tags: "quick" }, () => {
 	test("if it ignores the second of two factors", () => {
 		const faulty = vi.spyOn(LaneSquarer.prototype, "multiplyByKept").mockImplementation(function (
 			this: LaneSquarer,

@@ -183,7 +183,7 @@ describe("Knowledge", () => {
 		);
 	});
 
-	it("has the same state in whatever order the records are added, one by one or packed", async () => {
+	it("has the same state in whatever order the records are added, one by one or packed", { tags: "long" }, async () => {
 		const sets = fc.array(adds, { maxLength: 40 }).chain((set) =>
 			fc.record({
 				set: fc.constant(set),

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Tests what keys that are not trusted can do to a node with well-formed records and leases.
 import { expect, it } from "vitest";
 import { PROOF_PIECE_BYTES } from "../../../src/search/limits.ts";
@@ -141,7 +142,7 @@ it.each([0, 256])("a restart keeps a waiting double check beside %i disputes of 
 	expect(tested).toContain(A);
 });
 
-it("false proofs of new keys are checked with pauses", () => {
+it("false proofs of new keys are checked with pauses", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
 	const exponents = OPEN.slice(0, 20);
 	const source = node.partner();

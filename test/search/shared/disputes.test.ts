@@ -350,7 +350,7 @@ it("a node finishes the long check of a dispute between others although one of t
 	expect(node.tests).toEqual([A]);
 });
 
-it("a node starts no long test for a dispute that has ended while its proof was awaited", () => {
+it("a node starts no long test for a dispute that has ended while its proof was awaited", { tags: "long" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 600 });
 	node.trusted("honest").publish(prp(A), [A, "P", 5, 6 * Math.ceil(A / 8) + 100, keyOf("file")]);
 	node.author("liar").publish(prp(A, WRONG));
@@ -457,7 +457,7 @@ it("a restart keeps a dispute while 256 disputes far ahead wait", () => {
 	expect(node.tests).toEqual([OPEN[0]]);
 });
 
-it("4,100 disputes among strangers do not end one among trusted keys", () => {
+it("4,100 disputes among strangers do not end one among trusted keys", { tags: "long" }, () => {
 	const count = 4_100;
 	const node = new ScriptedNode(NO_WORK);
 	const [ann, bob, eve] = ["ann", "bob", "eve"].map((name) => node.trusted(name));

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Tests that keys cannot avoid or hold up checks with offers of proofs, and that honest proofs get
 // through in spite of them.
 import { expect, it } from "vitest";
@@ -76,7 +77,7 @@ it.for([false, true])(
 	},
 );
 
-it("the check of a proof counts although further offers have arrived meanwhile", () => {
+it("the check of a proof counts although further offers have arrived meanwhile", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
 	serve(node, [OPEN[0]!]);
 	const ann = node.author("ann");
@@ -111,7 +112,7 @@ it("one key's offers without a file do not hold up the check of a newcomer's pri
 	expect(node.of("check-proof")).toMatchObject([{ exponent: PRIME }]);
 });
 
-it("the proof of a prime does not wait for the turns of another offer of its exponent", () => {
+it("the proof of a prime does not wait for the turns of another offer of its exponent", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: testsOf(32_000) });
 	serve(node, [PRIME]);
 	// One of them is responsible for the dispute.

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Tests which notices a node keeps while it loads its journals.
 import { expect, test } from "vitest";
 import { MAX_RESTORED_NOTICES, RestoredNotices } from "../../../src/search/shared/restored-notices.ts";

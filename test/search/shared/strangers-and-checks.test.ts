@@ -13,7 +13,7 @@ function finishAll(node: ScriptedNode): number {
 	return count;
 }
 
-test("a restart does not end the pause between two disputes", () => {
+test("a restart does not end the pause between two disputes", { tags: "long" }, () => {
 	const node = new ScriptedNode({ secondsPerTest: SECONDS_PER_DAY, searches: false });
 	const exponents = OPEN.slice(0, 16);
 	node.trusted("ann").publish(...exponents.map((exponent) => ll(exponent)));

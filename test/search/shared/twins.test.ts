@@ -1,4 +1,4 @@
-/** @module-tag rounds */
+/** @module-tag long */
 // Two nodes with tests of weeks live through the same random events, and one of them is restarted
 // after each. Both must run the same tests, check the same proofs and draw the same conclusions.
 // Other keys reserve nothing here, because a restart may extend the timeouts of their reservations.
@@ -77,7 +77,7 @@ function drawEvent(random: SeededRandom): [name: string, happen: (node: Scripted
 	return [`${name}: ${what} ${exponent}`, (node) => node.author(name).publish(...RECORDS[what]!(exponent))];
 }
 
-it.for(seedsOf([1, 19, 45], [1, 2, 3, 4, 5, 19, 45], 45))(
+it.for(seedsOf([1, 2, 3, 19, 45], [1, 2, 3, 19, 45], 45))(
 	"a restart changes nothing that a node works on (seed %i)",
 	(seed) => {
 		const random = new SeededRandom(new SeededRandom(seed).next() * 2 ** 32);

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Graphics cards in a search near 160 million, where a test takes a core a month.
 import { expect, it } from "vitest";
 import { DAY_MS } from "../../../src/search/limits.ts";

@@ -63,7 +63,7 @@ async function nested(depth: number): Promise<Buffer> {
 	return zipOf(depth === 1 ? WORK : { "work.zip": await nested(depth - 1) });
 }
 
-test("a zip gives the rows of its folder, with or without that folder in it", async () => {
+test("a zip gives the rows of its folder, with or without that folder in it", { tags: "long" }, async () => {
 	for (const seed of seedsOf(24)) {
 		const { files } = generateClass(seed);
 		for (const inside of [files, prefixed("all/", files)]) {
@@ -86,7 +86,7 @@ test.each<[string, () => Promise<Uint8Array>, string]>([
 	["only a link", link, "it is a link"],
 	["too many folders", () => zipOf(numbered(7_000, "/a".repeat(15)), false), "limit of 100000 entries"],
 	["nested too deeply", () => nested(4), "limit of 4 nested"],
-])("an archive that is %s costs only its own row, which names the cause", async (_, make, cause) => {
+])("an archive that is %s costs only its own row, which names the cause", { tags: "long" }, async (_, make, cause) => {
 	const download = await zipOf({ "ann.py": CODE, "bob.zip": await make(), "cy.zip": await nested(3) });
 	const rows = [
 		{ code: CODE },
@@ -134,19 +134,23 @@ test("names in an unknown code page get one note", async () => {
 	expect((await readClass({ "c.zip": await zipOf({ "M\u00FCller.py": CODE }) })).notes).toEqual([]);
 });
 
-test.each([true, false])("a large archive in the download is read (compressed: %s)", async (isCompressed) => {
-	const work = {
-		"hw/respond.py": `import util\n${CODE}`,
-		"hw/node_modules/large": new Uint8Array(20e6),
-		"hw/util.py": "STEP = 1",
-		"hw/video.mp4": new Uint8Array(40e6),
-	};
-	const download = await zipOf({ "ann.zip": await zipOf(work, false), "bob.py": CODE }, isCompressed);
-	expect(await read({ "c.zip": download })).toMatchObject([
-		{ code: work["hw/respond.py"], helpers: { "util.py": "STEP = 1" } },
-		{ code: CODE },
-	]);
-});
+test.each([true, false])(
+	"a large archive in the download is read (compressed: %s)",
+	{ tags: "long" },
+	async (isCompressed) => {
+		const work = {
+			"hw/respond.py": `import util\n${CODE}`,
+			"hw/node_modules/large": new Uint8Array(20e6),
+			"hw/util.py": "STEP = 1",
+			"hw/video.mp4": new Uint8Array(40e6),
+		};
+		const download = await zipOf({ "ann.zip": await zipOf(work, false), "bob.py": CODE }, isCompressed);
+		expect(await read({ "c.zip": download })).toMatchObject([
+			{ code: work["hw/respond.py"], helpers: { "util.py": "STEP = 1" } },
+			{ code: CODE },
+		]);
+	},
+);
 
 test("a download that cannot be read is an error, wherever it was cut off", async () => {
 	const own = await zipOf(WORK);

@@ -19,7 +19,7 @@ async function read(files: Texts, layout?: Layout) {
 	return { ...found, submissions: found.works.map(({ solutions }) => solutions[0]!.submission) };
 }
 
-test("each student of a generated class has one row, with exactly their own code", async () => {
+test("each student of a generated class has one row, with exactly their own code", { tags: "long" }, async () => {
 	for (const seed of seedsOf(200)) {
 		const { students, files } = generateClass(seed);
 		const { studentCount, submissions } = await read(files);
@@ -105,38 +105,42 @@ function solutionsAt(paths: readonly string[]): Texts {
 	return Object.fromEntries(paths.map((path) => [path, solutionOf("py")]));
 }
 
-test("with dates, course numbers and student numbers in the names, each student has a row", async () => {
-	for (const seed of seedsOf(300)) {
-		const random = new SeededRandom(seed);
-		const parts = [
-			() => `${random.pick(["cs", "cs", "math", "ee"])}_${random.integer(101, 103)}`,
-			() => `${random.integer(2025, 2026)}_${random.pick(["01", "12"])}_${random.integer(10, 12)}`,
-			() => `hw${random.integer(1, 3)}`,
-			() => "20260115",
-		].filter(() => random.happens(0.5));
-		const endings = random.pick([
-			["respond.py"],
-			["ann.py", "bob.py", "cy.py"],
-			["ann/respond.py", "bob/respond.py", "cy.py"],
-			["respond.py", "respond (1).py", "old.py", "ann.py"],
-		]);
-		const outer = random.pick(["", "all/"]);
-		const paths = Array.from(
-			{ length: random.integer(2, 30) },
-			(_, index) => outer + [...parts.map((part) => part()), 1_001 + index, random.pick(endings)].join("_"),
-		);
-		const { works } = await read({ ...solutionsAt(paths), [paths[1]!]: "def respond(*args):\n    pass\n" });
-		// Such names can be exactly those of a student's uploads to Canvas.
-		const mayBeVersions = endings.includes("old.py");
-		const table = works
-			.flatMap(({ solutions, passedOver }) => {
-				const files = solutions.map(({ submission }) => submission.file);
-				return mayBeVersions ? [...files, ...passedOver] : files[0];
-			})
-			.join("\n");
-		for (const path of paths) expect(table, `seed ${seed}`).toContain(path);
-	}
-});
+test(
+	"with dates, course numbers and student numbers in the names, each student has a row",
+	{ tags: "long" },
+	async () => {
+		for (const seed of seedsOf(300)) {
+			const random = new SeededRandom(seed);
+			const parts = [
+				() => `${random.pick(["cs", "cs", "math", "ee"])}_${random.integer(101, 103)}`,
+				() => `${random.integer(2025, 2026)}_${random.pick(["01", "12"])}_${random.integer(10, 12)}`,
+				() => `hw${random.integer(1, 3)}`,
+				() => "20260115",
+			].filter(() => random.happens(0.5));
+			const endings = random.pick([
+				["respond.py"],
+				["ann.py", "bob.py", "cy.py"],
+				["ann/respond.py", "bob/respond.py", "cy.py"],
+				["respond.py", "respond (1).py", "old.py", "ann.py"],
+			]);
+			const outer = random.pick(["", "all/"]);
+			const paths = Array.from(
+				{ length: random.integer(2, 30) },
+				(_, index) => outer + [...parts.map((part) => part()), 1_001 + index, random.pick(endings)].join("_"),
+			);
+			const { works } = await read({ ...solutionsAt(paths), [paths[1]!]: "def respond(*args):\n    pass\n" });
+			// Such names can be exactly those of a student's uploads to Canvas.
+			const mayBeVersions = endings.includes("old.py");
+			const table = works
+				.flatMap(({ solutions, passedOver }) => {
+					const files = solutions.map(({ submission }) => submission.file);
+					return mayBeVersions ? [...files, ...passedOver] : files[0];
+				})
+				.join("\n");
+			for (const path of paths) expect(table, `seed ${seed}`).toContain(path);
+		}
+	},
+);
 
 test("a student who hands in only numbered logs has one row", async () => {
 	const { submissions } = await read(solutionsAt(["ann/node_5001_1_a.log", "ann/node_5002_1_a.log", "bob/respond.py"]));

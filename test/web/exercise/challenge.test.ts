@@ -1,3 +1,4 @@
+/** @module-tag long */
 /** @module-tag rounds */
 // The challenge: flooding misses its targets, known techniques meet them and are named, and equal
 // behaviour has an equal score in both languages.
@@ -110,7 +111,7 @@ test("the techniques meet their targets in other networks too, so a student need
 	}
 });
 
-test("the course gives the score of flooding", async () => {
+test("the course gives the score of flooding", { tags: "quick" }, async () => {
 	const { reached, messagesPerPrime } = ((await tryCode(flooding.js, "js", "challenge")).outcome as ChallengeResult)
 		.score;
 	const course = readFileSync(new URL("../../../docs/course/README.md", import.meta.url), "utf8");

@@ -1,3 +1,4 @@
+/** @module-tag long */
 /** @module-tag rounds */
 // What the exercise's panel tells a student: its hints lead to a working network, and it names the
 // usual mistakes, in both languages.
@@ -172,7 +173,7 @@ const MISTAKES: readonly Mistake[] = [
 ];
 
 describe.each(LANGUAGES)("%s", (language) => {
-	test("the first panel shows one call, with the names of the picture", async () => {
+	test("the first panel shows one call, with the names of the picture", { tags: "quick" }, async () => {
 		const { text, outcome } = await tryCode(startOf("exercise", language), language);
 		expect(text.split("\n").slice(0, 5)).toEqual([
 			"Next rule: The sender of any message is marked as alive.",
@@ -210,7 +211,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect((outcome as Result).grade.rules.indexOf(false)).toBe(4);
 	});
 
-	test("the steps that the panel offers lead to the solution, and then to hard mode", async () => {
+	test("the steps that the panel offers lead to the solution, and then to hard mode", { tags: "quick" }, async () => {
 		let code = startOf("exercise", language);
 		let { feedback } = await tryCode(code, language);
 		while (feedback.offer?.type === "step") ({ feedback } = await tryCode((code = feedback.offer.code), language));

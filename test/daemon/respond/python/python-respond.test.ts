@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Solutions in Python: correct ones act like the sample solution in TypeScript, and wrong ones get
 // an error that names their line.
 import { fileURLToPath } from "node:url";
@@ -64,7 +65,7 @@ it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
 	expect(actionsFor(load(STYLES[style]!))).toEqual(actionsFor(sample));
 });
 
-it("a solution whose memory is full still detects duplicates", () => {
+it("a solution whose memory is full still detects duplicates", { tags: "quick" }, () => {
 	const respond = load(STYLES["a deque of its own"]!);
 	const state = newState();
 	const answers = (msg_id: number): boolean =>
