@@ -1,14 +1,23 @@
-// The command dashboard: shows nodes that run elsewhere on one web page. It does not start or stop
-// their processes.
+// The dashboard command: shows running nodes on one web page, either those in a data folder or those at the given
+// HTTP addresses. It does not start or stop their processes.
+import { resolve } from "node:path";
+import { sanitize } from "../common/printable-name.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
 import { optionGroup } from "../daemon/config/reading.ts";
 import { httpRoots } from "../daemon/config/values.ts";
 import { startClusterHttp } from "../daemon/http/serve.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
+import { findDashboards } from "./cluster-note.ts";
 import { defineCommand } from "./command.ts";
+import { watchFolder } from "./folder-nodes.ts";
+import { isClosed, LOCAL_NODE_OPTIONS } from "./local-nodes.ts";
 
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
-	nodes: { help: "HTTP addresses of the nodes to show, separated by commas", fallback: "", read: parseNodes },
+	nodes: {
+		help: "HTTP addresses of the nodes to show, separated by commas; default: the nodes in --data-dir",
+		read: parseNodes,
+	},
+	"data-dir": { ...LOCAL_NODE_OPTIONS["data-dir"], help: "data folder of the nodes to show" },
 	http: CLUSTER_OPTIONS.http,
 	...HTTP_ACCESS_OPTIONS,
 });
@@ -19,18 +28,31 @@ function parseNodes(text: string): string[] {
 	return urls;
 }
 
+function report(line: string): void {
+	process.stderr.write(`${sanitize(line)}\n`);
+}
+
 export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	command: "dashboard",
-	describe: "Serve a dashboard for nodes that are running elsewhere",
-	examples: [["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"]],
+	describe: "Serve a dashboard for nodes that are already running",
+	examples: [
+		["$0 dashboard", "show all nodes that were started in this folder"],
+		["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"],
+	],
 	handler: async (config) => {
+		const dataDir = resolve(config["data-dir"]);
+		if (config.nodes === null) {
+			if (isClosed(dataDir))
+				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
+			for (const url of findDashboards(dataDir)) report(`the cluster in this folder has its own dashboard at ${url}`);
+		}
 		const http = await startClusterHttp({
 			host: config["http-host"],
 			port: config.http,
 			allowedHosts: config["http-allow"],
 			password: config["http-password-file"],
 			onWrongPassword: (host) => process.stderr.write(`the dashboard received a wrong password from ${host}\n`),
-			nodes: config.nodes.map((url) => ({ url })),
+			nodes: (config.nodes ?? []).map((url) => ({ url })),
 		}).catch((error: NodeJS.ErrnoException) => {
 			throw new CommandError(
 				error.code === "EADDRINUSE"
@@ -39,7 +61,13 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			);
 		});
 		process.stderr.write(`dashboard: ${http.url}\n`);
+		const stopping = new AbortController();
+		if (config.nodes === null) {
+			report(`watching for nodes in ${dataDir}`);
+			void watchFolder(dataDir, http.nodes, report, stopping.signal);
+		}
 		await new Promise<void>(onStopSignal);
+		stopping.abort();
 		await http.close();
 	},
 });

@@ -8,6 +8,7 @@ import type { Input } from "../search/core/events.ts";
 import { DHT_LINKS, QUIET_DHT_LINKS } from "../protocol/limits.ts";
 import type { Respond } from "../protocol/respond.ts";
 import type { Emit } from "./logging/events.ts";
+import type { GuardedRespond } from "./respond/respond-file.ts";
 import type { Identity } from "../storage/identity.ts";
 
 interface SwarmDependencies {
@@ -64,7 +65,7 @@ export async function protectRespond(
 	respond: Respond | undefined,
 	emit: Emit,
 	isStopping: () => boolean,
-): Promise<Respond | undefined> {
+): Promise<GuardedRespond | undefined> {
 	if (respond === undefined) return undefined;
 	const { guarded, withReloading } = await import("./respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);

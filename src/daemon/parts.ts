@@ -5,6 +5,7 @@ import type { OwnerControl } from "./control/handlers/owner-control.ts";
 import type { DaemonNode } from "./create-node.ts";
 import type { HttpServers } from "./http-servers.ts";
 import type { OwnStatus } from "./own-status.ts";
+import type { UserOutput } from "./respond/user-output.ts";
 import type { Club } from "./state/collect/club.ts";
 import type { Members } from "./state/collect/members.ts";
 import type { NodeView } from "./state/node-view.ts";
@@ -17,6 +18,8 @@ export interface Parts {
 	/** Obeys the owner's commands, such as `gimps-node pause`. */
 	readonly control: OwnerControl;
 	readonly httpServers: HttpServers;
+	/** Only for a node that runs a user's respond function. */
+	readonly userOutput: UserOutput | undefined;
 	readonly lifetime: Lifetime;
 }
 

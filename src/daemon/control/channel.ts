@@ -2,6 +2,7 @@
 // two ways: a socket for commands on the same host (local-socket.ts), which works on a full disk, and
 // files for all others (request-files.ts).
 import { existsSync, mkdirSync } from "node:fs";
+import type { Socket } from "node:net";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { NodeState } from "../state/node-state.ts";
@@ -9,7 +10,7 @@ import { explainFileError, isSystemError } from "../../platform/file-error.ts";
 import { rmSync } from "../../platform/retrying-files.ts";
 import { HEARTBEAT_MS, remoteHolder } from "../../storage/folder-lease.ts";
 import { StorageError } from "../../storage/types.ts";
-import { askBySocket, serveSocket } from "./local-socket.ts";
+import { askBySocket, type HttpHandler, openSocket, serveSocket, upgradeSocket } from "./local-socket.ts";
 import { askByFile, type Handler, serveFiles } from "./request-files.ts";
 
 export type Request =
@@ -62,6 +63,7 @@ export function serveChannel(
 	folder: string,
 	answer: (request: Request) => Promise<Answer>,
 	onFailure: (reason: string) => void,
+	serveHttp?: HttpHandler,
 ): () => void {
 	const channel = channelOf(folder);
 	const remove = (): void => rmSync(channel, { recursive: true, force: true });
@@ -79,7 +81,7 @@ export function serveChannel(
 		if (Date.now() > request.expiresAt) return undefined;
 		return answer(request).catch((error: unknown) => refuse(describeFileError(error)));
 	};
-	const servers = [serveSocket(channel, handle), serveFiles(channel, handle)];
+	const servers = [serveSocket(channel, handle, serveHttp), serveFiles(channel, handle)];
 	return () => {
 		for (const close of servers) close();
 		attempt(remove, undefined);
@@ -98,6 +100,18 @@ export async function askNode(folder: string, request: Request, cancel?: AbortSi
 	let answer = remote === undefined ? await askBySocket(channel, sent, signal) : undefined;
 	if (answer === undefined) answer = await askByFile(channel, sent, signal);
 	return answer as Answer | null;
+}
+
+/** Whether a process on this host serves the folder's channel. A killed process leaves the channel's files behind. */
+export async function isListening(folder: string): Promise<boolean> {
+	const connection = await openSocket(channelOf(folder), AbortSignal.timeout(ANSWER_TIMEOUT_MS)).catch(() => undefined);
+	connection?.socket.destroy();
+	return connection !== undefined;
+}
+
+/** Connects to the HTTP API of a node on this host, even if it was started without --http. */
+export function connectHttp(folder: string, signal: AbortSignal): Promise<Socket> {
+	return upgradeSocket(channelOf(folder), signal);
 }
 
 /** Any other error is a bug, and is rethrown. */

@@ -1,7 +1,8 @@
 // Carries requests and answers through a socket of this host, which needs no space on any disk. The
 // socket is not in the data folder, whose path may be too long for one, and which users copy. So
 // every user can connect, and a request must contain a secret. That is the name of an empty file,
-// SECRET.socket, in a folder that only the owner can open.
+// SECRET.socket, in a folder that only the owner can open. A request may also
+// upgrade its connection to HTTP, which is how `gimps-node dashboard` reads a node.
 import { hash, randomUUID } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
@@ -11,10 +12,14 @@ import { writeFileSync } from "../../platform/retrying-files.ts";
 import type { Handler } from "./request-files.ts";
 
 const SUFFIX = ".socket";
+const UPGRADED = "upgraded";
 /** These three limit what other users of the host can cost a node. */
 const MAX_REQUEST_LENGTH = 4_096;
 const MAX_CONNECTIONS = 64;
 const IDLE_TIMEOUT_MS = 60_000;
+
+/** Takes over a connection for HTTP requests. The client waits until the promise resolves. */
+export type HttpHandler = (socket: Socket) => Promise<void>;
 
 /** Other users can list the addresses, so an address must not reveal the secret. */
 function addressOf(secret: string): string {
@@ -24,7 +29,7 @@ function addressOf(secret: string): string {
 }
 
 /** Answers requests until the returned function is called. If the system refuses, commands find no socket. */
-export function serveSocket(channel: string, handle: Handler): () => void {
+export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHandler): () => void {
 	const secret = randomUUID();
 	const address = addressOf(secret);
 	const connections = new Set<Socket>();
@@ -32,9 +37,15 @@ export function serveSocket(channel: string, handle: Handler): () => void {
 		connections.add(socket);
 		socket.on("close", () => connections.delete(socket));
 		socket.unref().setTimeout(IDLE_TIMEOUT_MS, () => socket.destroy());
-		const message: { secret?: unknown; request?: unknown } = Object(await readLine(socket, MAX_REQUEST_LENGTH));
+		const message: { secret?: unknown; request?: unknown; upgrade?: unknown } = Object(
+			await readLine(socket, MAX_REQUEST_LENGTH),
+		);
 		// Comparing hashes tells nothing about the secret, however long it takes.
 		const isOwner = typeof message.secret === "string" && addressOf(message.secret) === address;
+		if (isOwner && message.upgrade === "http" && serveHttp !== undefined) {
+			await serveHttp(socket);
+			return void socket.write(`${JSON.stringify(UPGRADED)}\n`);
+		}
 		const answer = isOwner ? await handle(message.request) : undefined;
 		if (answer === undefined) socket.destroy();
 		else socket.end(`${JSON.stringify(answer)}\n`);
@@ -57,28 +68,55 @@ export function serveSocket(channel: string, handle: Handler): () => void {
  * Throws the system's error if the folder cannot be read.
  */
 export async function askBySocket(channel: string, request: unknown, signal: AbortSignal): Promise<unknown> {
+	const connection = await openSocket(channel, signal);
+	if (connection === undefined) return undefined;
+	const { socket, secret } = connection;
+	socket.write(`${JSON.stringify({ secret, request })}\n`);
+	const answer = await readLine(socket, Number.POSITIVE_INFINITY);
+	socket.destroy();
+	return answer;
+}
+
+/** Returns a connection for one HTTP request. Rejects with a reason for the user. */
+export async function upgradeSocket(channel: string, signal: AbortSignal): Promise<Socket> {
+	const connection = await openSocket(channel, signal).catch(() => undefined);
+	if (connection === undefined) throw new Error("it is not running");
+	const { socket, secret } = connection;
+	// Releases that cannot upgrade answer the empty request with a refusal.
+	socket.write(`${JSON.stringify({ secret, request: {}, upgrade: "http" })}\n`);
+	const answer = await readLine(socket, MAX_REQUEST_LENGTH);
+	if (answer === UPGRADED) return socket;
+	socket.destroy();
+	throw new Error(answer === null ? "it closed the connection" : "it runs an older release: restart it with this one");
+}
+
+/** Undefined if nothing listens. Throws the system's error if the folder cannot be read. */
+export async function openSocket(
+	channel: string,
+	signal: AbortSignal,
+): Promise<{ readonly socket: Socket; readonly secret: string } | undefined> {
 	const name = readdirSync(channel).find((each) => each.endsWith(SUFFIX));
 	if (name === undefined) return undefined;
 	const secret = basename(name, SUFFIX);
-	let isConnected = false;
-	const socket = connect({ path: addressOf(secret), signal }, () => {
-		isConnected = true;
-		socket.write(`${JSON.stringify({ secret, request })}\n`);
+	return new Promise((resolve) => {
+		const socket: Socket = connect({ path: addressOf(secret), signal }, () => resolve({ socket, secret }));
+		socket.on("error", () => resolve(undefined));
 	});
-	const answer = await readLine(socket, Number.POSITIVE_INFINITY);
-	socket.destroy();
-	return isConnected ? answer : undefined;
 }
 
 /** Resolves with the first line as JSON, or with null if there is no such line. */
 function readLine(socket: Socket, maxLength: number): Promise<unknown> {
 	return new Promise((resolve) => {
-		let text = "";
+		const pieces: Buffer[] = [];
+		const onData = (piece: Buffer): void => {
+			pieces.push(piece);
+			if (socket.bytesRead > maxLength) socket.destroy();
+			else if (piece.includes("\n")) {
+				socket.off("data", onData);
+				resolve(attempt((): unknown => JSON.parse(Buffer.concat(pieces).toString()), null));
+			}
+		};
 		socket.on("error", () => {}).on("close", () => resolve(null));
-		socket.setEncoding("utf8").on("data", (piece: string) => {
-			text += piece;
-			if (text.length > maxLength) socket.destroy();
-			else if (piece.includes("\n")) resolve(attempt((): unknown => JSON.parse(text), null));
-		});
+		socket.on("data", onData);
 	});
 }

@@ -124,7 +124,7 @@ export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant)
 }
 
 /** A folder that a user has renamed, such as node-sophie, counts if it has a database. */
-function nodesIn(dataDir: string): Found[] {
+export function nodesIn(dataDir: string): Found[] {
 	const hasDatabase = (folder: string): boolean => existsSync(databasePath(folder));
 	const nodes = pathsIn(dataDir, /^node-/)
 		.map((folder) => namedAfter(folder, "node"))

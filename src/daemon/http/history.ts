@@ -59,6 +59,8 @@ export class History {
 	 * then.
 	 */
 	readonly #revisions = new Map<WatchedNode, number>();
+	/** Each node's last reset and its key. A change of either means that it has started over. */
+	readonly #runs = new Map<WatchedNode, { readonly reset: number | undefined; readonly key: string | undefined }>();
 	readonly #closing = new AbortController();
 	readonly #closed: Promise<void>;
 	#samples: PaceSample[] = [];
@@ -122,13 +124,19 @@ export class History {
 		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
 		const revision = this.#revisions.get(node) ?? 0;
 		const requestedAt = Date.now() / 1_000;
-		const answer = node.api?.view.finds(revision) ?? (await this.#fetch<SeenFinds>(node, `finds?after=${revision}`));
+		const answer =
+			node.api?.view.finds(revision, true) ??
+			(await this.#fetch<SeenFinds>(node, `finds?after=${revision}&since_reset`));
 		const now = Date.now() / 1_000;
 		if (answer === null || !Array.isArray(answer.finds) || node.id === null) return;
+		// Requests overlap, and a late answer must not bring back what a reset has discarded.
+		const latest = this.#revisions.get(node) ?? 0;
+		if (latest !== revision && answer.revision < latest) return;
+		const hasStartedOver = this.#hasStartedOver(node, answer.reset);
 		this.#revisions.set(node, answer.revision);
 		if (typeof answer.now === "number") updateClockOffset(node, answer.now, requestedAt, now);
 
-		const changedKeys = new Set<string>();
+		const changedKeys = new Set(hasStartedOver ? this.#finds.forget(node.id) : []);
 		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
 			// A time that the offset would move into the future was recorded before the node's clock fell
 			// behind, so it needs no correction.
@@ -140,6 +148,13 @@ export class History {
 		if (changedKeys.size === 0) return;
 		this.#isDirty = true;
 		this.#notify({ finds: [...changedKeys].flatMap((key) => this.#finds.get(key) ?? []), pace: [] });
+	}
+
+	/** A restart does not count, unless the node has a new key, for example because its folder was deleted. */
+	#hasStartedOver(node: WatchedNode, reset: number | undefined): boolean {
+		const previous = this.#runs.get(node);
+		this.#runs.set(node, { reset, key: node.key });
+		return (reset !== undefined && reset !== previous?.reset) || (previous?.key ?? node.key) !== node.key;
 	}
 
 	async #sampleSpeed(nowMs: number): Promise<void> {

@@ -121,7 +121,25 @@ export async function listen(
 	options: ServerOptions,
 	answer: (request: HttpRequest) => Promise<HttpResponse>,
 ): Promise<HttpServer> {
-	const { host, upgrade, password } = options;
+	const { host, port } = options;
+	const server = createServer(options, answer);
+	await refuseSharedPort(host, port);
+	server.listen(port, host);
+	await once(server, "listening");
+	const close = async (): Promise<void> => {
+		if (!server.listening) return;
+		server.close().closeAllConnections();
+		await once(server, "close");
+	};
+	return { url: await urlOf(host, server.address() as AddressInfo), close };
+}
+
+/** Returns a server with all limits and checks that is not listening yet. */
+export function createServer(
+	options: Omit<ServerOptions, "port">,
+	answer: (request: HttpRequest) => Promise<HttpResponse>,
+): Server {
+	const { upgrade, password } = options;
 	const passwordCheck = password && new PasswordCheck(password, options.onWrongPassword);
 	const checkPassword = ({ socket, headers }: IncomingMessage) =>
 		passwordCheck?.check(performance.now(), socket.remoteAddress ?? "", headers.authorization) ?? "right";
@@ -175,15 +193,7 @@ export async function listen(
 		upgrade(request, incoming, socket, head);
 	});
 	server.timeout = IDLE_TIMEOUT_MS;
-	await refuseSharedPort(host, options.port);
-	server.listen(options.port, host);
-	await once(server, "listening");
-	const close = async (): Promise<void> => {
-		if (!server.listening) return;
-		server.close().closeAllConnections();
-		await once(server, "close");
-	};
-	return { url: await urlOf(host, server.address() as AddressInfo), close };
+	return server;
 }
 
 /** Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer. */

@@ -1,11 +1,13 @@
 // The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that
 // change it. serve.ts routes requests here. The endpoints use only the interfaces NodeView and
 // NodeControl, so they can serve our own daemon as well as a user's program that we observe.
-import { NODE_ENDPOINTS, type NodeControl, type NodeEndpoint } from "./contract.ts";
+import type { Server } from "node:http";
+import type { Password } from "../../common/password.ts";
+import { isNodeEndpoint, NODE_ENDPOINTS, type NodeControl, type NodeEndpoint } from "./contract.ts";
 import type { LogEntry } from "../logging/observations.ts";
 import type { NodeView } from "../state/node-view.ts";
 import { EventRoute } from "./event-stream.ts";
-import { NO_STORE, json, type HttpRequest, type HttpResponse, text } from "./http.ts";
+import { createServer, NO_STORE, json, type HttpRequest, type HttpResponse, text } from "./http.ts";
 import type { createNodeMetrics } from "./metrics.ts";
 
 const MAX_EVENT_CLIENTS = 64;
@@ -50,7 +52,10 @@ export class NodeApi {
 				return json(this.view.messageLog(), 200, NO_STORE);
 			case "finds":
 				return json(
-					{ now: Date.now() / 1_000, ...this.view.finds(Number(parameters.get("after")) || 0) },
+					{
+						now: Date.now() / 1_000,
+						...this.view.finds(Number(parameters.get("after")) || 0, parameters.has("since_reset")),
+					},
 					200,
 					NO_STORE,
 				);
@@ -134,6 +139,16 @@ export class NodeApi {
 			409,
 		);
 	}
+}
+
+/** Returns a server for one node's endpoints, without a page or a port. The caller supplies its connections. */
+export function createApiServer(view: NodeView, control: NodeControl, password: Password | null): Server {
+	const api = new NodeApi(view, control);
+	return createServer({ host: "localhost", password }, async (request) => {
+		const endpoint = request.path.join("/");
+		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
+		return wrongMethodResponse(request, endpoint) ?? api.answer(request, endpoint);
+	});
 }
 
 /**

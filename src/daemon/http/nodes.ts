@@ -3,6 +3,7 @@
 // node in another process is read through its GET /events; if it does not answer, we keep
 // reconnecting, and it stays in the list.
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
+import type { Socket } from "node:net";
 import { json } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { createParser, type EventSourceMessage } from "eventsource-parser";
@@ -20,6 +21,8 @@ export interface NodeAddress {
 	readonly port?: number;
 	/** Present if the node runs in this process, so that it can be read without HTTP. */
 	readonly api?: NodeApi;
+	/** Replaces TCP for a node in a data folder, whose `url` is only the name of its folder. */
+	readonly connect?: (signal: AbortSignal) => Promise<Socket>;
 }
 
 export interface WatchedNode {
@@ -28,7 +31,10 @@ export interface WatchedNode {
 	readonly url: string;
 	readonly password: Password | null;
 	readonly api: NodeApi | undefined;
+	readonly connect: NodeAddress["connect"];
 	id: number | null;
+	/** Its public key, once it has reported one. */
+	key?: string;
 	/** Null before the node's first answer. */
 	name: string | null;
 	/**
@@ -70,8 +76,9 @@ const MAX_SILENCE_MS = 12_000;
 const ADDRESS_TIMEOUT_MS = 1_500;
 const MAX_ERROR_BODY_BYTES = 300;
 const MAX_EVENT_CHARACTERS = 4 * 1024 * 1024;
-/** As many log entries as a node itself stores. */
+/** As in a node's own log, some PRIMEs stay after newer entries have displaced them. */
 const MAX_LOG_ENTRIES = 250;
+const MAX_OLDER_PRIMES = 50;
 
 export class WatchedNodes {
 	readonly list: WatchedNode[] = [];
@@ -91,12 +98,13 @@ export class WatchedNodes {
 		for (const address of addresses) this.add(address);
 	}
 
-	add({ url, port, api }: NodeAddress): void {
+	add({ url, port, api, connect }: NodeAddress): void {
 		const node = {
 			index: this.list.length,
 			url: url.replace(/\/+$/, ""),
 			password: this.#password,
 			api,
+			connect,
 			id: port ?? null,
 			name: null,
 			clockOffset: 0,
@@ -124,10 +132,13 @@ export class WatchedNodes {
 	 * node of the list has the same.
 	 */
 	identify(node: WatchedNode, state: unknown): void {
-		const { name, port, id = port } = fieldsOf(state);
+		const { name, key, port, id = port } = fieldsOf(state);
 		if (typeof name === "string") node.name = name;
+		if (typeof key === "string") node.key = key;
 		const isTaken = this.list.some((other) => other.id === id);
-		if (node.id === null && typeof id === "number" && Number.isSafeInteger(id) && !isTaken) node.id = id;
+		// The next node in the same folder may have another id, for example with --lan.
+		const mayChange = node.id === null || node.connect !== undefined;
+		if (mayChange && typeof id === "number" && Number.isSafeInteger(id) && !isTaken) node.id = id;
 	}
 
 	/**
@@ -221,7 +232,11 @@ export class WatchedNodes {
 	#publish(node: WatchedNode, event: MergedEvent["event"], value: Fields): void {
 		if (event === "message") {
 			const entries = [...listOf(node.latest.message?.["entries"]), ...listOf(value["entries"])];
-			node.latest.message = { ...value, entries: entries.slice(-MAX_LOG_ENTRIES) };
+			const older = entries.slice(0, -MAX_LOG_ENTRIES).filter((entry) => fieldsOf(entry)["msg_type"] === "PRIME");
+			node.latest.message = {
+				...value,
+				entries: [...older.slice(-MAX_OLDER_PRIMES), ...entries.slice(-MAX_LOG_ENTRIES)],
+			};
 		} else if (event !== "added") node.latest[event] = value;
 		for (const subscriber of [this.onEvent, ...this.#subscribers]) subscriber({ node, event, value });
 	}
@@ -229,15 +244,19 @@ export class WatchedNodes {
 
 /** Resolves when the headers of the answer arrive. The signal also aborts the body. */
 export async function sendRequest(
-	{ url, password }: WatchedNode,
+	{ url, password, connect }: WatchedNode,
 	path: string,
 	options: { readonly method?: string; readonly headers?: OutgoingHttpHeaders; readonly signal: AbortSignal },
 ): Promise<IncomingMessage> {
 	const send = process.getBuiltinModule(url.startsWith("https:") ? "node:https" : "node:http").request;
 	const headers = { ...options.headers, ...password?.headers };
-	const connecting = { lookup: cachedLookup(options.signal), autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS };
+	const socket = await connect?.(options.signal);
+	const [root, connecting] =
+		socket === undefined
+			? [url, { lookup: cachedLookup(options.signal), autoSelectFamilyAttemptTimeout: ADDRESS_TIMEOUT_MS }]
+			: ["http://localhost", { createConnection: () => socket }];
 	return new Promise((resolve, reject) =>
-		send(`${url}/${path}`, { ...options, ...connecting, headers }, resolve)
+		send(`${root}/${path}`, { ...options, ...connecting, headers }, resolve)
 			.on("error", reject)
 			.end(),
 	);
@@ -270,6 +289,9 @@ export function describeError(error: unknown): string {
  * --http-allow.
  */
 async function describeErrorResponse(answer: IncomingMessage): Promise<string> {
+	if (answer.statusCode === 401) {
+		return "it answered 401 because it requires its password: restart the dashboard with the node's --http-password-file";
+	}
 	for await (const firstChunk of answer as AsyncIterable<Buffer>) {
 		return `it answered ${answer.statusCode} ${firstChunk.toString("utf8", 0, MAX_ERROR_BODY_BYTES)}`.trimEnd();
 	}

@@ -205,7 +205,8 @@ export class Dashboard {
 	 */
 	#sendEvents(stream: EventStream): () => void {
 		const { cluster } = this.#options;
-		const sendNodes = (): void => stream.send("nodes", this.#listNodes(), { replaces: "nodes" });
+		// A queued list is never replaced, because it must stay ahead of the events of the nodes that it adds.
+		const sendNodes = (): void => stream.send("nodes", this.#listNodes());
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
 			for (const find of finds) {

@@ -66,7 +66,7 @@ export class Finds {
 		const after: SeenFind = {
 			exponent,
 			finder: finder ?? before.finder,
-			// A node that was reset accepts the prime a second time. We keep the earlier time.
+			// A reset or a change of the finder reports the prime again. The first time counts.
 			agreed: before.agreed ?? agreed,
 			tested: tested || before.tested,
 			messages: isFull ? before.messages : [...before.messages, ...messages.filter(isNew)].slice(0, MAX_MESSAGES),
@@ -78,6 +78,16 @@ export class Finds {
 		this.#records.set(key, record);
 		this.#dropOldestIfFull(kindOf(record));
 		return key;
+	}
+
+	/** Discards a node's reports, and the records that only it contributed to. Returns the keys of all affected records. */
+	forget(node: number): string[] {
+		const keys: string[] = [];
+		for (const [key, { reports }] of this.#records) {
+			if (reports.delete(node)) keys.push(key);
+			if (reports.size === 0) this.#records.delete(key);
+		}
+		return keys;
 	}
 
 	/** Returns one node's reports, from the records that have changed after the given revision. */

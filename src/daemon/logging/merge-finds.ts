@@ -70,21 +70,27 @@ export function mergePrime(record: FindRecord): Find | null {
 	// a tie the lower id, as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
-	const [finder] = [...new Set(namedFinders)].toSorted((a, b) => votesFor(b) - votesFor(a) || a - b);
+	// A faulty node may credit a forwarder, so nodes that have really announced the prime come first.
+	const messages = [...record.reports.values()].flatMap((report) => report.messages);
+	const announcers = namedFinders.filter((id) => messages.some((message) => message.msg_originator === id));
+	const [finder] = [...new Set(announcers.length > 0 ? announcers : namedFinders)].toSorted(
+		(a, b) => votesFor(b) - votesFor(a) || a - b,
+	);
 	if (finder === undefined) return null;
 	// A finder that was restarted may have announced the prime again. We show its first announcement.
-	const messages = [...record.reports.values()].flatMap((report) => report.messages);
 	const first = messages
 		.filter((message) => message.msg_originator === finder)
 		.toSorted((a, b) => a.timestamp - b.timestamp)[0];
 	const hops = first === undefined ? [] : hopsOf(record, announcementKey(first));
+	const earliest = Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at));
+	// A finder that was reset accepts its own prime again, long after the announcement.
+	const acceptedAt = accepted.find(({ node }) => node === finder)?.at ?? earliest;
+	const isRelearned = first !== undefined && acceptedAt - first.timestamp > MAX_FORWARD_DELAY_SECONDS;
 	return {
 		exponent: record.exponent,
 		finder,
 		msg_id: first?.msg_id ?? 0,
-		found:
-			accepted.find(({ node }) => node === finder)?.at ??
-			Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at)),
+		found: isRelearned ? earliest : acceptedAt,
 		hops,
 		agreed: Object.fromEntries(accepted.map(({ node, at }) => [node, at])),
 		tested: accepted.flatMap(({ node, tested }) => (tested || node === finder ? node : [])).toSorted((a, b) => a - b),

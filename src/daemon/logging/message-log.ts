@@ -48,6 +48,8 @@ export class MessageLog {
 	 * earlier runs.
 	 */
 	readonly #finds = new Finds(Date.now());
+	/** The same reports, without those from before the last reset; null until the first reset. */
+	#findsSinceReset: Finds | null = null;
 	/**
 	 * The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has
 	 * started to watch them spread.
@@ -98,7 +100,7 @@ export class MessageLog {
 	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
 	discovered(discovery: Discovery): void {
 		const { exponent, finder, timestamp } = discovery;
-		this.#finds.add(SELF, { exponent, finder, agreed: timestamp });
+		this.#addReport({ exponent, finder, agreed: timestamp });
 		const index = this.acceptedPrimes.findIndex((known) => known.exponent === exponent);
 		if (index < 0) pushBounded(this.acceptedPrimes, discovery, MAX_LISTED_PRIMES);
 		else this.acceptedPrimes[index] = { ...discovery, timestamp: this.acceptedPrimes[index]!.timestamp };
@@ -106,7 +108,7 @@ export class MessageLog {
 
 	confirmed(confirmation: Confirmation): void {
 		const { exponent, finder, timestamp } = confirmation;
-		this.#finds.add(SELF, { exponent, finder, agreed: timestamp, tested: true });
+		this.#addReport({ exponent, finder, agreed: timestamp, tested: true });
 		pushBounded(this.confirmedPrimes, confirmation, MAX_LISTED_PRIMES);
 	}
 
@@ -114,12 +116,10 @@ export class MessageLog {
 		pushBounded(this.#ownBroadcastIds, msg_id, MAX_OWN_BROADCASTS);
 	}
 
-	/**
-	 * For POST /reset: forgets messages, primes and evictions. The counters and the data for GET
-	 * /finds stay.
-	 */
+	/** For POST /reset: forgets messages, primes and evictions, but keeps the counters and #finds. */
 	clear(timestamp: number): void {
 		this.resetAt = timestamp;
+		this.#findsSinceReset = new Finds((this.#findsSinceReset ?? this.#finds).revision + 1);
 		this.peers.forgetEvictions();
 		this.#latest.length = 0;
 		this.#olderPrimes.length = 0;
@@ -135,13 +135,20 @@ export class MessageLog {
 		return `${this.#boot}-${this.#sequence}`;
 	}
 
-	finds(after: number): SeenFinds {
-		const changed = this.#finds.reportsOf(SELF, after);
+	finds(after: number, sinceReset = false): SeenFinds {
+		const finds = (sinceReset ? this.#findsSinceReset : null) ?? this.#finds;
+		const changed = finds.reportsOf(SELF, after);
 		return {
-			revision: this.#finds.revision,
+			revision: finds.revision,
+			...(this.resetAt !== null && { reset: this.resetAt }),
 			finds: changed.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT),
 			rumours: changed.filter(({ exponent }) => exponent === TEST_BROADCAST_EXPONENT),
 		};
+	}
+
+	#addReport(report: Parameters<Finds["add"]>[1]): void {
+		this.#finds.add(SELF, report);
+		this.#findsSinceReset?.add(SELF, report);
 	}
 
 	#addToFinds(entry: MessageEntry): void {
@@ -151,7 +158,7 @@ export class MessageLog {
 		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
 		// For a test broadcast that this node started, `agreed` is the time of its start.
 		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);
-		this.#finds.add(SELF, { exponent, agreed: isStart ? timestamp : null, messages: [entry] });
+		this.#addReport({ exponent, agreed: isStart ? timestamp : null, messages: [entry] });
 	}
 
 	onEntry(listener: (entry: LogEntry) => void): () => void {

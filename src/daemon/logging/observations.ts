@@ -53,12 +53,39 @@ export const ACQUAINTANCE = s.object({
 	 * has returned.
 	 */
 	evicted: s.timeOrNull(),
+	/** Set with `evicted`: false if the node was on the peer list only because a PRIME or --peers had named it. */
+	was_connected: s.optional(s.boolean()),
 	messages_received: s.number(),
 	messages_sent: s.number(),
 	/** Its protocol violations: the latest 16 kinds, newest last. */
 	faults: s.list(s.object({ error: s.text(), count: s.number(1), last: s.time() })),
 });
 
+/** What a user's respond function has stored, printed and thrown, as text. */
+export const RESPOND_STATE = s.object({
+	/** The fields that it has added to STATE in Python, or to `state.memory` in JavaScript; at most 16. */
+	fields: s.list(s.object({ name: s.text(), value: s.text() })),
+	/** Its latest lines, oldest first. */
+	output: s.list(
+		s.object({
+			sequence: s.number(),
+			/** Like the times in the message log, this is never corrected for a wrong clock. */
+			timestamp: s.number(),
+			text: s.text(),
+			is_error: s.boolean(),
+			/** The message that was being handled; null in a routine, and while the file loads. */
+			message: s.objectOrNull({
+				msg_type: s.text(),
+				msg_id: s.number(),
+				msg_forwarder: s.number(),
+				msg_originator: s.number(),
+				ttl: s.number(),
+			}),
+		}),
+	),
+});
+
+export type RespondState = s.Written<typeof RESPOND_STATE>;
 export type TestingState = s.Written<typeof TESTING_STATE>;
 export type Discovery = s.Written<typeof DISCOVERY>;
 export type Confirmation = s.Written<typeof CONFIRMATION>;
@@ -121,6 +148,8 @@ export interface SeenFinds {
 	 * increases across restarts.
 	 */
 	readonly revision: number;
+	/** When the node was last reset, if ever. */
+	readonly reset?: number;
 	readonly finds: readonly SeenFind[];
 	/**
 	 * Test broadcasts, which are PRIME messages about 2^2 - 1. Also the PRIMEs about it with which

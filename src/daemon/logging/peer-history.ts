@@ -31,9 +31,11 @@ export class PeerHistory {
 	}
 
 	/** `at` is null if the peer has returned. Ignored for nodes of which there is no record. */
-	setEvicted(peer: number, at: number | null): void {
+	setEvicted(peer: number, at: number | null, wasConnected?: boolean): void {
 		const record = this.#peers.get(peer);
-		if (record !== undefined) record.evicted = at;
+		if (record === undefined) return;
+		record.evicted = at;
+		if (wasConnected !== undefined) record.was_connected = wasConnected;
 	}
 
 	forgetEvictions(): void {

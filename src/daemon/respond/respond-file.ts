@@ -10,12 +10,16 @@ import { replaceable } from "../../protocol/user-functions.ts";
 import { formatValue, wrapCalls } from "../../protocol/valid-actions.ts";
 import type { EventRecorder } from "../logging/event-recorder.ts";
 import { isAssignmentNode, reportToCluster } from "./assignment-node.ts";
+import { memoryFields } from "./memory-fields.ts";
 import { callWithin, type LoadedRespond, loadRespond } from "./respond-loading.ts";
 import { SourceFiles } from "./respond-sources.ts";
+import { UserOutput } from "./user-output.ts";
 
 /** `at` is FILE:LINE, or only FILE if the line is unknown. */
 type RespondProblem = Readonly<Record<"reason" | "at", string>>;
 type ProblemListener = (problem: RespondProblem) => void;
+
+export type GuardedRespond = UserRespond & { readonly output: UserOutput };
 
 /** The file has no usable function. The message is one line for the user. */
 export class RespondFileError extends Error {
@@ -46,27 +50,33 @@ const WATCH_INTERVAL_MS = 500;
  * with that.
  */
 const latestVersions = new WeakMap<UserRespond, LoadedRespond>();
-/** All versions of a file share these. */
-const sourcesOf = new WeakMap<UserRespond, SourceFiles>();
+
+/** What all versions of a file share. */
+interface FileContext {
+	readonly sources: SourceFiles;
+	readonly output: UserOutput;
+}
+const contextOf = new WeakMap<UserRespond, FileContext>();
 
 /**
  * The function that the file exports as its default or as "respond", with its routines. Throws
  * RespondFileError. A node of an assignment instead starts with a function that does nothing.
  */
 export async function readRespond(file: string): Promise<LoadedRespond> {
-	const sources = new SourceFiles();
+	const context = { sources: new SourceFiles(), output: new UserOutput() };
 	try {
-		return await readVersion(file, sources);
+		return await readVersion(file, context);
 	} catch (error) {
 		if (!(error instanceof RespondFileError) || !isAssignmentNode()) throw error;
 		reportToCluster({ type: "respond", event: "load-failed", ...error.problem });
 		const idle: UserRespond = () => [];
-		sourcesOf.set(idle, sources);
+		contextOf.set(idle, context);
 		return idle;
 	}
 }
 
-async function readVersion(file: string, sources: SourceFiles): Promise<LoadedRespond> {
+async function readVersion(file: string, context: FileContext): Promise<LoadedRespond> {
+	const { sources, output } = context;
 	const path = resolve(file);
 	// Checked here because the error of import() would name one of our own files, which confuses
 	// users.
@@ -74,11 +84,15 @@ async function readVersion(file: string, sources: SourceFiles): Promise<LoadedRe
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
 	try {
-		const version = await loadRespond(path, sources);
-		sourcesOf.set(version, sources);
+		const startedAt = Date.now() / 1_000;
+		const version = await output.capture(null, () => loadRespond(path, sources));
+		output.discardOldVersion(startedAt);
+		contextOf.set(version, context);
 		return version;
 	} catch (error) {
-		throw new RespondFileError(describeError(error, file, sources), { cause: error });
+		const problem = describeError(error, file, sources);
+		output.add(outputLine(problem), true, null);
+		throw new RespondFileError(problem, { cause: error });
 	}
 }
 
@@ -92,12 +106,12 @@ export function withReloading(
 	recorder: Pick<EventRecorder, "write">,
 	isStopping: () => boolean,
 	givenOptions: ReadonlySet<string> = new Set(),
-): UserRespond {
+): GuardedRespond {
 	const onProblem = (event: "load-failed" | "call-failed", problem: RespondProblem): void => {
 		recorder.write("respond-failed", problem);
 		reportToCluster({ type: "respond", event, ...problem });
 	};
-	const sources = sourcesOf.get(first)!;
+	const context = contextOf.get(first)!;
 	let hasHadRoutines = false;
 	const prepare = (version: LoadedRespond): UserRespond => {
 		const safe = guarded(version, file, (problem) => onProblem("call-failed", problem));
@@ -118,7 +132,7 @@ export function withReloading(
 	const { respond, replace } = replaceable(prepare(latestVersions.get(first) ?? first));
 	const reload = async (): Promise<void> => {
 		try {
-			const version = await readVersion(file, sources);
+			const version = await readVersion(file, context);
 			latestVersions.set(first, version);
 			replace(prepare(version));
 			recorder.write("respond-reloaded", {});
@@ -132,9 +146,9 @@ export function withReloading(
 	let loading = Promise.resolve();
 	const timer = setInterval(() => {
 		if (isStopping()) clearInterval(timer);
-		else if (sources.hasChanged()) loading = loading.then(reload);
+		else if (context.sources.hasChanged()) loading = loading.then(reload);
 	}, WATCH_INTERVAL_MS).unref();
-	return Object.assign(respond, { isInCharge: isAssignmentNode() });
+	return Object.assign(respond, { isInCharge: isAssignmentNode(), output: context.output });
 }
 
 /** The routines of the file that are empty or would overrule an option, each with that reason. */
@@ -157,19 +171,22 @@ function unusedRoutines(
  * is reported to `onProblem`.
  */
 export function guarded(
-	respond: UserRespond,
+	respond: LoadedRespond,
 	file: string,
 	onProblem: ProblemListener,
 	timeout = RESPOND_TIMEOUT_MS,
-): UserRespond {
+): GuardedRespond {
+	const { sources, output = new UserOutput() } = contextOf.get(respond) ?? {};
 	const logged = new Set<string>();
 	let timeoutMs = timeout;
-	return wrapCalls(respond, ({ name }, run) => {
+	const wrapped = wrapCalls(respond, ({ name, state, message }, run) => {
+		output.readFields = () => respond.addedFields?.(state.id) ?? memoryFields(state.memory);
 		try {
-			return callWithin(timeoutMs, file, run);
+			return output.capture(message, () => callWithin(timeoutMs, file, run));
 		} catch (error) {
 			if (isTimeout(error)) timeoutMs = Math.min(timeout, REPEATED_TIMEOUT_MS);
-			const { reason, at } = describeError(error, file, sourcesOf.get(respond));
+			const { reason, at } = describeError(error, file, sources);
+			output.add(outputLine({ reason, at }), true, message);
 			// Numbers and quoted messages are removed, so that repetitions of the same mistake are
 			// recognized.
 			const text = `${name} ${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
@@ -180,6 +197,12 @@ export function guarded(
 			return [];
 		}
 	});
+	return Object.assign(wrapped, { output });
+}
+
+/** The location comes first, so that it survives when a long reason is cut off. */
+function outputLine({ reason, at }: RespondProblem): string {
+	return `${basename(at)}: ${reason}`;
 }
 
 function isTimeout(error: unknown): boolean {

@@ -14,10 +14,15 @@ import { startInterpreter } from "./interpreter.ts";
 import { importAfresh } from "./respond-import.ts";
 import { Mounts } from "./respond-mounts.ts";
 import type { SourceFiles } from "./respond-sources.ts";
+import { recordPrinted, type UserField } from "./user-output.ts";
 import { MAX_SLOWDOWN } from "./work-clock.ts";
 
-/** `emptyFunctions` names the functions of a Python file that are not written yet. */
-export type LoadedRespond = UserRespond & { readonly emptyFunctions?: readonly string[] };
+export interface LoadedRespond extends UserRespond {
+	/** Only for Python: the functions that are not written yet. */
+	readonly emptyFunctions?: readonly string[];
+	/** Only for Python: the fields that the code has added to a node's STATE. */
+	readonly addedFields?: (node: number) => readonly UserField[];
+}
 type Interpreter = Python & { readonly mounts: Mounts };
 
 /**
@@ -100,7 +105,11 @@ async function startPython(): Promise<Interpreter> {
 
 async function createPython(): Promise<Interpreter> {
 	// What the user's code prints goes to stderr, because stdout carries the log.
-	const print = (line: string): void => void process.stderr.write(`${line}\n`);
+	const print = (line: string): void => {
+		process.stderr.write(`${line}\n`);
+		// log_error() prints this prefix.
+		recordPrinted(line, line.startsWith("error:"));
+	};
 	const interpreter = await startInterpreter(print);
 	// During a call the node's peers wait, and they do so in real time.
 	const timing = { now: Date.now, readUsage: () => process.threadCpuUsage(), callClock: "real" } as const;

@@ -2,7 +2,7 @@
 // GET /state, the dashboard, the metrics and the log's summary only render it. The field names are
 // part of the public API. Timestamps are Unix seconds.
 import * as s from "../../common/lenient.ts";
-import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, TESTING_STATE } from "../logging/observations.ts";
+import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } from "../logging/observations.ts";
 
 /**
  * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted.
@@ -375,6 +375,8 @@ export const NODE_FIELDS = {
 	members: s.optional(s.list(MEMBER_STATE)),
 	/** Null unless the search is shared. Absent for older nodes and for other programs. */
 	club: s.optional(CLUB_STATE),
+	/** Only with --respond. */
+	respond: s.optional(RESPOND_STATE),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: s.list(s.object({ exponent: s.number(), originator: s.number() })),
 	/**

@@ -7,9 +7,9 @@ export interface NodeView {
 	state(): NodeState;
 	/**
 	 * Returns the latest primes and test broadcasts whose records have changed after the given
-	 * revision; with 0 all of them.
+	 * revision; with 0 all of them. With `sinceReset`, what happened before the last reset is omitted.
 	 */
-	finds(after: number): SeenFinds;
+	finds(after: number, sinceReset?: boolean): SeenFinds;
 	/** Returns the latest 200 entries, preceded by up to 50 older PRIME messages. Oldest first. */
 	messageLog(): readonly LogEntry[];
 	counters(): NodeCounters;

@@ -51,9 +51,9 @@ export function readState(raw: unknown, clockOffset = 0) {
 		ways,
 		acquaintances: acquaintances.map(({ evicted, ...peer }) => ({
 			...peer,
-			// An eviction long after the last message is not shown: that node was in the peer list only
-			// because other nodes had mentioned it.
-			evicted: peer.heard !== null && evicted !== null && evicted - peer.heard < 2 * state.stale_after ? evicted : null,
+			// Only lost links are shown. For older releases, those are the evictions soon after the peer's last message.
+			evicted:
+				(peer.was_connected ?? (evicted ?? 0) - (peer.heard ?? -Infinity) < 2 * state.stale_after) ? evicted : null,
 		})),
 		/**
 		 * Which fields of the state and of its `search` the node really reported, such as "name" or

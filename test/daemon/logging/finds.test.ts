@@ -86,6 +86,7 @@ describe("the records of a node", () => {
 		messageLog.discovered({ exponent: 3, finder: 1, timestamp: 1 });
 		messageLog.clear(0);
 		messageLog.discovered({ exponent: 3, finder: 1, timestamp: 9 });
+		expect(messageLog.finds(0, true).finds).toMatchObject([{ exponent: 3, agreed: 9 }]);
 		expect(messageLog.finds(0).finds).toMatchObject([{ exponent: 3, agreed: 1 }]);
 	});
 });

@@ -82,7 +82,7 @@ describe.concurrent("wrong usage", () => {
 		["bench --threads 0", /--threads/],
 		["cluster --http 5002", /--http.*5001 to 5004/],
 		["--max-queue-kib 32", /--max-queue-kib.*--max-line-kib/],
-		["dashboard", /nodes/],
+		["dashboard --nodes ,", /nodes/],
 	];
 	test.for(cases)("gimps-node %s", ([line, message]) => expectOneLine(line.split(" "), WRONG_USAGE, message));
 

@@ -8,6 +8,7 @@ import { type DaemonNode, nodeFolder } from "../../create-node.ts";
 import { type Answer, refuse, type Request, say, serveChannel } from "../channel.ts";
 import type { RecentEvents } from "../../logging/recent-events.ts";
 import { explainExponent } from "./explain.ts";
+import type { HttpHandler } from "../local-socket.ts";
 import { hasMarker, setMarker } from "../markers.ts";
 import { TakeOver } from "./take-over.ts";
 import type { PauseGate } from "./pause-gate.ts";
@@ -71,7 +72,7 @@ export class OwnerControl {
 	 * Call this before the search starts, so that a paused or leaving node begins nothing. From now
 	 * on commands are accepted, and wait for listen().
 	 */
-	restore(): void {
+	restore(serveHttp: HttpHandler): void {
 		noteJob(this.#folder);
 		this.#pauses.start();
 		if (hasMarker(this.#folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
@@ -81,6 +82,7 @@ export class OwnerControl {
 			this.#folder,
 			(request) => this.#answer(request),
 			(reason) => this.#node.recorder.write("ledger", { ledger: `commands cannot reach this node: ${reason}` }),
+			serveHttp,
 		);
 	}
 

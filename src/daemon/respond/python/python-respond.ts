@@ -52,6 +52,11 @@ export interface Folder {
 /** The names of the functions of a file, and of those among them that are not written yet. */
 type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly string[]>>;
 
+interface PythonRespond extends UserRespond, Pick<Definitions, "emptyFunctions"> {
+	/** The names and formatted values of the fields that the code has added to this node's STATE. */
+	readonly addedFields: (node: number) => readonly (readonly [string, string])[];
+}
+
 interface ProgramModule {
 	install(draw: () => number): void;
 	write_folder(path: string, files: string): void;
@@ -149,7 +154,7 @@ export class Python {
 	 * that calls them has globals of its own, which are new whenever `state.memory` is. This method
 	 * and the functions throw if the Python code raises an exception or runs out of time.
 	 */
-	load(source: string, file: string, folder?: Folder): UserRespond & Pick<Definitions, "emptyFunctions"> {
+	load(source: string, file: string, folder?: Folder): PythonRespond {
 		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
 		const nodes = new Map<number, PythonNode>();
 		const nodeOf = ({ id, memory }: State): PythonNode => {
@@ -184,7 +189,13 @@ export class Python {
 		const routines = ROUTINE_NAMES.filter((name) => functions.includes(name)).map(
 			(name) => [name, routineOf(name)] as const,
 		);
-		return Object.assign(respond, { routines: Object.fromEntries(routines), emptyFunctions });
+		const addedFields: PythonRespond["addedFields"] = (id) => {
+			const node = nodes.get(id);
+			if (node === undefined || this.isBroken) return [];
+			const [fields] = JSON.parse(this.#run(CALL_TIMEOUT_MS, () => node.call("null"))) as unknown[];
+			return Array.isArray(fields) ? fields : [];
+		};
+		return Object.assign(respond, { routines: Object.fromEntries(routines), emptyFunctions, addedFields });
 	}
 
 	/**

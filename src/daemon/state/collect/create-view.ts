@@ -1,6 +1,6 @@
 // Reads a daemon's state and counters from its parts. ../node-state.ts defines the fields.
 import type { NodeConfig } from "../../config/options.ts";
-import type { TestingState } from "../../logging/observations.ts";
+import type { RespondState, TestingState } from "../../logging/observations.ts";
 import type { AddressState, LinkState, NodeState } from "../node-state.ts";
 import type { NodeView } from "../node-view.ts";
 import type { CoreStatus } from "../../../search/core/core.ts";
@@ -20,7 +20,12 @@ type Identity = Pick<NodeState, "name" | "id" | "port" | "key" | "version">;
 
 export function createView(
 	config: NodeConfig,
-	daemon: Sources & { readonly club: Club; readonly members: Members; readonly recent: RecentEvents },
+	daemon: Sources & {
+		readonly club: Club;
+		readonly members: Members;
+		readonly recent: RecentEvents;
+		readonly userOutput?: { state(): RespondState } | undefined;
+	},
 	identity: Identity,
 	{ linesLost, linesWithheld }: LogLosses,
 	pauseReason: () => string | null,
@@ -84,10 +89,11 @@ export function createView(
 				labels: idsIn(state).map((id) => ({ id, label: labels.ofId(id) })),
 				finder_label: ofLargest,
 				hunt: { ...hunt, ...claims },
+				...(daemon.userOutput && { respond: daemon.userOutput.state() }),
 				club: observed && club.state(observed, state.search.testing),
 			};
 		},
-		finds: (after) => messageLog.finds(after),
+		finds: (after, sinceReset) => messageLog.finds(after, sinceReset),
 		messageLog: () => messageLog.entries,
 		lastEntryId: () => messageLog.lastEntryId,
 		counters: () => {

@@ -10,7 +10,7 @@ import os
 import random
 import traceback
 
-from . import files, interrupt, libraries, runtime
+from . import fields, files, interrupt, libraries, runtime
 from .files import write_folder  # For JavaScript.
 from .node import Node
 
@@ -47,7 +47,8 @@ class Program:
         return self.answer(None, lambda: self.compile_and_try(now))
 
     def new_node(self, port):
-        """Returns a function that takes a request as JSON, and answers with the effects of that call."""
+        """Returns a function that takes a request as JSON, and answers with the effects of that call.
+        The request null asks for the fields that the user has added to STATE."""
         node = None
 
         def run(name, state, message):
@@ -63,6 +64,8 @@ class Program:
         def handle(text):
             nonlocal node
             request = json.loads(text)
+            if request is None:
+                return self.answer(None, lambda: [] if node is None else fields.added_fields(node.state))
             answer = self.answer(request["name"], lambda: run(**request))
             # An interrupted call may have left a lock held, so the node gets fresh variables.
             if interrupt.line is not None:
