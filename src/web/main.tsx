@@ -12,7 +12,7 @@ import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
 import { shownAssignment } from "./model/assignment.ts";
 import { followServer } from "./model/event-stream.ts";
 import { network } from "./model/network.ts";
-import { Assignment } from "./nodes/assignment.tsx";
+import { Assignment, CollapsedAssignment } from "./nodes/assignment.tsx";
 import { Nodes } from "./nodes/nodes.tsx";
 import { Search } from "./search/search.tsx";
 import "./common/base.css";
@@ -36,16 +36,22 @@ function App() {
 	const { isClass } = network;
 	const assignment = shownAssignment();
 	const reporter = hunter ?? bestInformed(network.states);
+	// An assignment's nodes don't share a search, but the URL of that view still works.
+	const tabs = Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).filter(
+		([name]) => name !== "search" || assignment == null || view === "search",
+	);
+	if (network.hasNodeList && network.nodes.length === 0 && network.cluster === null && !isServerLost())
+		return <NoNodes />;
 	return (
 		<>
 			<header class="top">
 				<b>gimps-node</b>
 				<Health />
-				{visitorsUrl !== undefined && !isClass && assignment == null && view !== "overview" && (
+				{typeof visitorsUrl === "string" && !isClass && assignment == null && view !== "overview" && (
 					<PhoneInvitation url={visitorsUrl} />
 				)}
 				<nav aria-label="Views">
-					{Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).map(([name, title]) => (
+					{tabs.map(([name, title]) => (
 						<a key={name} href={`#${name}`} aria-current={name === view ? "page" : undefined}>
 							{title}
 						</a>
@@ -60,12 +66,14 @@ function App() {
 			<main
 				class={classes(
 					!isClass && "room-last",
+					view === "nodes" && "fills-window",
 					isClass && view === "gossip" && "projector",
 					assignment != null && view === "gossip" && "side-by-side",
 				)}
 			>
 				{reporter !== undefined && <PrimeBanners state={reporter} />}
-				{assignment != null && view !== "search" && <Assignment {...assignment} />}
+				{assignment != null && view === "gossip" && <Assignment {...assignment} />}
+				{assignment != null && view === "nodes" && <CollapsedAssignment {...assignment} />}
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
@@ -76,6 +84,18 @@ function App() {
 				{view === "nodes" && <Nodes />}
 			</main>
 		</>
+	);
+}
+
+function NoNodes() {
+	return (
+		<main>
+			<h1>No node is running yet</h1>
+			<p class="caption">
+				Run <code>gimps-node --port 5001</code> with the same data folder as this dashboard, and the node will appear
+				here.
+			</p>
+		</main>
 	);
 }
 

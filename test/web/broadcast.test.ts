@@ -72,10 +72,11 @@ describe("a broadcast", () => {
 
 	test("is missed by running nodes that were present, and not by one that joined later", () => {
 		const broadcast = broadcastOf(FIND, NETWORK, 200);
-		const node = { id: 5, name: "", absence: "", hasConfirmed: null, wasPresent: true };
+		const node = { id: 5, name: "", absence: "", hasConfirmed: false as boolean | null, wasPresent: true };
 		const isMissedBy = (changed: Partial<typeof node>, position = 1) =>
 			hasMissed({ broadcast, position, nodes: [], fallback: null }, { ...node, ...changed });
 		expect(isMissedBy({})).toBe(true);
+		expect(isMissedBy({ hasConfirmed: null })).toBe(false);
 		expect(isMissedBy({ wasPresent: false })).toBe(false);
 		expect(isMissedBy({ absence: "asleep" })).toBe(false);
 		expect(isMissedBy({ id: 4 })).toBe(false);

@@ -39,7 +39,6 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		cardOf(node)
 			.locator(".condition", { hasText: new RegExp(`^${condition}(,|$)`) })
 			.waitFor();
-	const open = (node: number) => page.locator(`[data-row="${node}"] button`).click();
 	const show = (view: string) => page.evaluate(`location.hash = "${view}"`);
 
 	beforeAll(async () => {
@@ -73,7 +72,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 
 	test("starts without an alarm, and soon all nodes are well", async () => {
 		expect(await page.locator(".health").innerText()).not.toContain("stopped");
-		await page.getByText("4 nodes, all healthy").waitFor();
+		await page.getByText("4 nodes, fully connected").waitFor();
 	});
 
 	test("shows how a prime spread as the daemons logged it: the finder, each hop, and the nodes that confirmed it", async () => {
@@ -131,13 +130,13 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 			else direction = direction === "Older" ? "Newer" : "Older";
 			return false;
 		});
-		await page.locator(".caption", { hasText: "all 4 agree" }).waitFor();
+		await page.locator(".caption", { hasText: "All 4 agree" }).waitFor();
 	});
 
 	test("shows as many messages of a rumour as the nodes logged, and a rumour does not count as a prime", async () => {
 		await show("gossip");
 		// A click on a node that has not reported yet would start nothing.
-		await page.getByText("4 nodes, all healthy").waitFor();
+		await page.getByText("4 nodes, fully connected").waitFor();
 		await page.locator(`[data-node="${ports[2]}"] .body`).click();
 		const latestRumour = async () =>
 			(await getJson<Find[]>("nodes/rumours")).findLast(({ finder }) => finder === ports[2]);
@@ -157,10 +156,9 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		const { name } = await state(node);
 		const press = (button: string) =>
 			cardOf(node)
-				.getByRole("button", { name: `${button} ${name}` })
+				.getByRole("button", { name: `${button} ${node} ${name}` })
 				.click();
 		await show("nodes");
-		await open(node);
 		await press("Sleep");
 		await waitForCondition(node, "asleep");
 		expect((await state(node)).awake).toBe(false);
@@ -181,8 +179,9 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 			})
 			.toEqual([true, true, true]);
 		const other = ports[2]!;
-		await page.locator(`[data-row="${node}"]`, { hasText: /reset \d\d:\d\d/ }).waitFor();
-		await open(other);
+		await cardOf(node)
+			.locator(".condition", { hasText: /reset \d\d:\d\d/ })
+			.waitFor();
 		// The daemon keeps only its latest lines, so its log is read both before and after the click.
 		const readLog = async () =>
 			(await getJson<LogEntry[]>(`${other}/message_log`)).map((entry) => JSON.stringify(entry));
@@ -190,7 +189,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		// The confirmation is shown only briefly, so the page records that it appeared.
 		await page.evaluate(`new MutationObserver(() => (globalThis.hasConfirmed ||= document.body.textContent.includes("Copied")))
 			.observe(document.body, { subtree: true, childList: true, characterData: true })`);
-		await cardOf(other).getByRole("button", { name: "Copy the log" }).click();
+		await cardOf(other).getByRole("button", { name: "Copy log" }).click();
 		const log = new Set([...logBefore, ...(await readLog())]);
 		await expect.poll(() => page.evaluate("globalThis.hasConfirmed")).toBe(true);
 		const copied = (await page.evaluate<string>("navigator.clipboard.readText()")).trim().split("\n");
@@ -203,18 +202,14 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 		const node = ports[3]!;
 		const before = (await getJson<Find[]>("nodes/finds")).filter(({ agreed }) => node in agreed);
 		expect(before.length).toBeGreaterThan(0);
-		await open(node);
 		await cardOf(node).getByRole("button", { name: "Kill" }).click();
 		await waitForCondition(node, "stopped");
 		for (const other of ports.slice(0, 3)) {
-			await open(other);
 			await cardOf(other).locator(`[data-gone="${node}"]`).waitFor();
 		}
-		await open(node);
 		await cardOf(node).getByRole("button", { name: "Start" }).click();
 		await waitForCondition(node, "awake");
 		for (const other of ports.slice(0, 3)) {
-			await open(other);
 			await cardOf(other).locator(`[data-peer="${node}"]`).waitFor();
 		}
 		const after = new Map((await getJson<Find[]>("nodes/finds")).map((find) => [find.exponent, find.agreed[node]]));
@@ -224,7 +219,7 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 
 	test("a click on a node starts a rumour that reaches all others", async () => {
 		const { page: gossip } = await openPage(browser, `${url}/#gossip`);
-		await gossip.getByText("4 nodes, all healthy").waitFor();
+		await gossip.getByText("4 nodes, fully connected").waitFor();
 		const rumoursOfNode = async () =>
 			(await getJson<Find[]>("nodes/rumours")).filter(({ finder }) => finder === ports[0]);
 		const earlierIds = new Set((await rumoursOfNode()).map(({ msg_id }) => msg_id));

@@ -67,14 +67,14 @@ describe("the exercise", skipFor(noBrowser), () => {
 			await panel().getByRole("button").first().click();
 		}
 		expect(await page.getByText("// in line 6").count()).toBe(1);
-		expect(await panel().innerText()).toContain("Cole gets a PING from Robinson");
+		expect(await panel().innerText()).toContain("5001 Cole gets a PING from 5002 Robinson");
 		expect(await page.locator(".rules .fails").count()).toBe(1);
 	});
 
 	test("a click on a node shows its peers, its largest prime and its messages", async () => {
-		await page.getByRole("button", { name: "Look inside Riesel" }).click();
-		const inside = page.getByRole("region", { name: "Inside Riesel" });
-		expect(await inside.innerText()).toMatch(/Largest prime[^]*Peers[^]*sent PING to Robinson/);
+		await page.getByRole("button", { name: "Look inside 5003 Riesel" }).click();
+		const inside = page.getByRole("region", { name: "Inside 5003 Riesel" });
+		expect(await inside.innerText()).toMatch(/Largest prime[^]*Peers[^]*sent PING to 5002 Robinson/);
 		await inside.getByRole("button", { name: "Close" }).click();
 	});
 

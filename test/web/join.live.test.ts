@@ -73,7 +73,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		await fetch(`http://127.0.0.1:${http}/${ports[0]}/rumour`, { method: "POST" });
 		const projector = await openPage(browser, `http://127.0.0.1:${http}/#gossip`);
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
-		await projector.page.getByText("3 nodes, all healthy").waitFor();
+		await projector.page.getByText(/3 nodes, (fully|all) connected/).waitFor();
 		const started = projector.page.waitForResponse(/\/rumour\b/);
 		// A rumour that the user has started stays on the page while primes are found.
 		await projector.page
@@ -100,7 +100,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		await projector.page.getByRole("heading", { name: "Can you stop the rumour?" }).waitFor();
 		expect(await projector.page.locator(".space-time .missed").count()).toBe(0);
 		await projector.page.getByRole("button", { name: "Back to the primes" }).click();
-		await projector.page.getByText("all 3 agree").first().waitFor();
+		await projector.page.getByText("All 3 agree").first().waitFor();
 		expect(await accessibilityViolations(projector.page)).toEqual([]);
 		expect(await accessibilityViolations(anna.page)).toEqual([]);
 		expect([...anna.problems, ...ben.problems, ...projector.problems]).toEqual([]);

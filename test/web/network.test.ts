@@ -5,7 +5,6 @@ import { readLine } from "../../src/daemon/state/message-entries.ts";
 import { stripPaths, stripPosition, timeAxis } from "../../src/web/search/geometry.ts";
 import { Network } from "../../src/web/model/network.ts";
 import { NodeRecord } from "../../src/web/model/node-record.ts";
-import { summarise } from "../../src/web/model/routine-messages.ts";
 import { readState } from "../../src/daemon/state/reading.ts";
 import { formatCompact, formatDate, formatDuration, formatElapsed, joinNames } from "../../src/web/common/format.ts";
 
@@ -32,10 +31,14 @@ describe("a node's state", () => {
 			{ peer: 1, heard: 100, evicted: 111 },
 			{ peer: 2, heard: null, evicted: 111 },
 			{ peer: 3, heard: 20, evicted: 111 },
+			{ peer: 4, heard: 20, evicted: 111, was_connected: true },
+			{ peer: 5, heard: 100, evicted: 111, was_connected: false },
 		];
 		expect(readState({ stale_after: 10, acquaintances: seen }).acquaintances.map(({ evicted }) => evicted)).toEqual([
 			111,
 			null,
+			null,
+			111,
 			null,
 		]);
 	});
@@ -89,10 +92,8 @@ describe("a log", () => {
 		for (let index = 0; index < 5_000; index++) {
 			record.addEntries("a", index + 1, [index % 2 === 0 ? { error: "x" } : { msg_type: `T${index}` }]);
 		}
-		expect(record.messages.length).toBe(400);
-		expect(record.violations.length).toBe(50);
-		expect(record.violationCount).toBe(2_500);
-		expect(record.messageTypes.size).toBe(16);
+		expect(record.entries.filter(({ kind }) => kind === "message")).toHaveLength(150);
+		expect(record.entries.filter(({ kind }) => kind === "fault")).toHaveLength(150);
 	});
 });
 
@@ -271,26 +272,4 @@ describe("the strip chart of the search range", () => {
 		expect(stripPosition(drawn!, 30, 30)).toBeNull();
 		expect(stripPosition(drawn!, -1, 30)).toBeNull();
 	});
-});
-
-test("a summary of the log combines routine messages, and keeps every PRIME", () => {
-	const record = new NodeRecord(0, "url", 5001);
-	record.addEntries("a", 1, [{ msg_type: "PRIME", msg_id: 1 }]);
-	for (let index = 2; index <= 1_000; index++) {
-		record.addEntries("a", index, [{ msg_type: index % 2 === 0 ? "HAVE" : "PING", msg_id: index }]);
-	}
-	const lines = summarise(record, 13);
-	expect(lines.map((line) => (line.kind === "summary" ? [...line.counts] : [line.type, line.msg_id]))).toEqual([
-		["HAVE", 1_000],
-		["PING", 999],
-		["HAVE", 998],
-		["PING", 997],
-		["HAVE", 996],
-		["PING", 995],
-		[
-			["HAVE", 197],
-			["PING", 197],
-		],
-		["PRIME", 1],
-	]);
 });

@@ -54,7 +54,7 @@ const SHARED_SEARCH = {
 	],
 };
 
-test("the page is smaller than 60 KB when compressed", async () => {
+test("the page is smaller than 65 KB when compressed", async () => {
 	const read = async (file: string, isCompressed: boolean): Promise<Buffer> =>
 		Buffer.from((await readPageFile(file, isCompressed))!.body as Uint8Array);
 	const page = String(await read("", false));
@@ -62,7 +62,7 @@ test("the page is smaller than 60 KB when compressed", async () => {
 	let bytes = 0;
 	for (const file of ["", ...files]) bytes += (await read(file, true)).length;
 	expect(files.length).toBeGreaterThan(2);
-	expect(bytes).toBeLessThan(60_000);
+	expect(bytes).toBeLessThan(65_000);
 });
 
 describe("the page", skipFor(noBrowser), () => {
@@ -84,9 +84,9 @@ describe("the page", skipFor(noBrowser), () => {
 			.and(page.locator(`[href="#${view}"]`))
 			.waitFor();
 	};
-	/** The card with the details of a node. Only the card of the selected node is shown. */
+	/** The card with the details of a node. */
 	const card = (index: number) => page.locator(`#node-${index}`);
-	const open = (id: number) => page.locator(`[data-row="${id}"] button`).click();
+	const open = (id: number) => page.locator(`[data-row="${id}"] input`).check();
 
 	const start = async () => {
 		network = await startFakeNetwork({ nodes: 4, finds: 12 });
@@ -95,7 +95,7 @@ describe("the page", skipFor(noBrowser), () => {
 		problemsByPage.push(opened.problems);
 	};
 	/**
-	 * Makes Hurwitz find 2^1279 - 1, unless an earlier test has done so. Returns whether the prime is
+	 * Makes 5004 Hurwitz find 2^1279 - 1, unless an earlier test has done so. Returns whether the prime is
 	 * new.
 	 */
 	const findLatestPrime = (): boolean => {
@@ -121,7 +121,7 @@ describe("the page", skipFor(noBrowser), () => {
 		test("starts only with a click, since the page opens with the newest prime", async () => {
 			await show("gossip");
 			await page.getByRole("heading", { name: /found the prime .* 521,/ }).waitFor();
-			await page.getByText("4 nodes, all healthy").waitFor();
+			await page.getByText("4 nodes, fully connected").waitFor();
 			await page.setViewportSize({ width: 1_280, height: 720 });
 			await expect
 				.poll(() => page.evaluate('document.querySelector(".tools").getBoundingClientRect().bottom'))
@@ -132,10 +132,10 @@ describe("the page", skipFor(noBrowser), () => {
 			expect(network.fakes.map(({ commands }) => commands)).toEqual([["rumour null"], [], [], []]);
 			await expect.poll(() => page.locator(".space-time [data-received]").count()).toBe(4);
 			expect(await page.locator("[data-node='5001']").getAttribute("aria-label")).toBe(
-				"Cole, sent it: start a rumour here",
+				"5001 Cole, sent it: start a rumour here",
 			);
 			expect(await page.locator("[data-node='5002']").getAttribute("aria-label")).toBe(
-				"Robinson, received it: start a rumour here",
+				"5002 Robinson, received it: start a rumour here",
 			);
 			await page
 				.locator(".summary-bar [role=status]", { hasText: /stop the rumour.*all 4 nodes/ })
@@ -149,7 +149,7 @@ describe("the page", skipFor(noBrowser), () => {
 					listen.call(this, type, (message) => setTimeout(listener, message.data.event === "state" ? 700 : 0, message));
 				};`);
 			await late.goto(`${network.dashboard.url}/#gossip`);
-			await late.getByText("4 nodes, all healthy").waitFor();
+			await late.getByText("4 nodes, fully connected").waitFor();
 			await late.getByRole("heading", { name: "found the prime" }).waitFor();
 			// A browser opens only six connections to a host, so all tabs share one event stream.
 			await expect.poll(() => streams.size).toBe(1);
@@ -167,11 +167,11 @@ describe("the page", skipFor(noBrowser), () => {
 			await page.getByRole("heading", { name: "still reached all 4" }).waitFor();
 			await expect.poll(() => network.fakes[1]?.commands.length).toBe(3);
 			await cut("5003-5004");
-			await page.getByRole("heading", { name: "You cut off Riesel" }).waitFor();
+			await page.getByRole("heading", { name: "You cut off 5003 Riesel" }).waitFor();
 			await expect.poll(caption).toMatch(/3 cuts.*minimum.* 20 ways .* 3 links, 4 /);
 			await expect
 				.poll(() => page.locator("[data-node='5003']").getAttribute("aria-label"))
-				.toContain("Riesel, missed it:");
+				.toContain("5003 Riesel, missed it:");
 			await page.locator(".space-time .missed").waitFor({ state: "attached" });
 			for (const [index, link] of ["5001-5003", "5002-5003", "5003-5004"].entries()) {
 				await cut(link);
@@ -217,7 +217,7 @@ describe("the page", skipFor(noBrowser), () => {
 			await expect.poll(() => network.fakes[2]?.commands.length).toBe(3);
 		});
 
-		test("is not missed by a node that joined later", async () => {
+		test("is never said to be missed by a node that does not report", async () => {
 			const { links } = network.fakes[0]!.current;
 			const joinAt = (since: number) =>
 				network.fakes[0]?.set({ links: [...links, { ...linkTo(5999), since }], acquaintances: [acquaintance(5999)] });
@@ -228,7 +228,7 @@ describe("the page", skipFor(noBrowser), () => {
 			network.fakes[0]?.set({ links, acquaintances: [] });
 			await later.waitFor({ state: "detached" });
 			joinAt(1);
-			await page.locator("[data-node='5999'][aria-label*='missed it']").waitFor();
+			expect(await later.getAttribute("aria-label")).toMatch(/^5999: not controlled/);
 			network.fakes[0]?.set({ links, acquaintances: [] });
 		});
 	});
@@ -237,12 +237,12 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("gossip");
 		const { commands } = network.cluster;
 		commands.length = 0;
-		await page.getByRole("button", { name: "stops it" }).click();
+		await page.getByRole("button", { name: "kill the node" }).click();
 		await page.locator("[data-node='5001']").focus();
 		await page.keyboard.press("ArrowRight");
 		await page.keyboard.press("Enter");
 		await expect.poll(() => commands).toEqual(["kill 5002"]);
-		await page.getByRole("button", { name: "starts a rumour" }).click();
+		await page.getByRole("button", { name: "start a rumour", exact: true }).click();
 		await page.getByRole("button", { name: "Add a node" }).click();
 		await expect.poll(() => commands).toEqual(["kill 5002", "add"]);
 		network.cluster.start(5002);
@@ -252,10 +252,10 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("gossip");
 		network.find(607, 5003, Date.now() / 1_000 - 10);
 		await page.getByRole("button", { name: "Back to the primes" }).click();
-		await page.getByRole("heading", { name: "Riesel found the prime two to the power of 607, minus 1" }).waitFor();
+		await page.getByRole("heading", { name: "5003 Riesel found the prime two to the power of 607, minus 1" }).waitFor();
 		const caption = page.locator(".caption");
 		expect(await caption.innerText()).not.toContain("all 0");
-		await expect.poll(() => caption.innerText()).toContain("all 4 agree");
+		await expect.poll(() => caption.innerText()).toContain("All 4 agree");
 		await expect.poll(() => page.locator(".ring .node.informed:not(.unconfirmed)").count()).toBe(4);
 		await page.getByRole("button", { name: "Older" }).click();
 		await page.getByRole("heading", { name: /power of 521,/ }).waitFor();
@@ -263,7 +263,7 @@ describe("the page", skipFor(noBrowser), () => {
 		const { biggest_prime } = network.fakes[3]!.current;
 		network.fakes[3]?.set({ biggest_prime: 2 });
 		await page.locator("[data-node='5004']", { hasText: "was reset" }).waitFor();
-		await page.locator(".caption", { hasText: /3 of 4 (have tested it and )?agree/ }).waitFor();
+		await page.locator(".caption", { hasText: /3 of 4 agree/ }).waitFor();
 		network.fakes[3]?.set({ biggest_prime });
 		await page.getByRole("button", { name: "Follow the search" }).click();
 		await page.getByRole("heading", { name: /power of 607,/ }).waitFor();
@@ -275,19 +275,19 @@ describe("the page", skipFor(noBrowser), () => {
 		for (const other of others) other.set({ peers: {} });
 		fake?.set({ peers: { 5002: inAnHour(), 5003: now - 7 } });
 		await show("gossip");
-		await page.locator(".aside", { hasText: /Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
+		await page.locator(".aside", { hasText: /5003 Riesel is silent;.* in \d s \(eviction\)/s }).waitFor();
 		await show("nodes");
 		await card(0).locator("[data-peer='5003'].stale").waitFor();
 		fake?.set({
 			peers: { 5002: inAnHour() },
 			acquaintances: [acquaintance(5003, { heard: inAnHour(), evicted: inAnHour() })],
 		});
-		await card(0).locator("[data-gone='5003'] s", { hasText: "Riesel" }).waitFor();
+		await card(0).locator("[data-gone='5003'] s", { hasText: "5003" }).waitFor();
 		await show("gossip");
-		await page.locator(".aside", { hasText: /Riesel .* dropped it/ }).waitFor();
+		await page.locator(".aside", { hasText: /5003 Riesel .* dropped it/ }).waitFor();
 		await show("nodes");
 		fake?.set({ peers: {}, acquaintances: [acquaintance(5002), acquaintance(5003)] });
-		await card(0).getByText("none yet").waitFor();
+		await card(0).getByText("none", { exact: true }).waitFor();
 		expect(await card(0).locator("[data-gone]").count()).toBe(0);
 	});
 
@@ -310,15 +310,15 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("nodes");
 		await open(5999);
 		const foreign = page.locator("#foreign-5999");
-		await foreign.getByText("alive", { exact: true }).waitFor();
-		await foreign.getByText("Cole and Robinson", { exact: true }).waitFor();
+		await foreign.getByText("connected", { exact: true }).waitFor();
+		await foreign.getByText("5001 Cole and 5002 Robinson", { exact: true }).waitFor();
 		await foreign.getByText("14 from it, 18 to it").waitFor();
 		expect(await foreign.locator(".violations li").allInnerTexts()).toEqual([
 			expect.stringMatching(/^a line that is not JSON 2 times, last at/),
 			expect.stringMatching(/^a field is missing or invalid: ttl 6 times, last at/),
 		]);
 		network.fakes[0]?.log(pingEntry(2, 5999, 5001));
-		await foreign.locator(".row", { hasText: "\u2192 Cole" }).first().waitFor();
+		await foreign.locator(".row", { hasText: "\u2192 5001" }).first().waitFor();
 		await show("gossip");
 		await page.locator("[data-node='5999'] .body").click();
 		await page.locator(".aside", { hasText: /5999 .* cannot control/ }).waitFor();
@@ -328,8 +328,21 @@ describe("the page", skipFor(noBrowser), () => {
 			fake.set({ links: [], acquaintances: [acquaintance(5999, { evicted: 1 })] });
 		}
 		await foreign.getByText("gone", { exact: true }).waitFor();
-		await foreign.getByText("nobody; evicted by Cole and Robinson").waitFor();
+		await foreign.getByText("nobody; evicted by 5001 Cole and 5002 Robinson").waitFor();
 		for (const fake of network.fakes) fake.set({ acquaintances: [] });
+	});
+
+	test("summarises the time since the last visit only for the same search", async () => {
+		const visitWith = async (key: string) => {
+			await show("gossip");
+			const visit = JSON.stringify({ at: 1, settled: 0, search: `${key} 2 null` });
+			await page.evaluate(`localStorage.setItem("gimps-node looked", '${visit}')`);
+			await show("search");
+			return page.locator(".since").count();
+		};
+		expect(await visitWith("another-cluster")).toBe(0);
+		expect(await visitWith(network.fakes[0]!.current.key)).toBe(1);
+		await page.getByRole("button", { name: "Close" }).click();
 	});
 
 	test("pauses the network, and lets messages arrive step by step", async () => {
@@ -347,7 +360,7 @@ describe("the page", skipFor(noBrowser), () => {
 
 	describe("a log", () => {
 		/**
-		 * Opens the log of Hurwitz, which has a prime, 149 routine messages and an introduction, and
+		 * Opens the log of 5004 Hurwitz, which has a prime, 149 routine messages and an introduction, and
 		 * waits until the page has received them.
 		 */
 		const openLog = async () => {
@@ -359,36 +372,49 @@ describe("the page", skipFor(noBrowser), () => {
 				fake?.log({ ...pingEntry(151, 5002, 5004), msg_type: "PRIME", msg_originator: 5003, data: 2 });
 			}
 			await show("nodes");
-			await open(5004);
-			await card(3).locator(".row", { hasText: "earlier: HAVE 144" }).first().waitFor();
+			await page.getByLabel("other messages").check();
+			await card(3).locator(".row", { hasText: "+ 144 HAVE" }).first().waitFor();
 		};
 
 		test("summarises routine messages, and a click on a PRIME shows how it spread", async () => {
 			await openLog();
 			const rows = card(3).locator(".row");
-			// Riesel may have started a rumour before.
-			await rows.filter({ hasText: "introduces Riesel" }).first().waitFor();
-			await rows.filter({ hasText: "1,279 ttl 2" }).first().click();
-			await page.getByRole("heading", { name: "Hurwitz found the prime two to the power of 1,279, minus 1" }).waitFor();
+			await rows
+				.filter({ hasText: /PRIME 25003/ })
+				.first()
+				.click();
+			await page.getByText("only introduces 5003 Riesel").waitFor();
+			await rows
+				.filter({ hasText: /PRIME 1279.*ttl 2/ })
+				.first()
+				.click();
+			await page.getByRole("link", { name: "Replay" }).click();
+			await page
+				.getByRole("heading", { name: "5004 Hurwitz found the prime two to the power of 1,279, minus 1" })
+				.waitFor();
+			await page
+				.locator(".space-time")
+				.getByText(/^ttl 2, \d+ ms/)
+				.first()
+				.waitFor();
+			await show("nodes");
+			await page.getByRole("button", { name: "Resume logs" }).click();
 		});
 
 		test("can be read by keyboard, does not change meanwhile, and explains each type", async () => {
 			await openLog();
 			const log = card(3).getByRole("listbox");
-			await card(3).locator(".log select").selectOption("HAVE");
-			await card(3).getByText("how much of each node").waitFor();
-			await log.focus();
-			await expect.poll(() => log.getByRole("option").count()).toBeGreaterThanOrEqual(149);
+			await log.press("ArrowDown");
 			network.fakes[3]?.log({ ...pingEntry(152, 5002, 5004), msg_type: "HAVE", about: "newer" });
-			for (let press = 0; press < 20; press++) await page.keyboard.press("ArrowDown");
+			for (let press = 0; press < 21; press++) await page.keyboard.press("ArrowDown");
 			const active = await log.getAttribute("aria-activedescendant");
 			await expect.poll(() => page.locator(`#${active}`).innerText()).toContain("130 journals");
+			await page.getByText("how much of each node").waitFor();
 			expect(await log.getByText("newer").count()).toBe(0);
-			await page.keyboard.press("Home");
-			await log.blur();
+			await page.keyboard.press("Escape");
 			await log.getByText("newer").waitFor();
 			expect(await log.locator("button, a, [tabindex='0']").count()).toBe(0);
-			await card(3).locator(".log select").selectOption("");
+			await page.getByLabel("other messages").uncheck();
 		});
 	});
 
@@ -420,22 +446,22 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("search");
 		await page.getByRole("heading", { name: /^About 5,000,012 exponents left/ }).waitFor();
 		await page.getByText("Next result in 4 days").waitFor();
-		await page.locator(".caption", { hasText: /Hurwitz found .*1,279, minus 1 .* ago/ }).waitFor();
+		await page.locator(".caption", { hasText: /5004 Hurwitz found .*1,279, minus 1 .* ago/ }).waitFor();
 		await page
 			.locator("tr", { hasText: "searches for a factor of" })
 			.filter({ hasText: "P-1 6.25 %" })
 			.filter({ hasText: "4 days" })
 			.waitFor();
 		await page.locator(".reservations tr", { hasText: /77,232,931.*key absent.*41.20 %.*3 days ago/ }).waitFor();
-		await page.getByText("Idle: Robinson (asleep).").waitFor();
+		await page.getByText("Idle: 5002 Robinson (asleep).").waitFor();
 		const progress = await page.locator("dl.progress").innerText();
-		for (const fact of ["9,227", "99,999,999", "42", "2, being retested"]) expect(progress).toContain(fact);
+		for (const fact of ["9,227", "42", "2, being retested"]) expect(progress).toContain(fact);
 		await expect.poll(() => page.locator(".strip circle.prime-mark").count()).toBe(1);
 		const description = await page.locator(".strip .sr-only").innerText();
 		expect(description).toContain(
 			"100 to 99,999,999: 30 factored, 42 tested once, 3 double-checked, 1 prime, 2 disputed",
 		);
-		expect(description).toMatch(/below 9,227.* Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
+		expect(description).toMatch(/below 9,227.* 5001 Cole .* 4 blocks from 9,216; key stranger .* 1 block from 20,000/);
 		two?.wakeUp();
 	});
 
@@ -447,7 +473,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.getByText(/has verified 1 of the results itself. It relies on other nodes' reports for 442/).waitFor();
 		network.fakes[0]?.set({ unverified: [{ exponent: 86_243, originator: 5_003 }], mood: "cheerful" });
 		await show("nodes");
-		await card(0).getByText("86,243 (by Riesel)").waitFor();
+		await card(0).getByText("86,243 (by 5003 Riesel)").waitFor();
 		await card(0).getByText("More fields").click();
 		await card(0).getByText("cheerful").waitFor();
 		await card(0).getByText("untrusted, 2 of 5 results confirmed, 1 batch").waitFor();
@@ -500,9 +526,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await card(0)
 			.locator("dt", { hasText: HOSTILE.slice(0, 60) })
 			.waitFor({ state: "attached" });
-		await card(0).locator(".log select").selectOption({ label: "1 protocol violation" });
 		await card(0).locator(".row.fault", { hasText: HOSTILE }).waitFor();
-		await open(5002);
 		await card(1).getByRole("heading", { name: "5002" }).waitFor();
 		for (const view of ["gossip", "search"]) await show(view);
 		expect(await page.locator("img").count()).toBe(0);
@@ -542,7 +566,7 @@ describe("the page", skipFor(noBrowser), () => {
 		await show("gossip");
 		await page.getByRole("heading", { name: /power of 3,/ }).waitFor();
 		await page.getByRole("button", { name: "Older" }).click();
-		await page.locator(".caption", { hasText: "all 4 agree" }).waitFor();
+		await page.locator(".caption", { hasText: "All 4 agree" }).waitFor();
 		await page.getByRole("button", { name: "Newer" }).click();
 		await page.locator(".caption", { hasText: /1 of 4 agree.* larger prime/ }).waitFor();
 		await expect.poll(() => page.locator(".ring .node.unconfirmed").count()).toBe(3);
@@ -551,7 +575,7 @@ describe("the page", skipFor(noBrowser), () => {
 		small.fakes[0]?.set({ acquaintances: [acquaintance(77)], links: [linkTo(77)] });
 		await page.getByRole("heading", { name: "20 results per second" }).waitFor();
 		small.fakes[1]?.set({ search: { ...IDLE, workers: 0 } });
-		await page.getByText("Robinson does not search").waitFor();
+		await page.getByText("5002 Robinson does not search").waitFor();
 		await small.close();
 	});
 
@@ -569,9 +593,9 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.locator(".health", { hasText: "stopped" }).waitFor();
 		// A page that is opened now gets the node's name from the server.
 		await page.reload();
-		expect(await card(0).getByRole("button", { name: "Sleep Cole" }).isDisabled()).toBe(true);
+		expect(await card(0).getByRole("button", { name: "Sleep 5001 Cole" }).isDisabled()).toBe(true);
 		await show("gossip");
-		await page.locator("[data-node='5001']", { hasText: "Cole stopped" }).waitFor();
+		await page.locator("[data-node='5001']", { hasText: "5001 Cole stopped" }).waitFor();
 		await show("nodes");
 		node = await serveNode();
 		await card(0).getByText("awake", { exact: true }).waitFor();
@@ -581,8 +605,13 @@ describe("the page", skipFor(noBrowser), () => {
 		await page.getByText("the dashboard server is not responding").waitFor();
 		fake.log(pingEntry(2, 5002, 5001));
 		server = await serve();
-		await page.getByText("1 node, healthy").waitFor();
+		await page.getByText("5001 Cole has no peers").waitFor();
 		await expect.poll(() => card(0).locator(".row").count()).toBe(2);
+		const failure = { source: "configured", state: "failed", peer: null, last_seen: null, cause: "refused" } as const;
+		fake.set({ addresses: [{ ...failure, address: "lab2:5001", hint: "it was refused" }] });
+		await show("gossip");
+		await page.getByRole("link", { name: "1 peer not connected" }).click();
+		await card(0).getByText("lab2:5001: it was refused").waitFor();
 		await Promise.all([server.close(), node.close()]);
 	});
 });

@@ -1,4 +1,5 @@
-// Puts calls of the student's function into words, with the names that the picture gives the nodes.
+// Puts calls of the student's function into words, with labels such as "5001 Cole" for the nodes.
+import { nodeLabel } from "../../common/member-names.ts";
 import { defaultName } from "../../common/node-names.ts";
 import type { Message } from "../../protocol/respond.ts";
 import type { CallInput, CallRecord } from "./program.ts";
@@ -11,7 +12,7 @@ const MAX_NAMES = 5;
 
 /** A number that is no node's id, which a function may use by mistake, stays a number. */
 export function nameOf(id: number): string {
-	return id >= FIRST_ID && id < FIRST_ID + MAX_NODES ? defaultName(id) : String(id);
+	return id >= FIRST_ID && id < FIRST_ID + MAX_NODES ? nodeLabel(id, defaultName(id)) : String(id);
 }
 
 export function listOf(items: readonly (string | number)[]): string {
@@ -27,14 +28,9 @@ export function describeInput({ name, node, message }: CallInput): string {
 	return `${nameOf(node)} gets a ${message.msg_type} from ${nameOf(message.msg_forwarder)}`;
 }
 
-/** The fields of a message as the function sees them. Ids are followed by their names. */
+/** The fields of a message as the function sees them. */
 export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: Message): string[] {
-	const withName = (id: number): string => `${id} (${nameOf(id)})`;
-	const fields = [
-		`msg_id ${msg_id}`,
-		`msg_forwarder ${withName(msg_forwarder)}`,
-		`msg_originator ${withName(msg_originator)}`,
-	];
+	const fields = [`msg_id ${msg_id}`, `msg_forwarder ${msg_forwarder}`, `msg_originator ${msg_originator}`];
 	return [...fields, `ttl ${ttl}`, ...(data === null ? [] : [`data ${data}`])];
 }
 

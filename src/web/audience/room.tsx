@@ -36,22 +36,13 @@ export function useVisitorsUrl(): string | null | undefined {
 	return url;
 }
 
-/** `url` is null if the visitors' page is switched off. */
-export function PhoneInvitation({ url }: { readonly url: string | null }) {
+export function PhoneInvitation({ url }: { readonly url: string }) {
 	return (
 		<Invitation button="Join from your phone" title="Join from your phone">
-			{url === null ? (
-				<p>
-					Start gimps-node with <code>--visitors 8090</code>, and phones on your network can join.
-				</p>
-			) : (
-				<>
-					<QrCode text={url} />
-					<p>
-						Scan this, or open <VisitorsLink url={url} />. Your phone becomes a node in this network.
-					</p>
-				</>
-			)}
+			<QrCode text={url} />
+			<p>
+				Scan this, or open <VisitorsLink url={url} />. Your phone becomes a node in this network.
+			</p>
 		</Invitation>
 	);
 }

@@ -2,7 +2,6 @@
 // links, and the many nodes of the challenge as a grid.
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
 import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "../../teaching/exercise/trace.ts";
-import { nameOf } from "../../teaching/exercise/words.ts";
 
 /** After an eviction the line to the peer turns red, and fades out over this time. */
 const EVICTION_FADE_MS = 2_500;
@@ -111,7 +110,7 @@ function drawNames(canvas: Canvas, { points, radius }: Layout): void {
 		const dx = Math.cos(angleOf(node));
 		const point = { x: x + (radius + 8) * dx, y: y + (radius + 11) * Math.sin(angleOf(node)) };
 		const sideAlign = dx < 0 ? "right" : "left";
-		canvas.text(nameOf(FIRST_ID + node), point, "ink", font, Math.abs(dx) < 0.2 ? "center" : sideAlign);
+		canvas.text(String(FIRST_ID + node), point, "ink", font, Math.abs(dx) < 0.2 ? "center" : sideAlign);
 	}
 }
 

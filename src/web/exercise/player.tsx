@@ -102,7 +102,7 @@ function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 	return (
 		<section ref={element} class="inside" aria-label={`Inside ${nameOfNode(node)}`}>
 			<button onClick={onClose}>Close</button>
-			<h2>{`${nameOfNode(node)}, node ${FIRST_ID + node}, at ${seconds(time)}`}</h2>
+			<h2>{`${nameOfNode(node)} at ${seconds(time)}`}</h2>
 			<p>
 				<b>Largest prime:</b> <Mersenne exponent={largest.exponent} />
 				{largest.exponent === 2 ? ", the initial value" : `, found by ${nameOfNode(largest.finder)}`}

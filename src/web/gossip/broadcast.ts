@@ -23,8 +23,9 @@ export interface Transmission {
 	readonly end: number;
 	/** A copy is lost if, for example, its link was cut or the receiver was asleep. */
 	readonly outcome: "first copy" | "duplicate" | "lost" | "in transit";
-	/** Whether its ttl allows the receiver to forward it. */
-	readonly canBeForwarded: boolean;
+	readonly ttl: number;
+	/** Whether its receiver has reported it. If not, `arrivedMs` only serves the animation. */
+	readonly isObserved: boolean;
 }
 
 export type Broadcast = ReturnType<typeof broadcastOf>;
@@ -107,7 +108,8 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 			to,
 			...timing,
 			outcome: outcomeOf(hop),
-			canBeForwarded: ttl > 0,
+			ttl,
+			isObserved: hop.received !== null,
 		};
 		if (transmission.outcome === "first copy") firstCopies.set(to, transmission);
 		return transmission;
@@ -169,7 +171,12 @@ export function informedNodes({ firstCopies }: Broadcast, position: number): num
  * Whether the broadcast has ended without reaching this node, although the node runs normally and
  * was part of the network.
  */
-export function hasMissed({ broadcast, position }: BroadcastProps, { id, absence, wasPresent }: ShownNode): boolean {
+export function hasMissed(
+	{ broadcast, position }: BroadcastProps,
+	{ id, absence, wasPresent, hasConfirmed }: ShownNode,
+): boolean {
+	// A node that does not report to this page may have received a copy from another such node.
+	if (hasConfirmed === null) return false;
 	return (
 		broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id)
 	);

@@ -4,6 +4,7 @@
 import type { ComponentChild } from "preact";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
+import { creditedFinders } from "../model/agreement.ts";
 import { network, type ShownLink } from "../model/network.ts";
 import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, type Transmission } from "./broadcast.ts";
 import { countCuts, reachableNodes } from "./reachability.ts";
@@ -13,11 +14,6 @@ import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
 const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
-/**
- * If a test would take too long, a node looks a prime up in its list of known primes. The caption
- * mentions that only from this exponent on.
- */
-const MIN_LOOKUP_EXPONENT = 100_000;
 /** Beyond these limits it would take too long to try every combination of cuts. */
 const MAX_COUNTED_LINKS = 24;
 const MAX_COUNTED_CUTS = 3;
@@ -44,9 +40,15 @@ export function captionOf(props: CaptionProps): Caption {
 	if (network.isClass && broadcast?.isRumour !== true) return describeClass(broadcast, nodes);
 	if (broadcast === null) return describeStart(nodes);
 	if (!broadcast.isRumour) return describePrime(broadcast, nodes);
+	if (broadcast.transmissions.length > 0 && !isFullyObserved(broadcast) && network.cluster === null) {
+		return {
+			headline: `${network.nameOf(broadcast.find.finder)} started a rumour`,
+			emphasis: describeSpread(broadcast),
+		};
+	}
 	const informed = new Set(informedNodes(broadcast, position));
 	const missed = nodes
-		.filter((node) => isRunning(node) && node.wasPresent && !informed.has(node.id))
+		.filter((node) => isRunning(node) && node.wasPresent && node.hasConfirmed !== null && !informed.has(node.id))
 		.map(({ id }) => id);
 	const headline = `Reached ${formatInt(informed.size)} of ${formatInt(informed.size + missed.length)} nodes`;
 	if (position < 1) return { headline, ...explainDuringReplay(context, nodes) };
@@ -85,7 +87,10 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 		return { headline: "One node, with no peers", detail };
 	}
 	if (running < 2) {
-		return { headline: `${running === 0 ? "No" : "Only one"} node is running`, detail: "Click a node to start it." };
+		return {
+			headline: `${running === 0 ? "No" : "Only one"} node is running`,
+			detail: network.cluster !== null && "Click a node to start it.",
+		};
 	}
 	// A cluster starts its rumour only when all nodes are connected.
 	const reached = reachableNodes(network.links, nodes.find(isRunning)!.id);
@@ -208,7 +213,7 @@ function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: 
 
 	const hasMissedNeighbour = (id: number): boolean =>
 		intactLinks.some(({ a, b }) => (a === id && missed.includes(b)) || (b === id && missed.includes(a)));
-	const hasExpired = [...firstCopies].some(([id, copy]) => copy?.canBeForwarded === false && hasMissedNeighbour(id));
+	const hasExpired = [...firstCopies].some(([id, copy]) => copy?.ttl === 0 && hasMissedNeighbour(id));
 	if (hasExpired) {
 		return {
 			emphasis,
@@ -276,7 +281,6 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const confirmed = running.filter(({ hasConfirmed }) => hasConfirmed === true);
 	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
 	const total = confirmed.length + unconfirmed.length;
-	const count = unconfirmed.length === 0 ? `all ${total}` : `${confirmed.length} of ${total}`;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
 	// The nodes of an assignment each find the same primes while they are apart. That is no agreement.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {
@@ -285,32 +289,43 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 			detail: "It was not sent to any other node. A node without peers has to find every prime itself.",
 		};
 	}
-	const wasLookedUp = find.exponent >= MIN_LOOKUP_EXPONENT && confirmed.some(({ id }) => !find.tested.includes(id));
-	let detail = `No node accepts it unchecked: ${count} have tested it${wasLookedUp ? ", or found it among the known primes," : ""} and agree.`;
-	// A cluster runs a short test once, for all nodes that ask (daemon/compute/shared-checks.ts).
-	if (network.cluster !== null) {
-		detail = `No node accepts it unchecked, and ${count} agree. Nodes in this cluster share the results of short tests.`;
-	}
+	const count = unconfirmed.length === 0 ? `All ${total}` : `${confirmed.length} of ${total}`;
+	let detail = total < 2 ? "" : `${count} agree.`;
 	const hasTestedLarger = ({ id }: ShownNode): boolean =>
 		network.finds.some(({ exponent, tested }) => exponent > find.exponent && tested.includes(id));
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {
 		detail += " The others already knew a larger prime, and skipped this one.";
 	}
 	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
-	if (network.states.some(({ key }) => key === "")) detail = `So far, ${count} have received it.`;
+	if (network.states.some(({ key }) => key === "")) detail = `${count} have received it.`;
 	// A node can also find the prime itself, or learn it when it connects. The diagram marks it "never".
 	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
 	if (broadcast.isComplete && bypassed.length > 0) {
 		detail = `${network.namesOf(bypassed, 4)} did not receive this message, but found or learned the prime separately.`;
 	}
-	return {
-		headline,
-		emphasis:
-			firstCopies.size > 1 &&
-			`The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`,
-		// A page that was just opened does not know any node yet.
-		detail: total === 0 ? "Each node tests it." : detail,
-	};
+	const finders = creditedFinders(network.states, find.exponent);
+	if (finders.length > 1) detail = `The nodes credit different finders: ${network.namesOf(finders, 4)}.`;
+	return { headline, emphasis: describeSpread(broadcast), detail };
+}
+
+/** Whether both ends of every copy report to this page. */
+function isFullyObserved({ transmissions }: Broadcast): boolean {
+	const { watchedIds } = network;
+	return transmissions.every(({ from, to }) => watchedIds.has(from) && watchedIds.has(to));
+}
+
+/** Totals and times need the reports of all nodes. Without them, this counts only the copies that were observed. */
+function describeSpread(broadcast: Broadcast): string {
+	const { firstCopies, transmissions } = broadcast;
+	const { nodes, watchedIds } = network;
+	if (isFullyObserved(broadcast)) {
+		if (firstCopies.size < 2) return "";
+		return `The announcement reached ${plural(firstCopies.size - 1, "other node")} in ${timeToSpread(broadcast)}, with ${plural(transmissions.length, "message")}.`;
+	}
+	const sent = transmissions.filter(({ from }) => watchedIds.has(from)).length;
+	const received = transmissions.filter(({ isObserved }) => isObserved).length;
+	const who = nodes.length === 1 ? nodes[0]!.name : `The ${nodes.length} nodes that report here`;
+	return `${who} sent ${plural(sent, "message")} about it, and received ${received}.`;
 }
 
 /**

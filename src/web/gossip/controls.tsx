@@ -90,10 +90,10 @@ export function ClusterControls({ isStopMode, setStopMode, send }: ClusterContro
 	);
 	return (
 		<>
-			<div class="wrap" role="group" aria-label="Clicking a node">
-				<span>Clicking a node</span>
-				{modeButton(false, "starts a rumour")}
-				{modeButton(true, cluster === null ? "puts it to sleep" : "stops it")}
+			<div class="wrap" role="group" aria-label="Click a node to">
+				<span>Click a node to</span>
+				{modeButton(false, "start a rumour")}
+				{modeButton(true, cluster === null ? "put the node to sleep" : "kill the node")}
 			</div>
 			{cluster !== null && (
 				<>

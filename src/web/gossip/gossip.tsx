@@ -12,7 +12,7 @@ import type { Find } from "../../daemon/logging/merge-finds.ts";
 import { hasNumbers } from "../../common/loose-json.ts";
 import { classes, useRedraw } from "../common/ui.tsx";
 import { type SendCommand, useCommands } from "../model/commands.ts";
-import { network, NEWEST_PRIME, type ShownLink } from "../model/network.ts";
+import { type Network, network, NEWEST_PRIME, type ShownLink } from "../model/network.ts";
 import { type Broadcast, type BroadcastProps, broadcastOf, type ShownNode } from "./broadcast.ts";
 import { captionOf, Explanation, peerNotice } from "./captions.tsx";
 import { ClusterControls, PrimeControls, ReplayControls } from "./controls.tsx";
@@ -50,7 +50,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 		network.replayedKey = key;
 		redraw();
 	};
-	const broadcast = find === undefined ? null : broadcastOf(find, network, Date.now() / 1_000);
+	const broadcast = find === undefined ? null : broadcastOf(find, observersOf(find), Date.now() / 1_000);
 	const replay = useReplay(broadcast);
 	const hasEnded = broadcast?.isComplete === true && replay.position >= 1;
 	const nodes = describeNodes(broadcast);
@@ -61,13 +61,19 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 		if (network.foreignNodes.some((foreign) => foreign.id === id)) {
 			return {
 				label: "not controlled by this dashboard",
-				run: () => setError(`${name} is someone else's node: this dashboard cannot control it.`),
+				run: () => setError(`${name} does not report to this dashboard, which therefore cannot control it.`),
+			};
+		}
+		if (absence === "stopped" && cluster === null) {
+			return {
+				label: "not responding",
+				run: () => setError(`${name} is not responding, and this dashboard cannot start it.`),
 			};
 		}
 		if (absence === "stopped") return command("start it again", `cluster/start/${id}`);
 		if (absence === "asleep") return command("wake it up", `${id}/wake_up`);
 		if (isStopMode) {
-			return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("stop it", `cluster/kill/${id}`);
+			return cluster === null ? command("put it to sleep", `${id}/sleep`) : command("kill it", `cluster/kill/${id}`);
 		}
 		const run = () =>
 			absence === "starting" ? setError("This node has not joined yet.") : void game.startRumour(id, CLICK);
@@ -84,8 +90,8 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 			)}
 			{!isClass && cluster?.assignment == null && (
 				<p class="intro">
-					{nodes.length > 1 ? `${nodes.length} computers` : "Computers"} search together for Mersenne primes, without a
-					server. A node that finds one tells its neighbours, and they tell theirs: <dfn>gossip</dfn>.
+					Nodes search together for Mersenne primes, without a server. A node that finds one tells its neighbours, and
+					they tell theirs: <dfn>gossip</dfn>.
 				</p>
 			)}
 			<div class="summary-bar">
@@ -109,6 +115,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 			<p class="legend wrap soft">
 				<span class="delivered">delivered it first</span>
 				<span class="duplicate">carried only duplicates</span>
+				{!isClass && "2, 1, 0: a copy's ttl"}
 				{cluster !== null && !isClass && !isUnfinished && broadcast?.isRumour === false && (
 					<b>Can you stop the gossip? Click a link to cut it and send a test message.</b>
 				)}
@@ -130,12 +137,19 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	);
 }
 
+/** A node that was reset after a broadcast has forgotten its copies, so they must not count as lost. */
+function observersOf({ found }: Find): Pick<Network, "watchedIds" | "isCut" | "pausedUntil"> {
+	const { nodes, isCut, pausedUntil } = network;
+	const watchedIds = new Set(nodes.filter(({ startedOverAt }) => startedOverAt <= found).map(({ id }) => id));
+	return { watchedIds, isCut, pausedUntil };
+}
+
 /** The prime that the user has chosen, the latest rumour, or by default the newest prime. */
 function useShownFind(): Find | undefined {
 	const { finds, rumours, replayedKey, isClass } = network;
 	const shown = useRef({ key: "", since: 0 });
 	const newest = finds.findLast(({ found }) => Date.now() / 1_000 - found > REPORT_DELAY_SECONDS) ?? finds.at(-1);
-	const primeOf = (key: string | null) => finds.find((prime) => findKey(prime) === key);
+	const primeOf = (key: string | null) => [...finds, ...rumours].find((prime) => findKey(prime) === key);
 	if (replayedKey !== NEWEST_PRIME) return primeOf(replayedKey) ?? rumours.at(-1) ?? newest;
 	if (newest === undefined) return isClass ? undefined : rumours.at(-1);
 	const isDue = Date.now() - shown.current.since > PRIME_SHOWN_MS;
@@ -222,7 +236,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 			name,
 			absence,
 			hasConfirmed: network.isClass ? (state?.biggest_prime ?? 0) >= exponent : id in confirmedBy && !wasReset,
-			wasPresent: (state?.started ?? 0) <= sentAt,
+			wasPresent: Math.max(state?.started ?? 0, node.startedOverAt) <= sentAt,
 		};
 	});
 	const foreign = network.foreignNodes.map(({ id, linked, joinedAt }): ShownNode => {

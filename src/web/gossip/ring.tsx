@@ -18,6 +18,7 @@ import { pictureHeight } from "./picture-height.ts";
 
 /** With more nodes than this, up to MAX_NODES_WITH_NAMES, the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
+const MAX_NODES_WITH_TWO_LINES = 12;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
 const MAX_NODES_WITH_NAMES = 64;
 /** In a class, students choose the names, and long ones would leave no room for the ring. */
@@ -53,6 +54,8 @@ export function Ring(props: RingProps) {
 		({ start, end, outcome }) => start < position && (end > position || outcome === "in transit"),
 	);
 	const informed = new Set(broadcast === null ? [] : informedNodes(broadcast, position));
+
+	const hasTtlLabels = !layout.isCrowded && !network.isClass;
 
 	const drawLink = (link: ShownLink, index: number) => {
 		const { key, a, b, isCut } = link;
@@ -97,7 +100,11 @@ export function Ring(props: RingProps) {
 			isMissed && "missed",
 			node.absence !== "" && "absent",
 		);
-		const status = (isOriginator && "sent it") || (isInformed && "received it") || (isMissed && "missed it") || "";
+		const status =
+			(isOriginator && "sent it") ||
+			(isInformed && (node.hasConfirmed === null ? "was sent it" : "received it")) ||
+			(isMissed && "missed it") ||
+			"";
 		const nodeProps = { node, className, status, isOriginator, isTabStop: index === 0, action: actionOf(node) };
 		return (
 			<Memo
@@ -135,7 +142,17 @@ export function Ring(props: RingProps) {
 							points.get(transmission.to)!,
 							progressOf(transmission, position),
 						);
-						return <circle class="message" cx={x} cy={y} r={nodeRadius / 3 + 0.5} />;
+						const radius = hasTtlLabels ? 10 : nodeRadius / 3 + 0.5;
+						return (
+							<>
+								<circle class="message" cx={x} cy={y} r={radius} />
+								{hasTtlLabels && (
+									<text class="ttl" x={x} y={y + 4}>
+										{transmission.ttl}
+									</text>
+								)}
+							</>
+						);
 					})}
 					{nodes.map(drawNode)}
 				</g>
@@ -173,10 +190,16 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const limits = network.isClass ? CLASS_LIMITS : null;
 	const hasSpokes = count > (limits?.nodesWithHorizontalNames ?? MAX_NODES_WITH_HORIZONTAL_NAMES) && !isCrowded;
 	const maxNameLength = limits?.nameLength ?? (isNarrow ? 11 : 16);
-	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.map(({ name }) => Math.min(maxNameLength, name.length)));
+	// Where "5001 Cole" would leave no room for the ring, it takes two lines, or only the port is shown.
+	const linesOf = ({ id, name }: ShownNode): string[] => {
+		const port = String(id);
+		if (!name.startsWith(`${port} `) || !(isNarrow || hasSpokes)) return [truncate(name, maxNameLength)];
+		return count > MAX_NODES_WITH_TWO_LINES ? [port] : [port, truncate(name.slice(port.length + 1), maxNameLength)];
+	};
+	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.flatMap(linesOf).map(({ length }) => length));
 	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for
 	// each letter.
-	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 10.2 * longestName;
+	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 9.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
 	const radius = Math.max(50, Math.min(width / 2 - nameWidth, maxHeight / 2 - (hasSpokes ? nameWidth : 50)));
 	const points = nodes.map(({ id }, index) => {
@@ -189,7 +212,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : maxHeight;
 	// For <Memo>: changes whenever the size of the ring or the number of nodes does.
 	const stamp = `${width} ${radius} ${count}`;
-	return { points: new Map(points), nodeRadius, height, stamp, maxNameLength, isNarrow, hasSpokes, isCrowded };
+	return { points: new Map(points), nodeRadius, height, stamp, linesOf, isNarrow, hasSpokes, isCrowded };
 }
 
 /**
@@ -222,7 +245,7 @@ interface RingNodeProps {
 function RingNode({ node, className, status, isOriginator, isTabStop, action, layout }: RingNodeProps) {
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
-	const name = truncate(node.name, layout.maxNameLength);
+	const [firstLine, secondLine] = layout.linesOf(node);
 	// The name goes on the outer side of the node, or below a single node. Spokes on the left are
 	// turned round so that they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
@@ -233,11 +256,14 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const isOnlyNode = layout.points.size === 1;
 	const namePosition = hasSpokes
 		? { transform: `translate(${x + gap * dx} ${y + gap * dy}) rotate(${spokeDegrees})`, x: 0, y: 4 }
-		: { x: x + gap * dx, y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) };
+		: {
+				x: x + gap * dx,
+				y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) - (secondLine === undefined || isCentred ? 0 : 7),
+			};
 	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a
 	// second line, so that the ring need not shrink.
-	const absencePosition = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
-	const label = `${[name, node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
+	const nextLine = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
+	const label = `${[layout.linesOf(node).join(" "), node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
 	return (
 		<g
 			class={className}
@@ -252,8 +278,9 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 			<circle class="body" cx={x} cy={y} r={nodeRadius} />
 			{node.absence !== "starting" && (
 				<text class="name" text-anchor={isCentred ? "middle" : sideAnchor} {...namePosition}>
-					{name}
-					{node.absence !== "" && <tspan class="absence" {...absencePosition}>{` ${node.absence}`}</tspan>}
+					{secondLine === undefined ? firstLine : `${firstLine} `}
+					{secondLine !== undefined && <tspan {...nextLine}>{secondLine}</tspan>}
+					{node.absence !== "" && <tspan class="absence" {...nextLine}>{` ${node.absence}`}</tspan>}
 				</text>
 			)}
 		</g>

@@ -3,8 +3,9 @@
 // message, and each copy is a line from the sender's row to the receiver's. It is drawn up to
 // `position` (0 to 1).
 import { formatElapsed, truncate } from "../common/format.ts";
-import { classes, interpolate, Memo, NARROW_WIDTH, useDrawingSize } from "../common/ui.tsx";
-import { type BroadcastProps, hasMissed, progressOf } from "./broadcast.ts";
+import { classes, interpolate, Memo, NARROW_WIDTH, type Point, useDrawingSize } from "../common/ui.tsx";
+import { network } from "../model/network.ts";
+import { type BroadcastProps, hasMissed, progressOf, type Transmission } from "./broadcast.ts";
 import { pictureHeight } from "./picture-height.ts";
 
 const TITLE_HEIGHT = 26;
@@ -22,12 +23,18 @@ const LINE_CLASSES = {
 	"in transit": "duplicate",
 } as const;
 
+/** A time is known only if both the originator and the receiver report to this page. */
+function describeArrival({ ttl, arrivedMs, isObserved }: Transmission, originator: number): string {
+	const hasTime = isObserved && network.watchedIds.has(originator);
+	return `ttl ${ttl}${hasTime ? `, ${formatElapsed(Math.max(1, arrivedMs) / 1_000)}` : ""}`;
+}
+
 export function SpaceTimeDiagram(props: BroadcastProps) {
 	const { broadcast, position, nodes, fallback } = props;
 	const { box, width, windowHeight, svgSize } = useDrawingSize();
 	const height = pictureHeight(windowHeight);
 	const isNarrow = width < NARROW_WIDTH;
-	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 12 : 16)]));
+	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 14 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
 	// The rows: first the nodes that received the message, in that order, then the others that could
 	// have.
@@ -35,12 +42,12 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const ids = [...new Set([...(broadcast?.firstCopies.keys() ?? []), ...present])];
 	const rows = new Map(ids.map((id, row) => [id, row]));
 	const rowHeight = Math.min(MAX_ROW_HEIGHT, (height - TITLE_HEIGHT - 8) / Math.max(1, ids.length));
-	const isCompact = rowHeight < MIN_NORMAL_ROW_HEIGHT;
+	const isCompact = isNarrow || rowHeight < MIN_NORMAL_ROW_HEIGHT;
 	const isLabelled = rowHeight >= MIN_LABELLED_ROW_HEIGHT;
 	// The margins hold the names on the left and the times on the right.
 	const letterWidth = isCompact ? 8 : 10.8;
 	const left = isLabelled ? 14 + letterWidth * Math.max(4, ...[...names.values()].map((name) => name.length)) : 8;
-	const right = width - (isNarrow ? 60 : 66);
+	const right = width - (isNarrow ? 92 : 100);
 	const x = (at: number): number => left + (right - left) * at;
 	const y = (id: number): number => TITLE_HEIGHT + rowHeight * (rows.get(id)! + 0.5);
 
@@ -49,6 +56,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	 * drawn on top.
 	 */
 	const paths = { duplicate: "", lost: "", delivered: "", fallback: "" };
+	const ttlLabels: (Point & { readonly ttl: number })[] = [];
 	for (const transmission of broadcast?.transmissions ?? []) {
 		const { from, to, start, end, outcome } = transmission;
 		if (start >= position || !rows.has(from) || !rows.has(to)) continue;
@@ -58,13 +66,19 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 		// All copies look alike until they arrive.
 		const className = progress < 1 && end > position ? "delivered" : finalClass;
 		paths[className] += `M${x(start).toFixed(1)} ${y(from).toFixed(1)}L${tip.x.toFixed(1)} ${tip.y.toFixed(1)}`;
+		// A label goes just before the receiver's row, unless another label is in the way.
+		const share = Math.max(0.5, 1 - (0.4 * rowHeight) / Math.abs(tip.y - y(from)));
+		const label = { ...interpolate({ x: x(start), y: y(from) }, tip, share), ttl: transmission.ttl };
+		const isCovered = ({ x: otherX, y: otherY }: Point): boolean => Math.hypot(otherX - label.x, otherY - label.y) < 11;
+		if (end <= position && rowHeight >= MIN_NORMAL_ROW_HEIGHT && !ttlLabels.some(isCovered)) ttlLabels.push(label);
 	}
 	const drawRow = (id: number) => {
 		// null for the originator, undefined for a node that did not receive the message.
 		const firstCopy = broadcast?.firstCopies.get(id);
 		const receivedAt = firstCopy === null ? 0 : (firstCopy?.end ?? Infinity);
 		const hasReceived = receivedAt <= position;
-		const arrival = firstCopy == null ? "start" : formatElapsed(Math.max(1, firstCopy.arrivedMs) / 1_000);
+		const arrival = firstCopy == null ? "start" : describeArrival(firstCopy, broadcast!.find.finder);
+		const isUnwatched = !network.watchedIds.has(id);
 		return (
 			<g key={id} data-received={hasReceived ? id : undefined}>
 				{hasReceived && (
@@ -75,13 +89,13 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 						d={`M${x(receivedAt)} ${y(id)}H${Math.max(x(receivedAt) + 0.1, x(position))}`}
 					/>
 				)}
-				{isLabelled && (hasReceived || missed.has(id)) && (
+				{isLabelled && (hasReceived || missed.has(id) || isUnwatched) && (
 					<>
 						<text class="name" x={left - 10} y={y(id) + 4.5} text-anchor="end">
 							{names.get(id) ?? id}
 						</text>
 						<text class={hasReceived ? "soft" : "missed"} x={right + 10} y={y(id) + 4.5}>
-							{hasReceived ? arrival : "never"}
+							{hasReceived ? arrival : !isUnwatched && "never"}
 						</text>
 					</>
 				)}
@@ -98,7 +112,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 				{width > 0 && (
 					<>
 						<text class="soft" x={isNarrow ? left : Math.max(0, Math.min(left, width - TITLE_WIDTH))} y={12}>
-							When each node received it{isNarrow ? "" : ". Lines are messages; duplicates are grey."}
+							How it spread over time{isNarrow ? "" : ". Lines are messages; duplicates are grey."}
 						</text>
 						<Memo stamp={`${width} ${ids.length} ${left}`} draw={drawRowLines} />
 						{Object.entries(paths).map(([name, d]) => (
@@ -110,6 +124,11 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 							/>
 						))}
 						{ids.map(drawRow)}
+						{ttlLabels.map((label) => (
+							<text class="ttl" x={label.x} y={label.y + 4}>
+								{label.ttl}
+							</text>
+						))}
 					</>
 				)}
 			</svg>

@@ -10,7 +10,8 @@ import type { ClusterState } from "../../daemon/http/contract.ts";
 import { findKey, readFind } from "../../daemon/logging/finds.ts";
 import type { PaceSample } from "../../daemon/http/history.ts";
 import type { Find } from "../../daemon/logging/merge-finds.ts";
-import { nameOfPeer } from "../../daemon/state/describe/other-nodes.ts";
+import { MAX_READABLE_ID } from "../../common/member-names.ts";
+import { labelOf } from "../../daemon/state/describe/summary.ts";
 import type { LogLine } from "../../daemon/state/message-entries.ts";
 import type { ShownState } from "../../daemon/state/reading.ts";
 import * as s from "../../common/lenient.ts";
@@ -94,6 +95,8 @@ export class Network {
 	nodes: readonly NodeRecord[] = [];
 	foreignNodes: readonly ForeignNode[] = [];
 	isServerLost = false;
+	/** Whether the server has sent its list of nodes, which may be empty. */
+	hasNodeList = false;
 	/** null if the nodes do not belong to a cluster. */
 	cluster: s.Parsed<typeof CLUSTER> | null = null;
 	/** How each prime spread, oldest first. */
@@ -109,8 +112,6 @@ export class Network {
 	 */
 	readonly visitorNames = new Map<number, string>();
 
-	/** The node whose details are shown; null for the first one. */
-	selectedId: number | null = null;
 	/** What the gossip view replays: NEWEST_PRIME, the findKey() of a prime, or null for the latest rumour. */
 	replayedKey: string | null = NEWEST_PRIME;
 	/**
@@ -152,6 +153,8 @@ export class Network {
 		else if (event === "reach") node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000));
 		else if (event === "state" && node !== undefined) {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
+			// A class is shown by the names of its students, who never see their ports.
+			if (this.isClass) node.name = node.state!.name;
 			node.pid = this.processOf(node)?.pid ?? null;
 		} else if (event === "message" && node !== undefined) {
 			const added = node.addEntries(
@@ -161,6 +164,7 @@ export class Network {
 			);
 			for (const line of added) this.#copyToForeignLog(line);
 		}
+		if (event === "state" || event === "find" || event === "rumour") this.#dropEarlierRuns();
 		if (event === "reach" || event === "state") this.#updateForeignNodes();
 		if (event !== "message" && event !== "state") this.onChange();
 	}
@@ -179,9 +183,18 @@ export class Network {
 		return this.nodes.flatMap(({ state, isReachable }) => (state !== null && isReachable === true ? state : []));
 	}
 
+	/** A node's label, such as "5001 Cole". */
 	nameOf(id: number): string {
 		const name = this.visitorNames.get(id) ?? this.nodes.find((node) => node.id === id)?.name;
-		return name ?? this.states.flatMap((state) => nameOfPeer(state, id) ?? [])[0] ?? String(id);
+		if (name !== undefined) return name;
+		const { states } = this;
+		const witness = states.find(({ labels }) => labels?.some((each) => each.id === id)) ?? states[0];
+		return witness === undefined ? String(id) : labelOf(witness, id);
+	}
+
+	/** For narrow columns: the port, or the label of a node that people don't know by its port. */
+	shortNameOf(id: number): string {
+		return id > MAX_READABLE_ID || this.isClass ? this.nameOf(id) : String(id);
 	}
 
 	/** For example "Cole, Robinson and 3 more". */
@@ -232,6 +245,7 @@ export class Network {
 	 * are not on it, this is another network.
 	 */
 	#setNodes(list: readonly unknown[]): void {
+		this.hasNodeList = true;
 		const urls = list.map((item) => String(fieldsOf(item)["url"]));
 		if (this.nodes.some((node, index) => node.url !== urls[index])) {
 			Object.assign(this, { nodes: [], finds: [], rumours: [], speeds: [] });
@@ -240,6 +254,21 @@ export class Network {
 			const { id, name } = fieldsOf(item);
 			return this.nodes[index] ?? new NodeRecord(index, urls[index]!, numberOf(id), textOf(name, 1_000));
 		});
+	}
+
+	/** Forgets a broadcast once every node that had accepted or started it has started over. */
+	#dropEarlierRuns(): void {
+		const startedOver = new Map(this.nodes.map(({ id, startedOverAt }) => [id, startedOverAt]));
+		const isAfterStart = (id: number, time: number): boolean => time >= (startedOver.get(id) ?? 0);
+		const isCurrent = ({ finder, found, agreed }: Find): boolean => {
+			const acceptances = Object.entries(agreed);
+			if (acceptances.length === 0) return isAfterStart(finder, found);
+			return acceptances.some(([id, time]) => isAfterStart(Number(id), time));
+		};
+		if (this.finds.every(isCurrent) && this.rumours.every(isCurrent)) return;
+		this.finds = this.finds.filter(isCurrent);
+		this.rumours = this.rumours.filter(isCurrent);
+		this.replayedKey = NEWEST_PRIME;
 	}
 
 	/** Skips known samples, since the server repeats all of them after a reconnection. */
@@ -256,7 +285,7 @@ export class Network {
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
 		if (line.kind === "fault") logOf(line.peer)?.append([line]);
-		else logOf(line.received ? line.from : line.to)?.append([{ ...line, received: !line.received }]);
+		else logOf(line.received ? line.from : line.to)?.append([{ ...line, received: !line.received, duplicate: false }]);
 	}
 
 	#updateForeignNodes(): void {
@@ -272,6 +301,7 @@ export class Network {
 			.map((id) => describeForeignNode(id, states, previous.get(id)))
 			.filter(({ linked, lastSeen }) => linked.length > 0 || Date.now() / 1_000 - lastSeen < GONE_SHOWN_SECONDS)
 			.slice(0, MAX_FOREIGN_NODES);
+		for (const { id, record } of this.foreignNodes) record.name = this.nameOf(id);
 	}
 }
 
@@ -289,13 +319,13 @@ export function linkKey(a: number, b: number): string {
 }
 
 export type ForeignNode = ReturnType<typeof describeForeignNode>;
-type CarriedOver = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
+type ForeignHistory = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
 
 /**
  * Combines what the watched nodes report about a foreign node. Its log and the time at which it
  * joined carry over from the previous description.
  */
-function describeForeignNode(id: number, states: readonly ShownState[], previous?: CarriedOver) {
+function describeForeignNode(id: number, states: readonly ShownState[], previous?: ForeignHistory) {
 	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
 		acquaintances.filter(({ peer }) => peer === id).map((report) => ({ ...report, reporter })),
 	);

@@ -1,15 +1,13 @@
 // What the dashboard knows about one node: its last state, its latest messages, and whether it responds.
-// Network (network.ts) updates it from the server's events. The lists of messages and violations
-// have a maximum length, whatever the node sends.
-import { type Violation, type LogLine, type Message, readLine } from "../../daemon/state/message-entries.ts";
+// Network (network.ts) updates it from the server's events. Its log has a maximum length, whatever the node sends.
+import { nodeLabel } from "../../common/member-names.ts";
+import { type LogLine, readLine } from "../../daemon/state/message-entries.ts";
 import { readState, type ShownState } from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
-import { isRoutine } from "./routine-messages.ts";
+import { groupOf, isIntroduction, type Line, withOutput } from "./log-lines.ts";
 
-export const MAX_MESSAGES = 400;
-const MAX_NOTABLE_MESSAGES = 200;
-const MAX_VIOLATIONS = 50;
-const MAX_TYPES = 16;
+/** Each group of lines has this capacity, so that search traffic cannot push PINGs or PRIMEs out of the log. */
+const MAX_LINES_PER_GROUP = 150;
 const MAX_EVICTED_PEERS = 16;
 /** An evicted peer stays in the list for this long, crossed out. */
 const EVICTED_SHOWN_SECONDS = 120;
@@ -21,6 +19,7 @@ export class NodeRecord {
 	readonly index: number;
 	readonly url: string;
 	id: number | null;
+	/** Its label, such as "5001 Cole". */
 	name: string;
 	/** null while unknown. */
 	isReachable: boolean | null = null;
@@ -36,17 +35,10 @@ export class NodeRecord {
 	stateReceivedAt = 0;
 	/** The process that sent the state; null if the node does not belong to a cluster. */
 	pid: number | null = null;
-	/** Newest first, like the next two lists. */
-	messages: readonly Message[] = [];
-	/**
-	 * The messages that are not routine, stored a second time so that routine traffic cannot push
-	 * them out.
-	 */
-	notable: readonly Message[] = [];
-	/** Protocol violations by its peers. */
-	violations: readonly Violation[] = [];
-	violationCount = 0;
-	readonly messageTypes = new Set<string>();
+	/** Its messages and its peers' protocol violations, newest first. */
+	entries: readonly LogLine[] = [];
+	/** When it last started over, by a reset or with a new key, in Unix seconds; 0 if it never has. */
+	startedOverAt = 0;
 	#clockLagSeconds = 0;
 	/** The arguments of the last call of addEntries(). */
 	#boot = "";
@@ -57,7 +49,19 @@ export class NodeRecord {
 		this.index = index;
 		this.url = url;
 		this.id = id;
-		this.name = name || String(id ?? url);
+		this.name = id === null ? name || url : nodeLabel(id, name);
+	}
+
+	/** Its entries together with the output of the user's code, newest first. */
+	get lines(): readonly Line[] {
+		// An assignment's nodes are reset right after loading the file, and what it printed meanwhile is still wanted.
+		const output = this.state?.respond?.output.filter((line) => line.message === null || this.#isCurrent(line));
+		return withOutput(this.entries, output ?? []);
+	}
+
+	/** Whether it is running, but refuses the dashboard's password. */
+	get isLocked(): boolean {
+		return this.reason.startsWith("it answered 401");
 	}
 
 	/** Peers that it evicted recently and that have not come back. */
@@ -80,10 +84,17 @@ export class NodeRecord {
 	/** The times in the state are corrected by the lag of the node's clock. */
 	setState(raw: unknown, clockLagSeconds = this.#clockLagSeconds): void {
 		this.#clockLagSeconds = clockLagSeconds;
+		const previousKey = this.state?.key;
 		this.state = readState(raw, clockLagSeconds);
+		const { key, reset, started } = this.state;
+		const startedOverAt = reset ?? (previousKey && previousKey !== key ? started : 0);
+		if (startedOverAt > this.startedOverAt) {
+			this.startedOverAt = startedOverAt;
+			this.entries = this.entries.filter((line) => this.#isCurrent(line));
+		}
 		this.stateReceivedAt = Date.now();
 		this.id = this.state.id;
-		this.name = this.state.name;
+		this.name = this.state.label;
 	}
 
 	/**
@@ -95,20 +106,30 @@ export class NodeRecord {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;
 		this.#boot = boot;
 		this.#sequence = sequence;
-		const added = entries.slice(Math.max(0, entries.length - newCount)).map((entry) => readLine(entry, this.id ?? 0));
+		const latest = entries.slice(Math.max(0, entries.length - newCount)).map((entry) => readLine(entry, this.id ?? 0));
+		const added = latest.filter((line) => this.#isCurrent(line) && !this.#hasPrime(line));
 		this.append(added);
 		return added;
 	}
 
 	/** Expects the oldest line first. */
 	append(lines: readonly LogLine[]): void {
-		const violations = lines.filter((line) => line.kind === "fault").toReversed();
-		const messages = lines.filter((line) => line.kind === "message").toReversed();
-		const notable = messages.filter((message) => !isRoutine(message));
-		this.violations = violations.concat(this.violations).slice(0, MAX_VIOLATIONS);
-		this.messages = messages.concat(this.messages).slice(0, MAX_MESSAGES);
-		this.notable = notable.concat(this.notable).slice(0, MAX_NOTABLE_MESSAGES);
-		this.violationCount += violations.length;
-		for (const { type } of messages.toReversed()) if (this.messageTypes.size < MAX_TYPES) this.messageTypes.add(type);
+		const counts = new Map<string, number>();
+		this.entries = [...lines.toReversed(), ...this.entries].filter((line) => {
+			const group = line.kind === "message" && isIntroduction(line) ? "introduction" : groupOf(line);
+			counts.set(group, (counts.get(group) ?? 0) + 1);
+			return counts.get(group)! <= MAX_LINES_PER_GROUP;
+		});
+	}
+
+	#isCurrent({ timestamp }: Pick<Line, "timestamp">): boolean {
+		return timestamp + this.#clockLagSeconds >= this.startedOverAt;
+	}
+
+	/** After a long interruption the server repeats older PRIMEs, which the sequence numbers don't reveal. */
+	#hasPrime(line: LogLine): boolean {
+		const isSame = ({ timestamp, raw }: LogLine): boolean =>
+			timestamp === line.timestamp && JSON.stringify(raw) === JSON.stringify(line.raw);
+		return groupOf(line) === "prime" && this.entries.some(isSame);
 	}
 }

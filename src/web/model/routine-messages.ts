@@ -1,57 +1,48 @@
-// Shortens a node's message log for display (log.tsx). Healthy nodes exchange PINGs and similar
-// routine messages all the time, which would bury the interesting ones, so a run of routine
-// messages is collapsed into one summary row.
-import type { Message } from "../../daemon/state/message-entries.ts";
+// Shortens a node's log for display. Healthy nodes exchange PINGs and similar routine messages all the time, which
+// would bury the PRIMEs, so each older run of routine lines is collapsed into one summary row.
+import { groupOf, isIntroduction, type Line } from "./log-lines.ts";
 
-const ROUTINE_TYPES = new Set(["PING", "PONG", "KEY", "PROOF", "LEASE", "HAVE", "WANT", "RESULT"]);
-/** This many of the latest routine messages still get a row of their own. */
+/** This many of the latest routine lines keep their own rows: enough for three PINGs and their PONGs. */
 const MAX_ROUTINE_ROWS = 6;
 
 export interface Summary {
 	readonly kind: "summary";
-	/** The number of messages of each type. */
-	readonly counts: Map<string, number>;
-	/** The time of the latest message, in Unix seconds. */
+	/** Newest first. */
+	readonly lines: Line[];
+	/** The time of the newest line, in Unix seconds. */
 	readonly timestamp: number;
 }
 
-/**
- * Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. A test broadcast
- * whose ttl has run out looks the same.
- */
-export function isIntroduction({ type, data, ttl }: Message): boolean {
-	return type === "PRIME" && data === 2 && ttl === 0;
-}
+export type Row = Line | Summary;
 
-export function isRoutine(message: Message): boolean {
-	return ROUTINE_TYPES.has(message.type) || isIntroduction(message);
-}
-
-/**
- * Returns the rows of the shortened log, newest first. `notable` lists the messages that are not
- * routine, and reaches further back than `messages`.
- */
+/** Returns the rows of the shortened log, newest first. Lines for which `mustShow` is true are never collapsed. */
 export function summarise(
-	{ messages, notable }: Readonly<Record<"messages" | "notable", readonly Message[]>>,
+	{ lines }: { readonly lines: readonly Line[] },
 	maxRows: number,
-): (Message | Summary)[] {
-	const rows: (Message | Summary)[] = [];
-	let routineRows = 0;
-	for (const [index, message] of messages.entries()) {
+	mustShow: (line: Line) => boolean = () => false,
+): Row[] {
+	const rows: Row[] = [];
+	const isRoutine = createRoutineTest();
+	let routineCount = 0;
+	for (const line of lines) {
 		const lastRow = rows.at(-1);
-		if (lastRow?.kind === "summary" && isRoutine(message)) {
-			lastRow.counts.set(message.type, (lastRow.counts.get(message.type) ?? 0) + 1);
-			continue;
-		}
-		if (rows.length >= maxRows) break;
-		if (isRoutine(message)) routineRows++;
-		// A summary pays off only for two or more messages.
-		const next = messages[index + 1];
-		const startsSummary = routineRows > MAX_ROUTINE_ROWS && isRoutine(message) && next !== undefined && isRoutine(next);
-		rows.push(
-			startsSummary ? { kind: "summary", counts: new Map([[message.type, 1]]), timestamp: message.timestamp } : message,
-		);
+		const isCollapsed = isRoutine(line) && ++routineCount > MAX_ROUTINE_ROWS && !mustShow(line);
+		if (isCollapsed && lastRow?.kind === "summary") lastRow.lines.push(line);
+		else if (rows.length >= maxRows) break;
+		else rows.push(isCollapsed ? { kind: "summary", lines: [line], timestamp: line.timestamp } : line);
 	}
-	const olderNotable = notable.filter((message) => !messages.includes(message));
-	return [...rows, ...olderNotable].slice(0, maxRows);
+	return rows.map((row) => (row.kind === "summary" && row.lines.length === 1 ? row.lines[0]! : row));
+}
+
+/** Output and violations are routine if they repeat a newer line, apart from its numbers, and no PRIME caused them. */
+function createRoutineTest(): (line: Line) => boolean {
+	const seen = new Set<string>();
+	return (line) => {
+		if (line.kind === "message") return groupOf(line) !== "prime" || isIntroduction(line);
+		if (line.kind === "output" && line.message?.msg_type === "PRIME") return false;
+		const pattern = (line.kind === "output" ? line.text : line.error).replaceAll(/\d+/g, "");
+		const isRepeated = seen.has(pattern);
+		seen.add(pattern);
+		return isRepeated;
+	};
 }

@@ -31,7 +31,7 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 						<li key={`${at} ${reason}`}>
 							<b class="bad">{`${at}: ${reason}`}</b>{" "}
 							<span class="soft">
-								{`(${isAtLoad ? "not loaded by" : "in"} ${nodes.map((id) => `${network.nameOf(id)} ${id}`).join(", ")})`}
+								{`(${isAtLoad ? "not loaded by" : "in"} ${nodes.map((id) => network.nameOf(id)).join(", ")})`}
 							</span>
 						</li>
 					))}
@@ -39,6 +39,17 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 				<p class="small">{`Edit ${file} and save it. If it loads, all nodes restart with the new version.`}</p>
 			</div>
 		</section>
+	);
+}
+
+/** The same panel behind one line, which leaves room for the logs. */
+export function CollapsedAssignment(assignment: ShownAssignment) {
+	const { report } = assignment;
+	return (
+		<details class="assignment-line">
+			<summary class={classes(report?.is_error === true && "bad")}>{report?.heading ?? "Checking your file"}</summary>
+			<Assignment {...assignment} />
+		</details>
 	);
 }
 

@@ -1,243 +1,167 @@
-// The message log on a node's card (nodes.tsx), newest first. It shows either all messages with the
-// routine ones summarised, or those of one type, or the protocol violations of peers. The list is
-// one Tab stop, and arrow keys move within it. It is frozen while the user is reading it; see
-// useFreezing().
-import { useMemo, useRef, useState } from "preact/hooks";
-import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
-import { useClipboard } from "../common/clipboard.ts";
-import { formatClock, formatInt, plural } from "../common/format.ts";
+// The log on a node's card, newest first. The list is one Tab stop, and the arrow keys select a row within it.
+import { useLayoutEffect, useRef } from "preact/hooks";
+import type { Message } from "../../daemon/state/message-entries.ts";
+import { formatClock, nodeColour } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
+import { groupOf, isIntroduction, type Line } from "../model/log-lines.ts";
+import type { LogView } from "../model/log-view.ts";
 import { network } from "../model/network.ts";
-import { MAX_MESSAGES, type NodeRecord } from "../model/node-record.ts";
-import { isIntroduction, summarise, type Summary } from "../model/routine-messages.ts";
+import type { NodeRecord } from "../model/node-record.ts";
+import type { Row, Summary } from "../model/routine-messages.ts";
+import { describeViolation } from "./violations.ts";
 
-/**
- * A live list renders only the rows that are visible without scrolling. A frozen one renders more.
- */
-const MAX_LIVE_ROWS = 13;
-const MAX_FROZEN_ROWS = 200;
 const MIN_SCROLL_PX = 4;
+const SHOWN_ID_DIGITS = 4;
 /** How many rows each key moves the selection. */
-const KEY_STEPS: Record<string, number> = {
+const KEY_STEPS: Readonly<Record<string, number>> = {
 	ArrowDown: 1,
 	ArrowUp: -1,
 	PageDown: 10,
 	PageUp: -10,
-	Home: -MAX_MESSAGES,
-	End: MAX_MESSAGES,
+	Home: -Infinity,
+	End: Infinity,
+	Enter: 0,
+	" ": 0,
 };
-/** A filter is a message type or one of these two values. */
-const ALL = "";
-const VIOLATIONS = "protocol violations";
-
-const TYPE_DESCRIPTIONS: Readonly<Record<string, string>> = {
-	PING: "asks each peer every 5 s whether it is alive",
-	PONG: "the reply to a PING",
-	PRIME: "2^p \u2212 1 is prime; click to see how the news spread",
-	LEASE: "which node is working on which exponents, and until when",
-	HAVE: "how much of each node's journal (signed log) the sender has",
-	WANT: "requests batches from a journal",
-	RESULT: "batches from a journal: which exponents were tested, with their results",
-	KEY: "the sender's public key",
-	PROOF: "a signature proving that the sender owns its key",
-	PIECE: "requests or carries part of a proof file",
+const COLUMNS = {
+	"min:s": "minutes and seconds",
+	peer: "\u2190 received from, \u2192 sent to",
+	message: "msg_type and data; dup marks a duplicate",
+	origin: "msg_originator: the node that created the message",
+	ttl: "how often the message may still be forwarded",
+	id: "the last four digits of msg_id",
 };
 
-const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
-	"not-json": "a line that is not JSON",
-	"not-an-object": "a line that is not a JSON object",
-	"too-deep": "JSON nested too deeply",
-	"bad-field": "a field is missing or invalid:",
-	"bad-proof": "an invalid proof of its id",
-	"bad-signature": "a prime, lease or batch with an invalid signature",
-	"relayed-bad-signature": "forwarded a prime with an invalid signature",
-	"wrong-forwarder": "msg_forwarder is not the node at the other end:",
-	"false-claim": "claimed that a composite number is prime:",
-	"relayed-false-claim": "forwarded a false claim:",
-	"line-too-long": "a line that is too long",
-	"no-newline": "a message without a trailing newline",
-	"invalid-utf8": "bytes that are not UTF-8",
-};
-
-/**
- * A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the
- * code by its description, if there is one.
- */
-export function describeViolation(error: string): string {
-	return error.replace(/^\S+/, (code) => VIOLATION_DESCRIPTIONS[code] ?? code);
+export interface LogProps {
+	readonly view: LogView;
+	/** Redraws all logs after a change to `view`. */
+	readonly redraw: () => void;
 }
 
-type Row = LogLine | Summary;
-
-export function Log({ node }: { readonly node: NodeRecord }) {
-	const [filter, setFilter] = useState(ALL);
-	const [selection, setSelection] = useState(0);
-	const { isCopied, copy } = useClipboard();
-	const { isFrozen, list, handlers } = useFreezing();
-	const frozenRows = useMemo(() => rowsOf(node, filter, MAX_FROZEN_ROWS), [filter, isFrozen]);
-	const rows = isFrozen ? frozenRows : rowsOf(node, filter, MAX_LIVE_ROWS);
-	const activeIndex = Math.min(selection, rows.length - 1);
-	const activeRow = rows[activeIndex];
-	const copyLines = (): void => {
-		const lines = linesOf(node, filter).map(({ raw }) => `${JSON.stringify(raw)}\n`);
-		copy(lines.toReversed().join(""));
+export function Log({ node, view, redraw }: LogProps & { readonly node: NodeRecord }) {
+	const list = useRef<HTMLDivElement>(null);
+	const rows = view.rowsOf(node);
+	const activeIndex = rows.findIndex((row) => view.selection?.node === node && row === view.selection.line);
+	useLayoutEffect(() => {
+		if (view.isPaused) scrollToSelection(list.current!);
+		else list.current!.scrollTop = 0;
+	}, [view.selection, view.isPaused]);
+	const select = (row: Row | undefined): void => {
+		if (row !== undefined) view.select(node, row);
+		redraw();
 	};
-	const onKeyDown = (event: KeyboardEvent) => {
-		if (event.key === "Enter") replayPrime(activeRow);
+	const onKeyDown = (event: KeyboardEvent): void => {
 		const step = KEY_STEPS[event.key];
 		if (step === undefined) return;
 		event.preventDefault();
-		const next = Math.max(0, Math.min(rows.length - 1, activeIndex + step));
-		setSelection(next);
-		if (next === 0) list.current?.scrollTo({ top: 0 });
-		else list.current?.children[next]?.scrollIntoView({ block: "nearest" });
+		select(rows[Math.max(0, Math.min(rows.length - 1, activeIndex + step))]);
+	};
+	const onScroll = (): void => {
+		if (view.isPaused || list.current!.scrollTop < MIN_SCROLL_PX) return;
+		view.isPaused = true;
+		redraw();
 	};
 	const rowId = (index: number): string => `log-${node.id ?? node.index}-${index}`;
+	const drawRow = (row: Row, index: number) => {
+		const isActive = index === activeIndex;
+		const isSelected = isActive || (row.kind === "message" && view.isSelectedMessage(row));
+		// The row is selected on mousedown, because a running log may have moved on by the time of the click.
+		return (
+			<div
+				id={rowId(index)}
+				role="option"
+				aria-selected={isSelected}
+				class={classes("row", ...stylesOf(row), isActive && "active")}
+				onMouseDown={() => select(row)}
+			>
+				<time>{formatClock(row.timestamp).slice(-"00:00".length)}</time>
+				{row.kind === "message" ? <MessageCells message={row} /> : <span class="text">{textOf(row)}</span>}
+			</div>
+		);
+	};
 	return (
 		<div class="log">
-			<div class="log-bar">
-				<select
-					aria-label={`Filter messages for ${node.name}`}
-					value={filter}
-					onChange={(event) => setFilter(event.currentTarget.value)}
-				>
-					<option value={ALL}>All messages, summarised</option>
-					{[...node.messageTypes].sort().map((type) => (
-						<option key={type}>{type}</option>
-					))}
-					{node.violationCount > 0 && (
-						<option value={VIOLATIONS}>{plural(node.violationCount, "protocol violation")}</option>
-					)}
-				</select>
-				<button onClick={copyLines} aria-label={`${isCopied ? "Copied" : "Copy"} the log of ${node.name}`}>
-					<span aria-live="polite">{isCopied ? "Copied" : "Copy"}</span>
-				</button>
+			<div class="log-head" aria-hidden="true">
+				{Object.entries(COLUMNS).map(([name, meaning]) => (
+					<span title={meaning}>{name}</span>
+				))}
 			</div>
 			<div
 				class="rows"
 				tabIndex={0}
 				role="listbox"
+				aria-multiselectable="true"
 				aria-label={`Messages for ${node.name}, newest first`}
-				aria-activedescendant={activeRow && rowId(activeIndex)}
+				aria-activedescendant={activeIndex === -1 ? undefined : rowId(activeIndex)}
 				ref={list}
 				onKeyDown={onKeyDown}
-				{...handlers}
+				onScroll={onScroll}
 			>
 				{rows.length === 0 && (
-					<p class="row" role="option" aria-selected="false">
-						Nothing yet.
+					<p class="soft" role="option" aria-selected="false">
+						No messages to show.
 					</p>
 				)}
-				{rows.map((row, index) => (
-					<LogRow key={index} id={rowId(index)} isActive={isFrozen && index === activeIndex} row={row} />
-				))}
+				{rows.map(drawRow)}
 			</div>
-			<p class="note small">{filter === ALL ? isFrozen && explainRow(activeRow) : TYPE_DESCRIPTIONS[filter]}</p>
 		</div>
 	);
 }
 
-/**
- * Scrolling down, or entering the list with the pointer or the focus, freezes it. `list` is the ref
- * for its element, and `handlers` are its event handlers.
- */
-function useFreezing() {
-	const list = useRef<HTMLDivElement>(null);
-	const [isInside, setInside] = useState(false);
-	const [isScrolled, setScrolled] = useState(false);
-	const enter = () => setInside(true);
-	const leave = () => setInside(false);
-	const onScroll = () => setScrolled(list.current!.scrollTop >= MIN_SCROLL_PX);
-	const handlers = { onPointerEnter: enter, onPointerLeave: leave, onFocus: enter, onBlur: leave, onScroll };
-	return { isFrozen: isInside || isScrolled, list, handlers };
+/** Scrolls only the list. scrollIntoView() would also move the page, once for each card. */
+function scrollToSelection(list: HTMLElement): void {
+	const selector = list.querySelector(".active") === null ? "[aria-selected=true]" : ".active";
+	const rows = [...list.querySelectorAll<HTMLElement>(selector)];
+	const [first, last] = [rows[0], rows.at(-1)];
+	if (first === undefined || last === undefined) return;
+	const lowest = last.offsetTop + last.offsetHeight - list.clientHeight;
+	list.scrollTop = Math.max(lowest, Math.min(list.scrollTop, first.offsetTop));
 }
 
-function rowsOf(node: NodeRecord, filter: string, maxRows: number): readonly Row[] {
-	return filter === ALL ? summarise(node, maxRows) : linesOf(node, filter).slice(0, maxRows);
+function stylesOf(row: Row): (string | false)[] {
+	if (row.kind !== "message") return [row.kind, row.kind === "output" && row.is_error && "error"];
+	return [row.kind, groupOf(row) === "prime" && !isIntroduction(row) && "find", row.duplicate && "duplicate"];
 }
 
-function linesOf(node: NodeRecord, filter: string): readonly LogLine[] {
-	return filter === VIOLATIONS
-		? node.violations
-		: node.messages.filter(({ type }) => filter === ALL || type === filter);
-}
-
-/** PRIMEs for the exponent 2 are introductions or test broadcasts. */
-function announcesPrime(row: Row | undefined): row is Message {
-	return row?.kind === "message" && row.type === "PRIME" && (row.data ?? 0) > 2;
-}
-
-/**
- * If the row announces a prime, switches to the gossip view, which shows how that prime spread if
- * the dashboard has a record of it.
- */
-function replayPrime(row: Row | undefined): void {
-	if (!announcesPrime(row)) return;
-	network.replayedKey = String(row.data);
-	location.hash = "gossip";
-}
-
-function explainRow(row: Row | undefined): string {
-	if (row?.kind !== "message") return "The list is paused while you read it.";
-	return `${row.type}: ${TYPE_DESCRIPTIONS[row.type] ?? "an unknown type"}`;
-}
-
-function LogRow({ id, row, isActive }: { readonly id: string; readonly row: Row; readonly isActive: boolean }) {
-	const isDuplicate = row.kind === "message" && row.duplicate;
-	const className = classes(
-		"row",
-		row.kind,
-		isActive && "active",
-		announcesPrime(row) && "find",
-		isDuplicate && "duplicate",
-	);
-	const { peer, text, tooltip } = describeRow(row);
+function MessageCells({ message }: { readonly message: Message }) {
+	const { type, data, about, received, ttl, duplicate } = message;
+	const isPrime = type === "PRIME";
+	const text = [type, data ?? about, duplicate ? "dup" : ""].filter((part) => part !== "").join(" ");
 	return (
-		<div id={id} role="option" aria-selected={isActive} class={className} onClick={() => replayPrime(row)}>
-			<time>
-				{formatClock(row.timestamp)}
-				<span class="ms">{`.${String(Math.floor((row.timestamp % 1) * 1_000)).padStart(3, "0")}`}</span>
-			</time>
-			{peer !== undefined && <span class="peer">{peer}</span>}
-			{row.kind === "message" && (
-				<span class="type" title={TYPE_DESCRIPTIONS[row.type]}>
-					{row.type}
-				</span>
-			)}
-			<span class="text" title={tooltip}>
+		<>
+			<span class="peer">
+				{received ? "\u2190 " : "\u2192 "}
+				<NodeId id={received ? message.from : message.to} />
+			</span>
+			<span class={classes("type", !isPrime && "wide")} title={text}>
 				{text}
 			</span>
-		</div>
+			{isPrime && <NodeId id={message.msg_originator} />}
+			{isPrime && <span class="ttl">{`ttl ${ttl}`}</span>}
+			<span class="id">{String(message.msg_id).slice(-SHOWN_ID_DIGITS)}</span>
+		</>
 	);
 }
 
-/** `peer` is the peer's name, after an arrow that shows the direction. */
-function describeRow(row: Row): { readonly peer?: string; readonly text: string; readonly tooltip?: string } {
-	if (row.kind === "summary") {
-		const counts = [...row.counts].map(([type, count]) => `${type} ${count}`);
-		return { text: `earlier: ${counts.sort().join(", ")}` };
-	}
-	if (row.kind === "fault") {
-		const error = row.error.slice(0, 300);
-		return {
-			peer: row.peer === null ? "" : `\u2190 ${network.nameOf(row.peer)}`,
-			text: describeViolation(error),
-			tooltip: error,
-		};
-	}
-	const peer = row.received ? `\u2190 ${network.nameOf(row.from)}` : `\u2192 ${network.nameOf(row.to)}`;
-	return { peer, text: describeMessage(row), tooltip: row.about };
+/** A node's port, in the colour of its card. */
+export function NodeId({ id }: { readonly id: number }) {
+	const color = nodeColour(network.nodes.find((node) => node.id === id)?.index ?? -1);
+	return (
+		<span style={{ color }} title={network.nameOf(id)}>
+			{network.shortNameOf(id)}
+		</span>
+	);
 }
 
-function describeMessage(message: Message): string {
-	const isForwarded = message.msg_originator !== message.from;
-	const originator = network.nameOf(message.msg_originator);
-	if (isIntroduction(message)) return `introduces ${isForwarded ? originator : "itself"}`;
-	const parts: string[] = [];
-	if (message.data !== null) parts.push(formatInt(message.data));
-	if (message.about !== "") parts.push(message.about);
-	else if (message.type !== "PING" && message.type !== "PONG") parts.push(`ttl ${message.ttl}`);
-	if (isForwarded) parts.push(`by ${originator}`);
-	if (message.duplicate) parts.push("(duplicate)");
-	return parts.join(" ");
+export function textOf(row: Exclude<Row, Message>): string {
+	if (row.kind === "summary") return describeSummary(row);
+	if (row.kind === "output") return row.text;
+	const sender = row.peer === null ? "" : `\u2190 ${network.shortNameOf(row.peer)} `;
+	return sender + describeViolation(row.error.slice(0, 300));
+}
+
+function describeSummary({ lines }: Summary): string {
+	const nameOf = (line: Line): string => (line.kind === "message" ? line.type : "repeated");
+	const groups = [...Map.groupBy(lines, nameOf)].toSorted(([a], [b]) => a.localeCompare(b));
+	return `+ ${groups.map(([name, group]) => `${group.length} ${name}`).join(", ")}`;
 }

@@ -1,4 +1,4 @@
-// The buttons on a node's card (nodes.tsx). Sleep, Wake up and Reset are commands to the node
+// The buttons on a node's card (cards.tsx). Sleep, Wake up and Reset are commands to the node
 // itself; Kill, Start and cutting a link go to its cluster.
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network } from "../model/network.ts";
@@ -26,7 +26,7 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 	const process = network.processOf(node);
 	const isRunning = process?.pid != null;
 	return (
-		<div class="buttons wrap">
+		<>
 			{button(isAwake ? "Sleep" : "Wake up", () => sendToNode(isAwake ? "sleep" : "wake_up"), isReachable !== true)}
 			{button("Reset", () => sendToNode("reset"), isReachable !== true)}
 			{process !== undefined &&
@@ -37,7 +37,7 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 					{error}
 				</p>
 			)}
-		</div>
+		</>
 	);
 }
 
@@ -53,7 +53,7 @@ function CutMenu({ id, name, send }: { readonly id: number; readonly name: strin
 	};
 	return (
 		<select aria-label={`Cut or restore a link to ${name}`} value="" onChange={onChoose}>
-			<option value="">{"Cut a link \u2026"}</option>
+			<option value="">Cut link</option>
 			{others.map((other) => {
 				const isCut = network.isCut(id, other.id!);
 				return (

@@ -1,7 +1,6 @@
 // The view "Search": how much of the range is left and when it will be done, the latest prime, what
 // each node is working on, and charts of the progress. The "frontier" of a search is its lowest
 // exponent that has no accepted result yet.
-import { useRef } from "preact/hooks";
 import { sum } from "../../common/sum.ts";
 import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
 import { longTests } from "../../daemon/state/describe/running-tests.ts";
@@ -39,12 +38,12 @@ export function Search() {
 				{remaining !== null && `${describeRate()}. `}
 				{describeLatestPrime()}
 			</p>
-			<SinceLastVisit resolvedCount={search === undefined ? null : sum(Object.values(search.settled))} />
+			{reporter !== undefined && <SinceLastVisit resolvedCount={sum(Object.values(reporter.search.settled))} />}
 			<WorkTable />
 			{search !== undefined && <Progress {...search} />}
 			{search !== undefined && search.on_others_word > 0 && (
 				<p class="soft">
-					{`${reporter!.name} has verified ${formatInt(search.verified_here)} of the results itself. `}
+					{`${reporter!.label} has verified ${formatInt(search.verified_here)} of the results itself. `}
 					{`It relies on other nodes' reports for ${formatInt(search.on_others_word)}, whether double-checked or not.`}
 				</p>
 			)}
@@ -59,38 +58,44 @@ export function Search() {
 	);
 }
 
-const VISIT = s.object({ at: s.number(), settled: s.number() });
+/** `search` is from searchIdOf(). Earlier releases did not store it, so their visits are ignored. */
+const VISIT = s.object({ at: s.number(), settled: s.number(), search: s.text() });
+
+/** Tells searches apart, since different nodes or ranges may be served at the same address one after another. */
+function searchIdOf({ key, search }: ShownState): string {
+	return `${key} ${search.from} ${search.to}`;
+}
 
 /**
  * Summarises what has happened since the user last saw this view, if that was a while ago. The
  * summary stays until the user closes it, even after a reload. `resolvedCount` is the number of
- * exponents in the range that have an accepted result; null if no node reports it.
+ * exponents in the range that have an accepted result.
  */
-function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | null }) {
-	/** The time of the summarised visit in Unix seconds, and the resolvedCount at that time. */
-	const visit = useRef<{ readonly at: number; readonly settled: number } | null>(null);
+function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
+	// The first node is the reference, because the best informed one changes all the time.
+	const first = network.nodes[0]?.state;
+	const search = first == null ? null : searchIdOf(first);
+	let visit: s.Parsed<typeof VISIT> | null = null;
 	const redraw = useRedraw();
+	if (search === null) return null;
 	try {
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
 		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user
 		// last saw it.
-		if (resolvedCount !== null) {
-			localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount }));
-		}
-		if (summarised.at > 0) visit.current = summarised;
-		else if (latest.at > 0 && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
-			visit.current = latest;
+		localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount, search }));
+		if (summarised.search === search) visit = summarised;
+		else if (latest.search === search && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
+			visit = latest;
 			localStorage.setItem(SUMMARISED_VISIT_KEY, JSON.stringify(latest));
 		}
 	} catch {
 		// Without localStorage there is no summary.
 	}
-	if (visit.current === null) return null;
-	const { at, settled } = visit.current;
+	if (visit === null) return null;
+	const { at, settled } = visit;
 	const close = (): void => {
-		visit.current = null;
 		localStorage.removeItem(SUMMARISED_VISIT_KEY);
 		redraw();
 	};
@@ -99,9 +104,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number | nu
 	const restarts = restarted.map(({ name, state }) => `${name} at ${formatDate(state!.started)}`);
 	return (
 		<p class="since">
-			<b>{`Since you last looked (${formatDate(at)}):`}</b>{" "}
-			{plural(Math.max(0, (resolvedCount ?? 0) - settled), "exponent")} done,{" "}
-			{finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, most recently `}
+			<b>{`Since you last looked (${formatDate(at)}):`}</b> {plural(Math.max(0, resolvedCount - settled), "exponent")}{" "}
+			done, {finds.length === 0 ? "no prime found" : `${plural(finds.length, "prime")} found, most recently `}
 			{finds.length > 0 && <Mersenne exponent={finds.at(-1)!.exponent} />}.
 			{restarts.length > 0 && ` Restarted: ${joinNames(restarts, 4)}.`} <button onClick={close}>Close</button>
 		</p>
@@ -164,19 +168,12 @@ function describeLatestPrime() {
 	];
 }
 
-/**
- * The key figures of the whole search. `settled` counts the results by kind, and `strip` does so
- * for each column (interval) of the range.
- */
-function Progress({ frontier, strip, settled, to }: ShownSearch) {
-	const results = strip === null ? [] : [strip.tested, strip.double_checked, strip.factored, strip.primes];
-	/** The highest column of the strip that has any result; -1 if none has. */
-	const lastColumn = Math.max(-1, ...results.map((counts) => counts.findLastIndex((count) => count > 0)));
-	const highest = lastColumn < 0 ? "\u2013" : formatInt(Math.max(frontier ?? 1, strip!.bounds[lastColumn + 1]!) - 1);
+/** The key figures of the whole search. `settled` counts the results by kind. */
+function Progress({ frontier, settled, to }: ShownSearch) {
 	const facts = {
-		"Lowest open": frontier === null ? "none" : formatInt(frontier),
-		...(frontier === null && to !== null ? { "Searched to": formatInt(to) } : { "Searched, with gaps, to": highest }),
-		"Largest prime": formatInt(largestPrime()),
+		"Lowest open exponent": frontier === null ? "none" : formatInt(frontier),
+		...(frontier === null && to !== null && { "Searched to": formatInt(to) }),
+		"Largest prime": <Mersenne exponent={largestPrime()} />,
 		"Tested once": formatInt(settled.tested),
 		"Tested twice": formatInt(settled.double_checked),
 		Disputed: settled.disputed === 0 ? "none" : `${formatInt(settled.disputed)}, being retested`,

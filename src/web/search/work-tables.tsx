@@ -2,7 +2,7 @@
 // to this dashboard, and the exponents that other machines have reserved, even if they are switched off.
 import { otherReservations } from "../../daemon/state/describe/other-nodes.ts";
 import { describeStage, formatShare, longTests, stageVerb } from "../../daemon/state/describe/running-tests.ts";
-import type { ShownState } from "../../daemon/state/reading.ts";
+import type { ShownState, ShownTest } from "../../daemon/state/reading.ts";
 import {
 	formatCompact,
 	formatDate,
@@ -25,8 +25,8 @@ export function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));
 	const idleNodes = searchers.filter((node) => network.conditionOf(node) !== "awake");
-	const isAllWell = network.states.every(({ hunt }) => hunt?.paused == null && !hunt?.warnings.length);
 	const idle = idleNodes.map((node) => `${node.name} (${network.conditionOf(node)})`);
+	const hasStages = searchers.some((node) => shownTests(node).length > 0);
 	return (
 		<>
 			<p class="idle">
@@ -34,27 +34,29 @@ export function WorkTable() {
 				{relays.length === 1 && `${relays[0]!.name} does not search, but forwards messages.`}
 				{relays.length > 1 &&
 					`${relays.length} ${searchers.length > 0 ? "others" : "nodes"} do not search, but forward messages.`}
-				{idle.length + relays.length === 0 && isAllWell && "All nodes are taking part."}
 			</p>
 			<div class="table work" role="region" aria-label="The nodes' work" tabIndex={0} hidden={searchers.length === 0}>
 				<table>
-					<TableHead names={["Node", "Activity", "Stage", "To go", "Results per second"]} />
-					<tbody>{searchers.flatMap(workRows)}</tbody>
+					<TableHead names={["Node", "Activity", ...(hasStages ? ["Stage", "To go"] : []), "Results per second"]} />
+					<tbody>{searchers.flatMap((node) => workRows(node, hasStages))}</tbody>
 				</table>
 			</div>
 		</>
 	);
 }
 
+/** A worker runs several small tests side by side, and one of them stands for all. */
+function shownTests(node: NodeRecord): ShownTest[] {
+	const { state } = node;
+	if (state === null || network.conditionOf(node) !== "awake" || state.hunt?.paused != null) return [];
+	return longTests(state).slice(0, Math.max(1, state.search.workers));
+}
+
 /** Returns a row for each worker's long test, or one that says what the node does instead. */
-function workRows(node: NodeRecord) {
+function workRows(node: NodeRecord, hasStages: boolean) {
 	const condition = network.conditionOf(node);
 	const state = condition === "awake" ? node.state! : undefined;
-	// A worker runs several small tests side by side, and one of them stands for all.
-	const tests =
-		state === undefined || state.hunt?.paused != null
-			? []
-			: longTests(state).slice(0, Math.max(1, state.search.workers));
+	const tests = shownTests(node);
 	const status = state ? describeActivity(state, nowSeconds()).brief : condition;
 	return (tests.length === 0 ? [undefined] : tests).map((test, row) => (
 		<tr key={`${node.index} ${row}`}>
@@ -62,11 +64,13 @@ function workRows(node: NodeRecord) {
 				<span class={row === 0 ? "" : "sr-only"}>{node.name}</span>
 			</th>
 			<td>{test ? [`${stageVerb(test)} `, <Mersenne exponent={test.exponent} />] : status}</td>
-			<td>
-				{test && <progress value={test.stage_done} aria-label={`Test of exponent ${test.exponent}`} />}
-				{test && [" ", <span class="share">{describeStage(test)}</span>]}
-			</td>
-			<td>{test && formatDuration(test.to_go)}</td>
+			{hasStages && (
+				<td>
+					{test && <progress value={test.stage_done} aria-label={`Test of exponent ${test.exponent}`} />}
+					{test && [" ", <span class="share">{describeStage(test)}</span>]}
+				</td>
+			)}
+			{hasStages && <td>{test && formatDuration(test.to_go)}</td>}
 			<td>{state && row === 0 && formatCompact(state.search.tests_per_second ?? 0)}</td>
 		</tr>
 	));

@@ -45,7 +45,7 @@ for (const engine of ENGINES) {
 				await tab.click("button", LANGUAGES[language]);
 				await tab.waitFor("main[aria-busy=false] .feedback", /Remove the \S+ in line \d/);
 				await tab.click(".feedback button", "Do this step for me");
-				await tab.waitFor(".feedback", "send a PONG to Robinson");
+				await tab.waitFor(".feedback", "send a PONG to 5002 Robinson");
 				await screenshot(`${language}-rule`);
 
 				await tab.fill("textarea", MISTAKES[language].syntax);

@@ -107,7 +107,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"credit for the forwarder",
-		/accepted 31 as found by Robinson[^]*accept 31 as found by Gillies[^]*finder is msg_originator/,
+		/accepted 31 as found by 5002 Robinson[^]*accept 31 as found by 5005 Gillies[^]*finder is msg_originator/,
 		{
 			js: [["sender: message.msg_originator", "sender: message.msg_forwarder"]],
 			py: [['"] = msg_originator', '"] = msg_forwarder']],
@@ -150,7 +150,7 @@ const MISTAKES: readonly Mistake[] = [
 	["a bare return", /must return a list/, { js: [["return actions;", "return;"]] }],
 	[
 		"a typing error",
-		/^Line \d+: (Reference|Name)Error.*\(on a PRIME\)\nCall: Cole gets a PRIME from Robinson/,
+		/^Line \d+: (Reference|Name)Error.*\(on a PRIME\)\nCall: 5001 Cole gets a PRIME from 5002 Robinson/,
 		{ js: [["to: others", "to: othrs"]], py: [["peer, copy", "peer, cpy"]] },
 	],
 	[
@@ -165,7 +165,7 @@ const MISTAKES: readonly Mistake[] = [
 	],
 	[
 		"eviction after 5 s",
-		/evicted Riesel and Hurwitz[^]*evict only Riesel/,
+		/evicted 5003 Riesel and 5004 Hurwitz[^]*evict only 5003 Riesel/,
 		{ js: [["] > 10", "] > 5"]], py: [["heard > 10", "heard > 5"]] },
 	],
 	["deleting in a loop", /Loop over a copy/, { py: [['list(STATE["peers"].items())', 'STATE["peers"].items()']] }],
@@ -177,9 +177,9 @@ describe.each(LANGUAGES)("%s", (language) => {
 		const { text, outcome } = await tryCode(startOf("exercise", language), language);
 		expect(text.split("\n").slice(0, 5)).toEqual([
 			"Next rule: The sender of any message is marked as alive.",
-			"Call: Cole gets a PING from Robinson.",
+			"Call: 5001 Cole gets a PING from 5002 Robinson.",
 			"Your code: did nothing.",
-			"It should: mark Robinson as alive.",
+			"It should: mark 5002 Robinson as alive.",
 			language === "js" ? "Remove the // in line 6." : "Remove the # in line 5.",
 		]);
 		expect(headlineOf(outcome, "exercise")[0]).toBe("The nodes forget each other.");
@@ -312,7 +312,7 @@ test("no hint asks for what is already written", async () => {
 });
 
 test.each([
-	["time.time() * 1000", /stored 1000000000.0 for Robinson/],
+	["time.time() * 1000", /stored 1000000000.0 for 5002 Robinson/],
 	["True", /stored True/],
 	['__import__("datetime").datetime.now()', /stored .*atetime/],
 	["time.monotonic()", /since the computer started/],

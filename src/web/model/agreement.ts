@@ -1,0 +1,42 @@
+// The exercise's test of success: are all nodes connected, and do they agree on the largest prime and its finder?
+// Every answer comes from what the nodes themselves report. Pure functions.
+import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
+import type { ShownState } from "../../daemon/state/reading.ts";
+import { reachableNodes } from "../gossip/reachability.ts";
+
+interface Connectivity {
+	/** How many groups of nodes there are with no known path between them. */
+	readonly groups: number;
+	/** Whether every node has every other node as a connected peer. */
+	readonly isFullMesh: boolean;
+}
+
+/** A link counts only if it is not cut and the node lists the peer, which a student's function may fail to do. */
+export function connectivityOf(states: readonly ShownState[], isCut: (a: number, b: number) => boolean): Connectivity {
+	const hasPeer = ({ id, linked, peers }: ShownState, peer: number): boolean =>
+		linked.includes(peer) && peers.has(peer) && !isCut(id, peer);
+	const links = states.flatMap((state) => state.linked.flatMap((b) => (hasPeer(state, b) ? { a: state.id, b } : [])));
+	const groups: ReadonlySet<number>[] = [];
+	for (const { id } of states) if (!groups.some((group) => group.has(id))) groups.push(reachableNodes(links, id));
+	const isFullMesh = states.every((state) => states.every(({ id }) => id === state.id || hasPeer(state, id)));
+	return { groups: groups.length, isFullMesh };
+}
+
+/** The distinct nodes that are credited with this prime by the nodes whose largest prime it is. */
+export function creditedFinders(states: readonly ShownState[], exponent: number): number[] {
+	return [...new Set(states.flatMap((state) => (state.biggest_prime === exponent ? state.biggest_prime_sender : [])))];
+}
+
+/**
+ * Returns the latest PRIME for which a node credited the forwarder, although that forwarder never announced the prime
+ * to it. In a full mesh most first copies come straight from the finder, so the next prime usually hides this mistake.
+ */
+export function findMiscredited({ discoveries }: ShownState, lines: readonly LogLine[]): Message | undefined {
+	const primes = lines.filter((line): line is Message => line.kind === "message" && line.type === "PRIME");
+	for (const { exponent, finder } of discoveries.toReversed()) {
+		const copies = primes.filter(({ data, received }) => received && data === exponent);
+		const forwarded = copies.find(({ from }) => from === finder);
+		if (forwarded !== undefined && copies.every(({ msg_originator }) => msg_originator !== finder)) return forwarded;
+	}
+	return undefined;
+}

@@ -1,0 +1,48 @@
+// The lines of a node's log on the dashboard: messages, protocol violations, and the output of the user's code.
+import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
+import type { RespondState } from "../../daemon/logging/observations.ts";
+import { type MessageGroup, presentationOf } from "./message-types.ts";
+
+export type OutputLine = RespondState["output"][number] & { readonly kind: "output" };
+export type Line = LogLine | OutputLine;
+export type LineGroup = MessageGroup | "fault" | "output";
+
+export function groupOf(line: Line): LineGroup {
+	return line.kind === "message" ? presentationOf(line.type).group : line.kind;
+}
+
+/** All copies of a message have the same originator and msg_id. */
+export function isCopyOf(message: Pick<Message, "msg_originator" | "msg_id">, line: Line): line is Message {
+	return line.kind === "message" && line.msg_id === message.msg_id && line.msg_originator === message.msg_originator;
+}
+
+/** Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. */
+export function isIntroduction({ type, data, ttl }: Message): boolean {
+	return type === "PRIME" && data === 2 && ttl === 0;
+}
+
+/**
+ * Places each output line right after the message that was being handled, and so before the replies to it. Other output
+ * is placed by its time. `lines` and the result are ordered newest first, and `output` oldest first.
+ */
+export function withOutput(lines: readonly LogLine[], output: RespondState["output"]): readonly Line[] {
+	if (output.length === 0) return lines;
+	const byPosition = Map.groupBy(output.toReversed(), ({ message, timestamp }) => {
+		// A peer may send the same message twice, so the copy that is closest in time counts.
+		const distanceTo = (line: LogLine): number => Math.abs(line.timestamp - timestamp);
+		const [handled] = lines
+			.filter(
+				(line) =>
+					message !== null &&
+					isCopyOf(message, line) &&
+					line.received &&
+					line.from === message.msg_forwarder &&
+					line.ttl === message.ttl,
+			)
+			.toSorted((a, b) => distanceTo(a) - distanceTo(b));
+		return handled === undefined ? lines.findIndex((line) => line.timestamp <= timestamp) : lines.indexOf(handled);
+	});
+	const outputAt = (index: number): Line[] =>
+		(byPosition.get(index) ?? []).map((line) => ({ ...line, kind: "output" }));
+	return [...lines.flatMap((line, index) => [...outputAt(index), line]), ...outputAt(-1)];
+}

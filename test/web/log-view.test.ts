@@ -1,0 +1,109 @@
+// The dashboard's logs and its header, without a browser: which rows are shown, and what the nodes agree on.
+import { expect, test } from "vitest";
+import { readState } from "../../src/daemon/state/reading.ts";
+import { KINDS } from "../../src/protocol/messages/kinds.ts";
+import { connectivityOf, findMiscredited } from "../../src/web/model/agreement.ts";
+import { LogView } from "../../src/web/model/log-view.ts";
+import { Network } from "../../src/web/model/network.ts";
+import { NodeRecord } from "../../src/web/model/node-record.ts";
+
+const received = (msg_type: string, msg_id: number, fields: object = {}) => ({
+	msg_type,
+	msg_id,
+	msg_forwarder: 2,
+	msg_originator: 2,
+	ttl: 0,
+	data: msg_type === "PRIME" ? 61 : null,
+	received: true,
+	timestamp: msg_id,
+	...fields,
+});
+
+function recordOf(entries: object[], state: object = {}) {
+	const node = new NodeRecord(0, "url", 1);
+	node.addEntries("boot", entries.length, entries);
+	node.setState({ id: 1, ...state });
+	return node;
+}
+
+function shownRows(node: NodeRecord, view = new LogView()) {
+	view.update([node]);
+	return view.rowsOf(node).map((row) => {
+		if (row.kind === "summary") return row.lines.length;
+		return row.kind === "message" ? `${row.type} ${row.msg_id}` : row.kind === "output" && row.text;
+	});
+}
+
+test.each([...Object.keys(KINDS), "UNKNOWN"])("a flood of %s leaves the PRIME among the first ten rows", (type) => {
+	const flood = Array.from({ length: 2_500 }, (_, index) => received(type, index + 2, { data: 2 }));
+	const view = new LogView();
+	view.hiddenGroups.clear();
+	expect(shownRows(recordOf([received("PRIME", 1), ...flood]), view).slice(0, 10)).toContain("PRIME 1");
+});
+
+test("output stands next to the copy that caused it, and disappears with a reset", () => {
+	const first = received("PRIME", 5, { timestamp: 10 });
+	const output = [
+		{ text: "loaded", timestamp: 1, message: null },
+		{ text: "handled", timestamp: 10.002, message: first },
+	];
+	const entries = [first, received("PING", 6, { timestamp: 10 }), { ...first, timestamp: 10.5 }];
+	expect(shownRows(recordOf(entries, { respond: { output } }))).toEqual([
+		"PRIME 5",
+		"PING 6",
+		"handled",
+		"PRIME 5",
+		"loaded",
+	]);
+	expect(shownRows(recordOf(entries, { respond: { output }, reset: 11 }))).toEqual(["loaded"]);
+});
+
+test("a selection freezes the logs, but shows collapsed and late copies of its message", () => {
+	const pings = Array.from({ length: 20 }, (_, index) => received("PING", index + 2));
+	const [sender, busy, late] = [
+		recordOf([received("PING", 5)]),
+		recordOf([received("PRIME", 1), ...pings]),
+		recordOf([]),
+	];
+	const view = new LogView();
+	view.update([sender, busy, late]);
+	view.select(sender, view.rowsOf(sender)[0]!);
+	late.addEntries("boot", 3, [received("PING", 5), received("PING", 5, { msg_originator: 3 }), received("PONG", 6)]);
+	expect(shownRows(busy, view).slice(6)).toEqual([10, "PING 5", 3, "PRIME 1"]);
+	expect(shownRows(late, view)).toEqual(["PING 5"]);
+	view.resume();
+	expect(shownRows(late, view)).toHaveLength(3);
+});
+
+test("credit given to a forwarder is reported, unless the forwarder announced the prime too", () => {
+	const state = readState({ discoveries: [{ exponent: 61, finder: 2 }] });
+	const forwarded = received("PRIME", 1, { msg_originator: 3 });
+	expect(findMiscredited(state, recordOf([forwarded]).entries)).toMatchObject({ from: 2, msg_originator: 3 });
+	expect(findMiscredited(state, recordOf([forwarded, received("PRIME", 2)]).entries)).toBeUndefined();
+});
+
+test("nodes count as connected only through uncut links to listed peers", () => {
+	const ids = [1, 2, 3];
+	const mesh = (peers: object) =>
+		ids.map((id) => readState({ id, peers, links: ids.filter((peer) => peer !== id).map((peer) => ({ peer })) }));
+	const all = mesh({ 1: 0, 2: 0, 3: 0 });
+	expect(connectivityOf(all, () => false)).toEqual({ groups: 1, isFullMesh: true });
+	expect(connectivityOf(all, (a, b) => a + b === 3)).toEqual({ groups: 1, isFullMesh: false });
+	expect(connectivityOf(all, (a, b) => a === 3 || b === 3).groups).toBe(2);
+	expect(connectivityOf(mesh({}), () => false).groups).toBe(3);
+});
+
+test("a prime's replay is dropped once all nodes that accepted it have started over", () => {
+	const network = new Network();
+	network.apply("nodes", [
+		{ url: "a", id: 1 },
+		{ url: "b", id: 2 },
+	]);
+	network.apply("state", { node: 1, state: { id: 2, key: "old" } });
+	network.apply("find", { exponent: 61, finder: 1, found: 5, agreed: { 1: 5, 2: 6 } });
+	network.apply("state", { node: 0, state: { id: 1, reset: 7 } });
+	network.apply("state", { node: 1, state: { id: 2, key: "old", started: 8 } });
+	expect(network.finds).toHaveLength(1);
+	network.apply("state", { node: 1, state: { id: 2, key: "new", started: 9 } });
+	expect(network.finds).toEqual([]);
+});
