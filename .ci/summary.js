@@ -1,13 +1,14 @@
 // Ends the gate's output: the slowest test files, the time of each stage, the failures, and the number of tests.
-// Its argument is the folder with stages.tsv, from .ci/run, and with each test stage's NAME.jsonl, from
-// test/setup/results-reporter.ts. It must run on the oldest supported Node, even if the set-up has failed.
+// It reads stages.tsv, from .ci/run, and each test stage's NAME.jsonl, from test/setup/results-reporter.ts.
+// It must run on the oldest supported Node, even if the set-up has failed.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 const SLOWEST_FILES = 20;
+const [folder, gateSeconds, gateStatus] = process.argv.slice(2);
 
 function readLines(name) {
-	const path = join(process.argv[2], name);
+	const path = join(folder, name);
 	return existsSync(path) ? readFileSync(path, "utf8").split("\n").slice(0, -1) : [];
 }
 
@@ -39,11 +40,12 @@ const stages = readLines("stages.tsv").map((line) => {
 });
 const files = stages.flatMap((stage) => stage.files).map((result) => ({ ...result, name: result.file }));
 printTimes("slowest files", files.toSorted((a, b) => b.wallMs - a.wallMs).slice(0, SLOWEST_FILES));
-const total = (field) => stages.reduce((sum, stage) => sum + stage[field], 0);
-printTimes("stage", [...stages, { name: "total", wallMs: total("wallMs"), cpuMs: total("cpuMs") }]);
-console.log(`\nThe time of each test is in ${process.argv[2]}`);
+const cpuMs = stages.reduce((sum, stage) => sum + stage.cpuMs, 0);
+printTimes("stage", [...stages, { name: "the whole gate", wallMs: 1_000 * gateSeconds, cpuMs }]);
+console.log(`\nThe time of each test is in ${folder}`);
 
 const failures = stages.flatMap(failuresOfStage);
+if (failures.length === 0 && gateStatus !== "0") failures.push("the gate was interrupted");
 for (const failure of failures) console.log(`failed: ${failure}`);
 const count = (state) => files.flatMap(({ tests }) => tests).filter((test) => test.state === state).length;
 const skipped = count("skipped") > 0 ? `, ${count("skipped")} skipped` : "";

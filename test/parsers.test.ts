@@ -1,3 +1,4 @@
+/** @module-tag long */
 // The parsers that this project has written itself get mutated inputs. Each input must give a value or
 // the parser's own error, and never a TypeError, a RangeError or a wait. GIMPS_SEED=17 draws others.
 import { hash } from "node:crypto";
@@ -116,7 +117,7 @@ describe("an invitation", () => {
 	};
 	const text = formatInvitation(invitation);
 
-	it("with any content is read or refused", async () => {
+	it("with any content is read or refused", { tags: "quick" }, async () => {
 		const pack = (json: string): string =>
 			`-----BEGIN GIMPS-NODE INVITATION 1-----\n${gzipSync(json).toString("base64")}\n-----END`;
 		await expectValueOrOwnError(
@@ -126,7 +127,7 @@ describe("an invitation", () => {
 		);
 	});
 
-	it("in any saved mail is read correctly or refused", { tags: "long" }, async () => {
+	it("in any saved mail is read correctly or refused", async () => {
 		const part = `Content-Type: text/plain\nContent-Transfer-Encoding: base64\n\n${btoa(text)}\n`;
 		const samples = [
 			text.replaceAll(/^/gm, "> "),
@@ -162,7 +163,7 @@ it.each<[string, (text: string) => unknown, string]>([
 	await expectValueOrOwnError([sample, ...mutations([sample], 300), ...stretched([sample])], parse, Error);
 });
 
-it("our save is read or refused, even if its checksum is right", async () => {
+it("our save is read or refused, even if its checksum is right", { tags: "quick" }, async () => {
 	const fields = '"kind":"PRP","exponent":89,"iterations":89,"history":{"seconds":1,"errors":0,"roundOff":0}';
 	const samples = [
 		`{"current":[2,4],"verified":[1,2],${fields}}\n${"\u0001".repeat(24)}`,
@@ -188,7 +189,7 @@ it("Prime95's save and its spool file are read or refused", async () => {
 	await expectValueOrOwnError(mutations([spool, spool.slice(0, 24)], 500), (text) => decodeSpool(bytesOf(text)));
 });
 
-it("the header of a proof is read or refused", { tags: "long" }, async () => {
+it("the header of a proof is read or refused", async () => {
 	const samples = [
 		encodeHeader(1, "M89") + "\u0001".repeat(24),
 		encodeHeader(1, "(M11)/23") + "\u0001".repeat(4),

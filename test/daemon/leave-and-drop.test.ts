@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Leaving, dropping a test and explaining an exponent, for two nodes in virtual time.
 import { expect, it } from "vitest";
 import { explainExponent } from "../../src/daemon/control/handlers/explain.ts";
@@ -41,7 +42,7 @@ it("a dropped test is released to the others, and its node takes another", () =>
 	expect(ada.core.shared!.tests.oldest).not.toBe(exponent);
 });
 
-it("a leaving node may exit once its begun test has reached its peer, and begins no other", () => {
+it("a leaving node may exit once its begun test has reached its peer, and begins no other", { tags: "quick" }, () => {
 	const { network, ada, bob, explain } = startClub();
 	ada.feed({ type: "leave", isLeaving: true });
 	network.run(120_000);
@@ -74,7 +75,7 @@ it("a paused node reserves nothing in place of a dropped test", () => {
 	expect(ada.core.shared!.tests.size).toBe(1);
 });
 
-it("a dropped check is not begun again, and its result stays unverified", { tags: "long" }, () => {
+it("a dropped check is not begun again, and its result stays unverified", () => {
 	const { network, ada, explain, runUntil } = startClub({ startsTrusted: true, doubleCheck: 1 });
 	const { tests } = ada.core.shared!;
 	runUntil(() => tests.isCheck(tests.oldest!));

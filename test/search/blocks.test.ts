@@ -11,7 +11,7 @@ function blockWidth(exponent: number): number {
 }
 
 describe("blocks", () => {
-	it("cover all exponents without gaps or overlaps", () => {
+	it("cover all exponents without gaps or overlaps", { tags: "long" }, () => {
 		let block = blockOf(0);
 		expect(block.start).toBe(0);
 		while (block.end < 300_000) {

@@ -2,15 +2,10 @@
 // Tests that no attack by untrusted keys succeeds. A failure names its seed; GIMPS_SEED=17 runs
 // only that one.
 import { describe, it } from "vitest";
-import { type AttackName, ATTACKS } from "./attacks.ts";
+import { ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
-
-/** The one attack that `npm test` runs. Direct tests cover the rules that defeat the others. */
-const QUICK: AttackName = "an attacker next to all nodes claims their finds";
 
 describe.for(Object.entries(ATTACKS))("%s", ([name, attack]) => {
 	// In the full sweep the attacker is next to each node at least once.
-	it.for(seedsOf(1, 1, 7))("and does no harm (seed %i)", { tags: name === QUICK ? ["quick"] : [] }, (seed) =>
-		attack(seed),
-	);
+	it.for(seedsOf(1, 1, 7))("and does no harm (seed %i)", (seed) => attack(seed));
 });

@@ -58,7 +58,7 @@ function afterRestore() {
 }
 
 describe("a restored backup loses no result", () => {
-	it("and keeps its key if a peer answers after some seconds", { tags: "quick" }, () => {
+	it("and keeps its key if a peer answers after some seconds", () => {
 		const { hub, member, firstKey, search, expectNothingLost } = afterRestore();
 		hub.stall(8_000);
 		search(THIRD);

@@ -47,7 +47,7 @@ it("twelve nodes with two links each finish a range, have the same results, and 
 	expectSearchAndRelinking({ nodes: 12, links: 2, to: 21_000 });
 });
 
-it("a hundred nodes with three links each do so too", { tags: "long", timeout: 600_000 }, () => {
+it("a hundred nodes with three links each do so too", () => {
 	expectSearchAndRelinking({ nodes: 100, links: 3, to: 20_200 });
 });
 

@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import manifest from "../../package.json" with { type: "json" };
+import { isFullSweep } from "../helpers/long.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const scripts: Readonly<Record<string, string>> = manifest.scripts;
@@ -32,7 +33,10 @@ function figuresOf(command: string, output: string): number[] {
 	return [read(/^useful work +(\S+) %/m)];
 }
 
-test.for(statements)("$script $args", async ({ script, args, text }) => {
+/** The gate runs the simulation behind docs/SECURITY.md. The benchmarks are part of the full sweeps. */
+const sample = statements.filter(({ args }) => isFullSweep || args.includes("--colluders"));
+
+test.for(sample)("$script $args", async ({ script, args, text }) => {
 	const [file] = /\S+$/.exec(scripts[script]!)!;
 	const { stdout } = await promisify(execFile)(process.execPath, [file, ...args.split(" ")], { cwd: root });
 	const figures = figuresOf(`${script} ${args}`, stdout);

@@ -18,7 +18,7 @@ function simulate(options: NetworkOptions, scenario: (network: Network) => void)
 }
 
 describe("a network", () => {
-	it("of thirty nodes agrees on the largest prime after many failures", { tags: "long", timeout: 600_000 }, () => {
+	it("of thirty nodes agrees on the largest prime after many failures", { tags: "long" }, () => {
 		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
 			simulate({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();
@@ -57,7 +57,7 @@ describe("a network", () => {
 		}
 	});
 
-	it("evicts a killed node within 12 s, and reconnects to it within 5 s after its restart", () => {
+	it("evicts a killed node within 12 s, and reconnects to it within 5 s after its restart", { tags: "long" }, () => {
 		for (const seed of seeds) {
 			simulate({ seed, nodes: 4, liars: 0, isChain: true, largestTestable: 9_999 }, (network) => {
 				for (const daemon of network.daemons) daemon.up();

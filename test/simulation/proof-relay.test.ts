@@ -1,3 +1,4 @@
+/** @module-tag long */
 // A node without workers passes proofs on between members that are never switched on together.
 import { describe, expect, it } from "vitest";
 import { proofsOf } from "../../src/search/payloads.ts";

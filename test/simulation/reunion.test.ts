@@ -1,4 +1,4 @@
-/** @module-tag rounds */
+/** @module-tag long */
 // A partitioned network always reconnects. reunion.ts randomizes its size, --links, retired seeds, restarts
 // and partitions. GIMPS_SEEDS=200 draws more networks.
 import { expect, it } from "vitest";
@@ -14,14 +14,10 @@ function expectReunion(seed: number, maxSize: number): void {
 // In these, the only peer of most nodes retires after they have restarted.
 const SEEDS_THAT_FAILED = [27, 96];
 
-it.for([...SEEDS_THAT_FAILED, ...seedsOf(1, 6, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
+it.for([...SEEDS_THAT_FAILED, ...seedsOf(6, 6, 20)])("a small network reconnects and settles (seed %i)", (seed) => {
 	expectReunion(seed, 20);
 });
 
-it.for(seedsOf(1, 1, 2))(
-	"a network of up to 300 nodes reconnects and settles (seed %i)",
-	{ tags: "long", timeout: 600_000 },
-	(seed) => {
-		expectReunion(seed, 300);
-	},
-);
+it.for(seedsOf(1, 1, 2))("a network of up to 300 nodes reconnects and settles (seed %i)", (seed) => {
+	expectReunion(seed, 300);
+});

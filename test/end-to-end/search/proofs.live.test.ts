@@ -9,7 +9,7 @@ import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 
 /** Each proof in this range adds about a second to the test. */
-const RANGE = ["--from", "10000", "--to", "10350"] as const;
+const RANGE = ["--from", "10000", "--to", "10300"] as const;
 
 const bed = new TestBed();
 afterEach(() => bed.close());

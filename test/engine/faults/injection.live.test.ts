@@ -4,10 +4,11 @@
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { isFullSweep } from "../../helpers/long.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { PROTECTIONS } from "./protections.ts";
 
-const RUNS = 420;
+const RUNS = isFullSweep ? 420 : 140;
 
 function inject(...args: string[]): Promise<Record<string, unknown>[]> {
 	return new Promise((resolve, reject) => {

@@ -44,7 +44,7 @@ async function verify({ final = 9n, isInterrupted = false } = {}) {
 	return { verdict, squarings };
 }
 
-it("no squaring is repeated, and no save is left", { tags: "quick" }, async () => {
+it("no squaring is repeated, and no save is left", async () => {
 	const first = await verify({ isInterrupted: true });
 	expect(first.squarings).toBeLessThan(SQUARINGS);
 	expect(await verify()).toMatchObject({

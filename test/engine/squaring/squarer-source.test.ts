@@ -17,29 +17,35 @@ const sourceOf = (options: Omit<ConstructorParameters<typeof SquarerSource>[0], 
 	new SquarerSource({ ...options, plans: new PlanFile({ dataDir: null }) });
 const pause = (): Promise<void> => Promise.resolve();
 
-it("uses at most the allowed memory, and at most what its kernel can address, with any number of threads", () => {
-	let plans = 0;
-	for (const kernel of ["wasm-fma-256", "native-512"] as const) {
-		const kernels = new TrustedKernels([kernel]);
-		for (const exponent of [300_007, 2_000_003, 9_000_011, 60_000_011]) {
-			for (const threads of [1, 16, 128]) {
-				for (const memoryBytes of [GIB / 8, 4 * GIB, 64 * GIB]) {
-					const slots = sourceOf({ threads, kernels, memoryBytes }).slotsFor(exponent);
-					const plan = chooseStageTwo(1e6, 1e8, slots);
-					if (plan === undefined) continue;
-					plans++;
-					const length = lengthFor(exponent, kernel, Math.max(1, PRODUCTS_PER_COEFFICIENT * plan.length));
-					const usedThreads = usefulThreads(length, threads);
-					const shape = defaultShape(length, kernel, usedThreads, plan.length > 1);
-					const { bytes } = layOut({ shape, threads: usedThreads, slots: plan.slots, coefficients: plan.length });
-					const maxBytes = Math.min(memoryBytes, kernel === "native-512" ? Infinity : 4 * GIB);
-					expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(maxBytes);
+it(
+	"uses at most the allowed memory, and at most what its kernel can address, with any number of threads",
+	{ tags: "long" },
+	() => {
+		let plans = 0;
+		for (const kernel of ["wasm-fma-256", "native-512"] as const) {
+			const kernels = new TrustedKernels([kernel]);
+			for (const exponent of [300_007, 2_000_003, 9_000_011, 60_000_011]) {
+				for (const threads of [1, 16, 128]) {
+					for (const memoryBytes of [GIB / 8, 4 * GIB, 64 * GIB]) {
+						const slots = sourceOf({ threads, kernels, memoryBytes }).slotsFor(exponent);
+						const plan = chooseStageTwo(1e6, 1e8, slots);
+						if (plan === undefined) continue;
+						plans++;
+						const length = lengthFor(exponent, kernel, Math.max(1, PRODUCTS_PER_COEFFICIENT * plan.length));
+						const usedThreads = usefulThreads(length, threads);
+						const shape = defaultShape(length, kernel, usedThreads, plan.length > 1);
+						const { bytes } = layOut({ shape, threads: usedThreads, slots: plan.slots, coefficients: plan.length });
+						const maxBytes = Math.min(memoryBytes, kernel === "native-512" ? Infinity : 4 * GIB);
+						expect(bytes, JSON.stringify({ kernel, exponent, threads, memoryBytes, plan })).toBeLessThanOrEqual(
+							maxBytes,
+						);
+					}
 				}
 			}
 		}
-	}
-	expect(plans).toBeGreaterThan(50);
-});
+		expect(plans).toBeGreaterThan(50);
+	},
+);
 
 it("gives native kernels all the allowed memory", () => {
 	const kernels = new TrustedKernels(["native-256"]);

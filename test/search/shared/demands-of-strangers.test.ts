@@ -64,7 +64,7 @@ it("the search keeps about three quarters of its speed if new keys cause all kin
 	expect(share).toBeCloseTo(0.75, 1);
 });
 
-it("a trusted finder keeps the credit after the leases of 4,400 new keys", { tags: "long" }, () => {
+it("a trusted finder keeps the credit after the leases of 4,400 new keys", () => {
 	const count = 4_400;
 	const p = 86_243;
 	const node = new ScriptedNode(NO_WORK);

@@ -444,7 +444,7 @@ it("a number with a small factor is not shown as a prime, whatever a trusted key
 	expect(node.core.countStates([exponent, exponent + 1])).toMatchObject([{ primes: 0, open: 0 }]);
 });
 
-it("a restart keeps a dispute while 256 disputes far ahead wait", () => {
+it("a restart keeps a dispute while 256 disputes far ahead wait", { tags: "long" }, () => {
 	const far = openFrom(100_000_000, 256);
 	const secondsPerTest = (exponent: number): number => (exponent > 1_000_000 ? 1e6 : 10);
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest });
@@ -492,20 +492,24 @@ it("a key is rejected once its only ally is, without a second test", () => {
 	expect(eve!.trust).toBe("rejected");
 });
 
-it.for([false, true])("a dispute that a factor has ended holds up no other (crash: %s)", (isCrash) => {
-	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
-	const [exponent, other] = FACTORABLE as [number, number];
-	node.learn(exponent);
-	node.author("x").publish(ll(exponent, WRONG));
-	node.pass(10 * SECOND);
-	node.author("y").publish(ll(other));
-	node.pass(10 * MINUTE);
-	node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
-	node.restart({ isCrash });
-	node.author("z").publish(ll(other, WRONG));
-	node.pass(HOUR);
-	expect(node.tests).toEqual([other]);
-});
+it.for([false, true])(
+	"a dispute that a factor has ended holds up no other (crash: %s)",
+	{ tags: "long" },
+	(isCrash) => {
+		const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 100 });
+		const [exponent, other] = FACTORABLE as [number, number];
+		node.learn(exponent);
+		node.author("x").publish(ll(exponent, WRONG));
+		node.pass(10 * SECOND);
+		node.author("y").publish(ll(other));
+		node.pass(10 * MINUTE);
+		node.finish(exponent, { kind: "factor", factor: factor(exponent)[2] as string });
+		node.restart({ isCrash });
+		node.author("z").publish(ll(other, WRONG));
+		node.pass(HOUR);
+		expect(node.tests).toEqual([other]);
+	},
+);
 
 it("a disagreement becomes a dispute when the factor that covered it no longer counts", () => {
 	const node = new ScriptedNode(NO_WORK);

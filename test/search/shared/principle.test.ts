@@ -180,7 +180,7 @@ describe("a node whose range is done", () => {
 		expect(node.msUntil(() => node.core.isDone)).toBeLessThan(Infinity);
 	});
 
-	it("stays while a partner downloads a proof, but not for more than 6 hours", () => {
+	it("stays while a partner downloads a proof, but not for more than 6 hours", { tags: "long" }, () => {
 		const node = testing(0);
 		const partner = node.partner();
 		const start = node.now;

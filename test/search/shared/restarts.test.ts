@@ -242,7 +242,7 @@ it("the pause after a dispute of untrusted keys outlasts a restart, and the end 
 	expect(node.tests.map((exponent) => node.core.isCheck(exponent))).toEqual([false, false]);
 });
 
-it("factored exponents do not displace the stored postponement of an open one", () => {
+it("factored exponents do not displace the stored postponement of an open one", { tags: "long" }, () => {
 	const exponents = openFrom(300_000, 4_000);
 	const factored = exponents.filter((p) => factorOf(p) !== null).slice(0, 256);
 	const last = exponents.find((p) => p > factored.at(-1))!;

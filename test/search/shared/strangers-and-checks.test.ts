@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Keys cost nothing, so they must not be able to switch off a node's checks, or to multiply them.
 import { expect, test } from "vitest";
 import { Knowledge } from "../../../src/search/knowledge/knowledge.ts";
@@ -13,7 +14,7 @@ function finishAll(node: ScriptedNode): number {
 	return count;
 }
 
-test("a restart does not end the pause between two disputes", { tags: "long" }, () => {
+test("a restart does not end the pause between two disputes", () => {
 	const node = new ScriptedNode({ secondsPerTest: SECONDS_PER_DAY, searches: false });
 	const exponents = OPEN.slice(0, 16);
 	node.trusted("ann").publish(...exponents.map((exponent) => ll(exponent)));

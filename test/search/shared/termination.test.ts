@@ -178,7 +178,7 @@ it("a node without workers does not report a range of small exponents as settled
 	expect(node.events("range-settled")).toEqual([]);
 });
 
-it("a node stays for its last proof, however many of its earlier ones are unchecked", () => {
+it("a node stays for its last proof, however many of its earlier ones are unchecked", { tags: "long" }, () => {
 	const node = new ScriptedNode({ from: 4_096, to: 24_000, secondsPerTest: 1 });
 	node.partner();
 	node.pass(SECOND);

@@ -10,7 +10,7 @@ import { HOUR_MS, Volunteers } from "./volunteers.ts";
 const CORE = { from: 160_000_000, to: 160_020_000, workers: 1, testMs: 30 * DAY_MS };
 const DESKTOP = { ...CORE, workers: 0, cores: 4, speedups: [100] };
 
-it("a card is busy, and five slow members beside it lose no test", { tags: "long" }, async ({ annotate }) => {
+it("a card is busy, and five slow members beside it lose no test", async ({ annotate }) => {
 	const world = new Volunteers(SEED);
 	// The card gets through much of this range, so it would meet the members' exponents.
 	const range = { to: CORE.from + 5_000 };

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Restarts, Sleep and a full disk at moments that random worlds rarely hit.
 import { expect, test } from "vitest";
 import { KeyFlood } from "../key-flood.ts";

@@ -282,7 +282,7 @@ test.each([
 	expect((await tryCode(change(solutionOf("js"), ...changes), "js")).feedback.tone).toBe("done");
 });
 
-test("correct solutions in many styles of Python follow all rules", { tags: "long" }, async () => {
+test("correct solutions in many styles of Python follow all rules", async () => {
 	for (const [style, code] of Object.entries(STYLES)) {
 		const { evidence } = checkRules(new Program(await load(code, "py"), NO_OBSERVER), "py");
 		expect({ style, evidence }).toEqual({ style, evidence: null });
@@ -292,7 +292,7 @@ test("correct solutions in many styles of Python follow all rules", { tags: "lon
 test.each([
 	["raises a limit that should not be there", "js", ["to: others", "to: others.slice(0, 2)"]],
 	["skips the line with the error", "py", [".add(", ".insert("]],
-] as const)("no hint suggests a change that only %s", { tags: "long" }, async (_, language, mistake) => {
+] as const)("no hint suggests a change that only %s", async (_, language, mistake) => {
 	const { feedback, text } = await tryCode(change(solutionOf(language), mistake), language);
 	expect(feedback.tone).not.toBe("done");
 	expect(text).not.toContain("in place of");
@@ -316,14 +316,14 @@ test.each([
 	["True", /stored True/],
 	['__import__("datetime").datetime.now()', /stored .*atetime/],
 	["time.monotonic()", /since the computer started/],
-])("%s is no timestamp for the original's eviction", { tags: "long" }, async (value, says) => {
+])("%s is no timestamp for the original's eviction", async (value, says) => {
 	const code = change(solutionOf("py"), [PY_HEAR, `STATE["peers"][msg_forwarder] = ${value}`]);
 	const { outcome, text } = await tryCode(code, "py");
 	expect((outcome as Result).statuses.alive).toBe("fails");
 	expect(text).toMatch(says);
 });
 
-test("a copy with another msg_id breaks the rule in Python, too", { tags: "long" }, async () => {
+test("a copy with another msg_id breaks the rule in Python, too", async () => {
 	const { text } = await tryCode(change(solutionOf("py"), ['"data": data', '"data": data, "msg_id": 0']), "py");
 	expect(text).toContain("give the copy msg_id 7, not 0");
 });

@@ -65,7 +65,7 @@ it.each(Object.keys(STYLES))("a correct solution with %s", (style) => {
 	expect(actionsFor(load(STYLES[style]!))).toEqual(actionsFor(sample));
 });
 
-it("a solution whose memory is full still detects duplicates", { tags: "quick" }, () => {
+it("a solution whose memory is full still detects duplicates", () => {
 	const respond = load(STYLES["a deque of its own"]!);
 	const state = newState();
 	const answers = (msg_id: number): boolean =>

@@ -38,7 +38,7 @@ it("contains no gap below the search range", () => {
 	expect(readSearch().gaps[0]!.from).toBe(RANGE.from);
 });
 
-it("is reported although thousands of keys hold full leases", () => {
+it("is reported although thousands of keys hold full leases", { tags: "long" }, () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 1, secondsPerTest: 0.5, ...RANGE });
 	const [daemon] = network.daemons as [SimulatedDaemon];
 	network.start();
@@ -58,7 +58,7 @@ it("is reported although thousands of keys hold full leases", () => {
 	expect(reportOf(network, daemon, null)().cells_leased).toBeGreaterThanOrEqual(3_000 * 64);
 });
 
-it("lists the long test of a node that is switched off, and when it was last seen", () => {
+it("lists the long test of a node that is switched off, and when it was last seen", { tags: "long" }, () => {
 	const network = new SharedNetwork({ seed: SEED, nodes: 2, secondsPerTest: 36_000, ...RANGE });
 	const [watcher, absent] = network.daemons as [SimulatedDaemon, SimulatedDaemon];
 	network.start();
@@ -119,7 +119,7 @@ describe(`what a node reports about a shared search (seed ${SEED})`, () => {
 		expect(readSearch()).not.toBe(first);
 	});
 
-	it("says at the end that every exponent has a result", () => {
+	it("says at the end that every exponent has a result", { tags: "long" }, () => {
 		network.runUntilResolved(600_000);
 		network.run(10_000);
 		const report = reportOf(network, daemon)();
