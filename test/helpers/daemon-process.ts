@@ -65,6 +65,8 @@ export class DaemonProcess {
 	/** The output so far. */
 	stdout = "";
 	stderr = "";
+	/** Tests poll the log fifty times a second, so it is parsed again only after new output. */
+	#parsed = { stdout: "", log: [] as LogLine[] };
 
 	constructor(
 		args: readonly string[],
@@ -98,8 +100,12 @@ export class DaemonProcess {
 
 	/** The complete lines of its log. Throws if one is not JSON. */
 	get log(): LogLine[] {
-		const lines = this.stdout.split("\n").slice(0, -1);
-		return lines.map((line): LogLine => JSON.parse(line));
+		const { stdout } = this;
+		if (stdout !== this.#parsed.stdout) {
+			const lines = stdout.split("\n").slice(0, -1);
+			this.#parsed = { stdout, log: lines.map((line): LogLine => JSON.parse(line)) };
+		}
+		return [...this.#parsed.log];
 	}
 
 	/** Waits for the first log line with this text and these fields. */

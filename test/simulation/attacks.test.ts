@@ -5,7 +5,7 @@ import { describe, it } from "vitest";
 import { ATTACKS } from "./attacks.ts";
 import { seedsOf } from "./seeds.ts";
 
-describe.for(Object.entries(ATTACKS))("%s", ([name, attack]) => {
+describe.for(Object.entries(ATTACKS))("%s", ([, attack]) => {
 	// In the full sweep the attacker is next to each node at least once.
 	it.for(seedsOf(1, 1, 7))("and does no harm (seed %i)", (seed) => attack(seed));
 });
