@@ -8,6 +8,7 @@ import type { NodeInput, NodeOutput } from "../../src/protocol/events.ts";
 import { Node } from "../../src/protocol/node.ts";
 import { PlainPeer } from "../helpers/plain-peer.ts";
 import { until } from "../helpers/until.ts";
+import { RELAY_HANDLERS } from "./relay-handlers.ts";
 
 async function startPeer(id: number, peers: readonly string[]) {
 	const core = new Node(
@@ -25,7 +26,7 @@ async function startPeer(id: number, peers: readonly string[]) {
 	const log = (event: string, fields: object): void => void lines.push({ event, ...fields });
 	const peer = createPeer<NodeInput, NodeOutput>(
 		{ host: "127.0.0.1", port: 0 },
-		{ core, clock: new SystemClock(), log, handlers: {} },
+		{ core, clock: new SystemClock(), log, handlers: RELAY_HANDLERS },
 	);
 	onTestFinished(peer.stop);
 	const { port } = await peer.transport.listen();

@@ -1,13 +1,19 @@
 // All message types: PING, PONG and PRIME of the base protocol, and this program's extensions
-// (docs/protocol/extensions.md). To add a type, add a member to AnyMessage and a row to KINDS, and handle it
-// in readers.ts and ../node.ts. A type of the shared search goes into SharedPayload and
-// isSharedType().
+// (docs/protocol/extensions.md). docs/design/recipes.md explains how to add a type.
 import type { SharedPayload } from "./shared.ts";
 import type { Rate } from "../../common/token-bucket.ts";
 import type { Envelope, Enveloped, Prime } from "../base/messages.ts";
 import { HAVE_RATE, IDENTITY_RATE, LEASE_RATE, PIECE_RATE, PRIME_RATE, WANT_RATE } from "../limits.ts";
 
-export type AnyMessage = PingMessage | PongMessage | PrimeMessage | IdentityMessage | SharedMessage;
+/** The type and data of every message beyond the base protocol. Such a message travels one hop, with ttl 0. */
+export type ExtensionPayload = IdentityPayload | SharedPayload;
+
+export type AnyMessage =
+	| PingMessage
+	| PongMessage
+	| PrimeMessage
+	| SharedMessage
+	| (Envelope & Exclude<ExtensionPayload, SharedPayload>);
 export type MessageType = AnyMessage["msg_type"];
 export type MessageOf<Type extends MessageType> = Extract<AnyMessage, { readonly msg_type: Type }>;
 
@@ -105,8 +111,20 @@ export type IdentityMessage = Envelope & IdentityPayload;
  */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 
+const SHARED_TYPES: Readonly<Record<SharedMessage["msg_type"], true>> = {
+	LEASE: true,
+	HAVE: true,
+	WANT: true,
+	RESULT: true,
+	PIECE: true,
+};
+
 export function isSharedType(msg_type: string): msg_type is SharedMessage["msg_type"] {
-	return ["LEASE", "HAVE", "WANT", "RESULT", "PIECE"].includes(msg_type);
+	return Object.hasOwn(SHARED_TYPES, msg_type);
+}
+
+export function isSharedMessage(message: AnyMessage): message is SharedMessage {
+	return isSharedType(message.msg_type);
 }
 
 /** The ttl that nodes of version 1 expect in a LEASE. */
@@ -116,7 +134,7 @@ const VERSION_1_LEASE_TTL = 8;
  * Splits a message for a peer that speaks version 1 of the shared search, which expects one item
  * per message.
  */
-export function splitForVersion1(message: SharedMessage): SharedMessage[] {
+export function splitForVersion1(message: AnyMessage): AnyMessage[] {
 	switch (message.msg_type) {
 		case "LEASE":
 			return message.data.map((lease) => ({ ...message, data: [lease], ttl: VERSION_1_LEASE_TTL, version: 1 }));
