@@ -3,8 +3,8 @@
 // answer is never a handout: students who follow the starter often end up with identical files.
 import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
-import { type Entry, hasOnlyTemplateSolutions, isSolution, leavesOf } from "./folder-tree.ts";
-import { type OwnFile, ranked, type Student } from "./student-work.ts";
+import { type Entry, hasOnlyTemplateSolutions, isSolution, leavesOf, type OwnFile } from "./folder-tree.ts";
+import { ranked, type Student } from "./student-work.ts";
 import { normalize } from "./template.ts";
 
 /** Names that students give to a later version of their own answer. */

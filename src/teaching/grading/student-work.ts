@@ -12,32 +12,20 @@ import {
 	versionIn,
 } from "./file-names.ts";
 import { baseName, folderOf } from "./file-source.ts";
-import { type Entry, explainMissingWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import {
+	type Entry,
+	explainMissingWork,
+	isSolution,
+	isSource,
+	leavesOf,
+	listPaths,
+	type OwnFile,
+} from "./folder-tree.ts";
 import type { Identity } from "./identity.ts";
 import { MAX_SOLUTIONS } from "./limits.ts";
 import { importedPaths, type ReadFile, readSubmission, type Submission, type Unreadable } from "./submissions.ts";
 import type { Template } from "./template.ts";
 import { findUnchecked } from "./unchecked-files.ts";
-
-/** A file of a student. A platform has often renamed it, and added the numbers below to its name. */
-export interface OwnFile extends Entry {
-	/** Its path within the student's work, as it was before the upload. */
-	readonly name: string;
-	/** That path in lower case, without the mark of a copy such as " (2)". */
-	readonly plain: string;
-	/** What the names of all versions of a file have in common: "respond" for respond_v2.py. */
-	readonly series: string;
-	/** The number in such a name, or 0. */
-	readonly version: number;
-	/** Whom the platform names as its owner. */
-	readonly student: string | undefined;
-	/** Higher for a later attempt. 0 unless the platform dates attempts, as Blackboard does. */
-	readonly attempt: number;
-	/** Higher for a later upload. 0 unless the platform numbers uploads, as Canvas does. */
-	readonly upload: number;
-	/** Whether the same attempt has a later version of this file. */
-	readonly isSuperseded: boolean | undefined;
-}
 
 export interface Student {
 	/** The platforms that may have named the entries. */

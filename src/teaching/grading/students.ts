@@ -13,9 +13,9 @@ import {
 	versionIn,
 } from "./file-names.ts";
 import { isOtherCode } from "./file-source.ts";
-import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths } from "./folder-tree.ts";
+import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths, type OwnFile } from "./folder-tree.ts";
 import { type Layout, LAYOUTS } from "./layouts.ts";
-import { filesOf, importsOf, type OwnFile, type Student } from "./student-work.ts";
+import { filesOf, importsOf, type Student } from "./student-work.ts";
 
 /** Rosters, grades and the metadata of platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;

@@ -1,7 +1,7 @@
 // The class template, or base code: the files that the lecturer gave to every student. A student's
 // copy is recognized by its content alone, so the result does not depend on the rest of the class.
 import { decodeSource } from "../../common/text-encoding.ts";
-import type { Download } from "./download.ts";
+import type { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isBackup, plainPath } from "./file-names.ts";
 import { mayContainCode } from "./file-source.ts";
 import { type Entry, hasOnlyTemplateSolutions, isSolution, isSource, leavesOf } from "./folder-tree.ts";
@@ -27,7 +27,13 @@ export function normalize(code: string): string {
 }
 
 /** Rejects with a GradingError unless all its code is readable, because a missed file would earn points. */
-export async function readTemplate({ tree, files }: Download): Promise<Template> {
+export async function readTemplate({
+	tree,
+	files,
+}: {
+	readonly tree: Entry;
+	readonly files: FilesWithArchives;
+}): Promise<Template> {
 	const leaves = leavesOf(tree);
 	if (!leaves.some(isSource) && tree.isClone !== true) {
 		throw new GradingError("The template has no .py, .ts or .js file: choose the files that you gave to the students");

@@ -2,8 +2,7 @@
 import { decodeSource } from "../../common/text-encoding.ts";
 import { isDocument, isTestFile } from "./file-names.ts";
 import { baseName, isOtherCode, isReceipt, mayContainCode } from "./file-source.ts";
-import { isSource } from "./folder-tree.ts";
-import type { OwnFile } from "./student-work.ts";
+import { isSource, type OwnFile } from "./folder-tree.ts";
 import type { ReadFile } from "./submissions.ts";
 import { normalize, type Template } from "./template.ts";
 
