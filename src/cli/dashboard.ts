@@ -42,8 +42,9 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 	handler: async (config) => {
 		const dataDir = resolve(config["data-dir"]);
 		if (config.nodes === null) {
-			if (isClosed(dataDir))
+			if (isClosed(dataDir)) {
 				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
+			}
 			for (const url of findDashboards(dataDir)) report(`the cluster in this folder has its own dashboard at ${url}`);
 		}
 		const http = await startClusterHttp({

@@ -40,8 +40,9 @@ function App() {
 	const tabs = Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).filter(
 		([name]) => name !== "search" || assignment == null || view === "search",
 	);
-	if (network.hasNodeList && network.nodes.length === 0 && network.cluster === null && !isServerLost())
+	if (network.hasNodeList && network.nodes.length === 0 && network.cluster === null && !isServerLost()) {
 		return <NoNodes />;
+	}
 	return (
 		<>
 			<header class="top">

@@ -70,9 +70,13 @@ export function mergePrime(record: FindRecord): Find | null {
 	// a tie the lower id, as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
-	// A faulty node may credit a forwarder, so nodes that have really announced the prime come first.
+	// A faulty node may credit a forwarder, and repeat that with ttl 0. So nodes that really announced it come first.
 	const messages = [...record.reports.values()].flatMap((report) => report.messages);
-	const announcers = namedFinders.filter((id) => messages.some((message) => message.msg_originator === id));
+	const announcers = namedFinders.filter((id) =>
+		messages.some(
+			({ msg_originator, msg_forwarder, ttl }) => msg_originator === id && (ttl > 0 || msg_forwarder === id),
+		),
+	);
 	const [finder] = [...new Set(announcers.length > 0 ? announcers : namedFinders)].toSorted(
 		(a, b) => votesFor(b) - votesFor(a) || a - b,
 	);

@@ -35,8 +35,10 @@ export function findMiscredited({ discoveries }: ShownState, lines: readonly Log
 	const primes = lines.filter((line): line is Message => line.kind === "message" && line.type === "PRIME");
 	for (const { exponent, finder } of discoveries.toReversed()) {
 		const copies = primes.filter(({ data, received }) => received && data === exponent);
-		const forwarded = copies.find(({ from }) => from === finder);
-		if (forwarded !== undefined && copies.every(({ msg_originator }) => msg_originator !== finder)) return forwarded;
+		const forwarded = copies.find(({ from, msg_originator }) => from === finder && msg_originator !== finder);
+		if (forwarded === undefined) continue;
+		// Another node with the same mistake may repeat its wrong credit, but then with the original msg_id.
+		if (!copies.some((copy) => copy.msg_originator === finder && copy.msg_id !== forwarded.msg_id)) return forwarded;
 	}
 	return undefined;
 }

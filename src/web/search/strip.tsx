@@ -23,7 +23,7 @@ const EDGE_WIDTH = 36;
 
 /** `strip` comes from the state of `reporter`. */
 export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: ShownStrip }) {
-	const { search, label } = reporter;
+	const { search } = reporter;
 	const { box, width, svgSize } = useDrawingSize();
 	const { bounds } = strip;
 	const range = `${formatInt(bounds[0]!)} to ${formatInt(bounds.at(-1)! - 1)}`;
@@ -50,7 +50,7 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	return (
 		<figure class="strip">
 			<figcaption>
-				Exponents <span class="soft">{`${range}, as reported by ${label}`}</span>
+				Exponents <span class="soft">{`${range}, as reported by ${reporter.label}`}</span>
 			</figcaption>
 			<div ref={box}>
 				<svg {...svgSize(AXIS_TOP + AXIS_HEIGHT)} aria-hidden="true">
