@@ -58,16 +58,21 @@ function createLink(link) {
 	}
 }
 
-/** Runs build.ts, which ends with this process at the latest. Exits if the build fails. */
+/** Exits if the build fails. */
 export async function build(options) {
 	hangUpWithNpm();
+	if ((await runBuilder(options)) !== 0) process.exit(1);
+}
+
+/** Runs build.ts, which ends with this process at the latest. Resolves with its exit code. */
+export async function runBuilder(options) {
 	const builder = spawn(node, ["src/build/build.ts", ...options], {
 		cwd: runtime.ROOT,
 		stdio: ["ignore", 2, 2, "ipc"],
 	});
 	const code = await new Promise((resolve) => builder.on("exit", resolve).on("message", () => resolve(0)));
 	linkNode();
-	if (code !== 0) process.exit(1);
+	return code;
 }
 
 /** npm passes a signal only to its shell, which ends without passing it on. */

@@ -1,0 +1,36 @@
+// Finishes an interrupted build before a command runs in a clone. Installed packages don't contain this file.
+// Like bin/runtime.js, it uses only syntax that Node 12 can parse.
+import fs from "fs";
+
+const ROOT = new URL("../../", import.meta.url);
+const exists = (path) => fs.existsSync(new URL(path, ROOT));
+
+/** If the build fails, the command still runs, because it may not need the missing files. */
+export async function finishInterruptedBuild() {
+	if (!isInterrupted()) return;
+	process.stderr.write("gimps-node set-up: the last build is incomplete, finishing it now\n");
+	const { runBuilder } = await import("./clone.js");
+	await runBuilder([]);
+}
+
+/** build.ts writes the plan when it starts: the files that a complete build has. */
+function isInterrupted() {
+	try {
+		const { files, backgroundPid } = JSON.parse(fs.readFileSync(new URL("dist/.build-plan", ROOT), "utf8"));
+		if (files.every(exists)) return false;
+		fs.accessSync(new URL("dist", ROOT), fs.constants.W_OK);
+		// While `npm start` builds in the background, the program waits only for the files that it needs.
+		return !(backgroundPid && exists("dist/.building") && isRunning(backgroundPid));
+	} catch {
+		// No build was started, or this user cannot run one.
+		return false;
+	}
+}
+
+function isRunning(pid) {
+	try {
+		return process.kill(pid, 0);
+	} catch {
+		return false;
+	}
+}
