@@ -88,7 +88,9 @@ async function takeOver({ runningNodes }: Selection, target: number | string): P
 function report(selection: Selection, answers: readonly Answer[]): void {
 	if (answers.length === 0) {
 		const hasWork = selection.occupants.some(({ kind }) => kind === "work");
-		const hint = hasWork ? "; for gimps-node work, use --give-back or edit worktodo.txt" : "";
+		const hint = hasWork
+			? "; to cancel an assignment of gimps-node work, stop it first, then delete the line from worktodo.txt, or return it to the server with gimps-node work --give-back EXPONENT"
+			: "";
 		throw new CommandError(describeNoNode(selection) + hint);
 	}
 	process.stderr.write(textOfAnswers(answers));

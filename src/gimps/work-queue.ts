@@ -62,6 +62,13 @@ export class WorkQueue {
 		return this.next([]) === undefined;
 	}
 
+	/** Whether any line still asks for work on this exponent. */
+	lists(exponent: number): boolean {
+		return [...this.#folder.unconfirmed, ...this.#worktodo.forExponents([exponent])].some(
+			(line) => line.exponent === exponent,
+		);
+	}
+
 	/** Takes the list as it has just been read. */
 	update(worktodo: Worktodo): void {
 		if (worktodo !== this.#worktodo) this.#reportRefused(worktodo);

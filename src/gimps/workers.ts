@@ -16,6 +16,8 @@ import { keyOf, matchingIndexes, type UnusableLine } from "./worktodo.ts";
 import { isOutage, retryAfterOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
+/** A line is also missing for a moment while its job ends, or while an editor saves the file. */
+const POLLS_UNTIL_DELETED = 3;
 
 interface WorkersOptions extends JobDependencies {
 	readonly workers: number;
@@ -59,6 +61,8 @@ export class Workers {
 	readonly #options: WorkersOptions;
 	readonly #lines: WorkQueue;
 	readonly #jobsByWorker = new Map<number, RunningJob>();
+	/** For how many polls in a row the line of each job has been missing. */
+	readonly #pollsWithoutLine = new WeakMap<RunningJob, number>();
 	#lastJobNumber = 0;
 	/** The `number` of each preempted job, which the next jobs reuse. */
 	readonly #freedJobNumbers: number[] = [];
@@ -85,6 +89,13 @@ export class Workers {
 	/** The lines that are understood but cannot be done, as of the last reading of the list. */
 	get blocked(): UnusableLine[] {
 		return this.#lines.blocked;
+	}
+
+	/** One for each job that continues although its line was deleted. */
+	get warnings(): string[] {
+		return [...this.#jobsByWorker.values()]
+			.filter((job) => (this.#pollsWithoutLine.get(job) ?? 0) >= POLLS_UNTIL_DELETED)
+			.map(deletedLineWarning);
 	}
 
 	/** Reads the list, and returns all assignments that cannot be done. Also works outside run(). */
@@ -158,6 +169,16 @@ export class Workers {
 			// the error.
 			await this.#readLines(signal).catch(() => {});
 			if (!isPaused()) this.#jobToPreempt()?.preempt.abort();
+			this.#reportDeletedLines();
+		}
+	}
+
+	#reportDeletedLines(): void {
+		for (const job of this.#jobsByWorker.values()) {
+			const isMissing = !job.preempt.signal.aborted && !this.#lines.lists(job.assignment.exponent);
+			const polls = isMissing ? (this.#pollsWithoutLine.get(job) ?? 0) + 1 : 0;
+			this.#pollsWithoutLine.set(job, polls);
+			if (polls === POLLS_UNTIL_DELETED) this.#options.log(deletedLineWarning(job));
 		}
 	}
 
@@ -263,6 +284,10 @@ export class Workers {
 	#runningLines(): Assignment[] {
 		return Array.from(this.#jobsByWorker.values(), ({ assignment }) => assignment);
 	}
+}
+
+function deletedLineWarning({ assignment }: RunningJob): string {
+	return `M${assignment.exponent} is no longer in worktodo.txt, but is still running: to cancel it, restart gimps-node work`;
 }
 
 function waitForNextPoll(signal: AbortSignal): Promise<void> {
