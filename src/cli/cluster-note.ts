@@ -1,11 +1,12 @@
 // A running cluster notes the address of its dashboard in its data folder, so that `status` finds it
 // on any port. The file is named after the cluster's first node, since clusters may share a folder.
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { fieldsOf } from "../common/loose-json.ts";
 import { atExit } from "../platform/at-exit.ts";
 import { makeFolder } from "../storage/data-folder.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 
 /** The note is only a convenience, so a folder that cannot be written is no error here. */
 export function noteDashboard(dataDir: string, basePort: number, url: string): void {
@@ -28,7 +29,7 @@ export function findDashboards(dataDir: string): string[] {
 /** Undefined if the note is missing or damaged, or if its cluster was killed. */
 function dashboardIn(file: string): string | undefined {
 	return attempt(() => {
-		const { pid, dashboard } = fieldsOf(JSON.parse(readFileSync(file, "utf8")));
+		const { pid, dashboard } = fieldsOf(JSON.parse(readTextSync(file)));
 		const isRunning = typeof pid === "number" && pid !== process.pid && process.kill(pid, 0);
 		return isRunning ? new URL(String(dashboard)).origin : undefined;
 	}, undefined);

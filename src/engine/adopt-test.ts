@@ -17,7 +17,7 @@ import { savedShares } from "./saved-work.ts";
 import { adoptedMark } from "./saves/adopted-mark.ts";
 import { decodeSave, type Save } from "./saves/save-file.ts";
 import { namesIn } from "./saves/saved-tests.ts";
-import { hasSave, saveName, SaveStore, testsFolder } from "./saves/saves.ts";
+import { hasSave, saveName, SaveStore, testsFolder, maxSaveBytes } from "./saves/saves.ts";
 
 interface AdoptionRequest {
 	readonly exponent: number;
@@ -67,7 +67,10 @@ export async function adoptableShares(dataDir: string): Promise<Map<number, numb
 /** Unlike SaveStore, this leaves a damaged file where it is. */
 async function readSave(dataDir: string, exponent: number): Promise<Save | undefined> {
 	for (const suffix of [".save", ".previous.save"]) {
-		const bytes = await readIfPresent(join(testsFolder(dataDir), saveName(exponent, "PRP") + suffix));
+		const bytes = await readIfPresent(
+			join(testsFolder(dataDir), saveName(exponent, "PRP") + suffix),
+			maxSaveBytes(exponent),
+		);
 		const save = bytes && attempt(() => decodeSave(bytes), undefined);
 		if (save !== undefined && canContinue(save, exponent)) return save;
 	}

@@ -3,7 +3,7 @@
 // (intermediate results) stored for its proof. Prime95's files are never changed. Work on a
 // Mersenne number that cannot be imported is logged.
 import { hash } from "node:crypto";
-import { readdirSync } from "node:fs";
+import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { EngineError, type TestKind } from "./engine.ts";
 import { MIN_ACCEPTED_POWER, residueFolder } from "./proof-power.ts";
@@ -14,7 +14,7 @@ import { decodePrime95Save, exponentOfPrime95, type Prime95Save } from "./saves/
 import { InvalidSaveError } from "./saves/save-file.ts";
 import { saveName, saveStoreFor } from "./saves/saves.ts";
 import { shiftAfter } from "./sequence/shifts.ts";
-import { open, readFileSync } from "../platform/retrying-files.ts";
+import { open, readLimitedSync } from "../platform/retrying-files.ts";
 
 /**
  * The first letter of a save's name gives the kind of work. Only "p", a primality test, can be
@@ -193,11 +193,16 @@ function stemOf(name: string): string {
 	return name.split(".")[0]!;
 }
 
+/** Enough for twenty residues of the largest exponent. */
+const MAX_SAVE_MIB = 1_024;
+
 /** Returns the files whose names and first bytes look like saves of Prime95. */
 function savesIn(folder: string): { readonly name: string; readonly file: Buffer }[] {
 	const names = readdirSync(folder).filter((name) => SAVE_FILE_NAME.test(name));
 	return names.flatMap((name) => {
-		const file = readFileSync(join(folder, name));
+		const path = join(folder, name);
+		if (statSync(path).size > MAX_SAVE_MIB * 2 ** 20) return [];
+		const file = readLimitedSync(path, MAX_SAVE_MIB);
 		return exponentOfPrime95(file) === undefined ? [] : { name, file };
 	});
 }

@@ -8,7 +8,7 @@ import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
 import { isSystemError } from "./file-error.ts";
-import { ensureFolder, open, readFile, rename, renameSync, rm, rmSync, writeFileSync } from "./retrying-files.ts";
+import { ensureFolder, open, rename, renameSync, rm, rmSync, writeFileSync } from "./retrying-files.ts";
 import { isUnsyncable, syncFolderSync } from "./fsync.ts";
 
 /**
@@ -94,8 +94,14 @@ export async function sync(file: FileHandle): Promise<void> {
 	if (process.permission === undefined) await file.sync();
 }
 
-export function readIfPresent(path: string): Promise<Buffer<ArrayBuffer> | undefined> {
-	return ifPresent(readFile(path));
+/**
+ * A file larger than `maxBytes` cannot be one that this program wrote. It is not read, and appears empty, so that the
+ * caller handles it like any other damaged file.
+ */
+export async function readIfPresent(path: string, maxBytes = 2 ** 26): Promise<Buffer<ArrayBuffer> | undefined> {
+	await using file = await ifPresent(open(path, "r"));
+	if (file === undefined) return undefined;
+	return (await file.stat()).size > maxBytes ? Buffer.alloc(0) : await file.readFile();
 }
 
 async function ifPresent<T>(action: Promise<T>): Promise<T | undefined> {

@@ -1,7 +1,7 @@
 // Waits for a file that another program has locked. On Windows a virus scanner, an indexer or a backup
 // program does that for a moment, above all to a file that has just been written.
-import { readFileSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
+import { DEFAULT_LIMIT_MIB, readUpTo } from "./read-up-to.ts";
 
 /** Below the 5 s after which Windows kills a process whose window was closed. */
 const RETRY_TIMEOUT_MS = 3_000;
@@ -9,7 +9,7 @@ const RETRY_INTERVAL_MS = 20;
 
 export const IS_WINDOWS = process.platform === "win32";
 
-const readText = (path: string): string => readFileSync(path, "utf8");
+const readText = (path: string): string => readUpTo(path, DEFAULT_LIMIT_MIB).toString();
 export const readTextSync = IS_WINDOWS ? withRetriesSync(readText) : readText;
 
 /**

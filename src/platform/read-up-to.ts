@@ -1,6 +1,9 @@
 // Reads a file of bounded size. Others use it through readLimitedSync() of retrying-files.ts.
 import * as fs from "node:fs";
 
+/** For files without a limit of their own, such as keys and lists. A larger one must be some other file. */
+export const DEFAULT_LIMIT_MIB = 256;
+
 /** Fails with EFBIG beyond `maxMib`, also on a device that never ends. */
 export function readUpTo(path: string, maxMib: number): Buffer {
 	const file = fs.openSync(path, "r");
@@ -16,7 +19,7 @@ export function readUpTo(path: string, maxMib: number): Buffer {
 			total += count;
 		}
 		const message = `${path} is larger than the limit of ${maxMib} MiB: check that it is the right file`;
-		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read" });
+		throw Object.assign(new Error(message), { code: "EFBIG", syscall: "read", path });
 	} finally {
 		fs.closeSync(file);
 	}

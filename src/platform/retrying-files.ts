@@ -6,11 +6,11 @@ import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { dirname } from "node:path";
 import { IS_WINDOWS, withRetries, withRetriesSync } from "./locked-files.ts";
-import { readUpTo } from "./read-up-to.ts";
+import { DEFAULT_LIMIT_MIB, readUpTo } from "./read-up-to.ts";
 import { checkFences, fenced, fencedSync, fencesAround } from "./write-fence.ts";
 
 const never = (): boolean => false;
-const readBytesSync = (path: string) => fs.readFileSync(path);
+const readBytesSync = (path: string) => readUpTo(path, DEFAULT_LIMIT_MIB);
 const readBytes = (path: string) => promises.readFile(path);
 
 export const readFileSync = fencedSync(

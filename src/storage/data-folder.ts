@@ -2,7 +2,7 @@
 // lock is SQLite's lock on an empty database. The operating system releases it when the process ends,
 // even after a crash, and a second attempt in the same process fails too. Other hosts are kept out
 // by a lease (folder-lease.ts).
-import { accessSync, constants, existsSync, readFileSync } from "node:fs";
+import { accessSync, constants, existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -23,6 +23,7 @@ import { atExit } from "../platform/at-exit.ts";
 import { explainFileError, isSystemError } from "../platform/file-error.ts";
 import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { isRequeuedJob } from "../platform/slurm.ts";
+import { readTextSync } from "../platform/locked-files.ts";
 
 /** isLocked() takes the lock for an instant, which must not make a start fail. */
 const LOCK_WAIT_MS = 250;
@@ -145,7 +146,7 @@ export function isLocked(folder: string): boolean | undefined {
 
 /** The id of the process that took the lock last; 0 if it has released it. */
 export function lockHolder(folder: string): number {
-	return attempt(() => Number.parseInt(readFileSync(join(folder, "lock.pid"), "utf8")), 0) || 0;
+	return attempt(() => Number.parseInt(readTextSync(join(folder, "lock.pid"))), 0) || 0;
 }
 
 function takeLock(database: DatabaseSync, waitMs: number): void {
@@ -155,7 +156,7 @@ function takeLock(database: DatabaseSync, waitMs: number): void {
 
 /** The process id, with the host name if that differs from ours, as in another container. */
 function describeHolder(path: string): string {
-	const text = attempt(() => readFileSync(path, "utf8"), "(unknown)");
+	const text = attempt(() => readTextSync(path), "(unknown)");
 	const [pid = "(unknown)", host] = text.trim().split(" ");
 	return host === undefined || host === hostname() ? pid : `${pid} on ${host}`;
 }

@@ -1,6 +1,6 @@
 // The command invite: writes the file with which the members of a club join its search.
 import { randomBytes } from "node:crypto";
-import { existsSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { isLoopback, parseAddress } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
@@ -21,6 +21,7 @@ import {
 	MAX_FACTS,
 	parseInvitation,
 } from "./invitation.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 
 const INVITE_OPTIONS = optionGroup("Club:", {
 	from: { help: "lowest exponent to search; required", read: NODE_OPTIONS.from.read },
@@ -115,7 +116,7 @@ function describeRange({ from, to }: Invitation): string {
 function joinedInvitation(dataDir: string): Invitation | undefined {
 	const copy = join(dataDir, COPY_FILE);
 	if (!existsSync(copy)) return undefined;
-	const text = readFileSync(copy, "utf8");
+	const text = readTextSync(copy);
 	const invitation = attempt(() => parseInvitation(text), undefined);
 	if (invitation !== undefined) return invitation;
 	throw new CommandError(`${copy} is damaged, so its club is unknown: join with the invitation again, or delete it`);

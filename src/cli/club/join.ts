@@ -1,6 +1,5 @@
 // The command join: turns an invitation into options of the command run, which the member's own
 // options override, and runs the node or installs it as a service.
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
@@ -24,6 +23,7 @@ import { nodeService, run } from "../run.ts";
 import { runOrInstall, withServiceOption } from "../service/service.ts";
 import { COPY_FILE, formatInvitation, type Invitation, KEY_FILE, readInvitationFile } from "./invitation.ts";
 import { adoptFolderOfRandomId, memberId, withOwnAddress } from "./tcp-member.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 
 const JOIN_OPTIONS = {
 	...NODE_OPTIONS,
@@ -79,8 +79,7 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 
 /** Writes nothing if the folder has this invitation already. Its copy is written last, to show that. */
 async function importInvitation(invitation: Invitation, dataDir: string): Promise<void> {
-	const read = (name: string): string | undefined =>
-		attempt(() => readFileSync(resolve(dataDir, name), "utf8"), undefined);
+	const read = (name: string): string | undefined => attempt(() => readTextSync(resolve(dataDir, name)), undefined);
 	const write = (name: string, text: string): void =>
 		writeAtomicallySync(resolve(dataDir, name), text, { mode: 0o600 });
 	const copy = formatInvitation(invitation);

@@ -1,12 +1,12 @@
 // Tells a folder whose Slurm job waits in the queue from one whose job is gone. A job notes in its
 // folder which job it is, and `status` looks for that note in the answer of squeue.
 import { execFile } from "node:child_process";
-import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { rmSync } from "../../platform/retrying-files.ts";
+import { readTextSync } from "../../platform/locked-files.ts";
 
 const JOB_FILE = "job.json";
 const SQUEUE_TIMEOUT_MS = 10_000;
@@ -42,7 +42,7 @@ export function storeJob(folder: string, { id, index, workDir }: Job): void {
 
 /** The job that used the folder last; undefined if that was not a job. */
 export function lastJobIn(folder: string): Job | undefined {
-	const job: Job = Object(attempt(() => JSON.parse(readFileSync(join(folder, JOB_FILE), "utf8")), undefined));
+	const job: Job = Object(attempt(() => JSON.parse(readTextSync(join(folder, JOB_FILE))), undefined));
 	return typeof job.id === "string" ? job : undefined;
 }
 

@@ -32,6 +32,7 @@ export class RespondFileError extends Error {
 	}
 }
 
+const MAX_FILE_MIB = 32;
 const MAX_LOGGED_PROBLEMS = 64;
 /**
  * While the function runs, the node does nothing else and does not even react to Ctrl-C. After this
@@ -83,6 +84,12 @@ async function readVersion(file: string, context: FileContext): Promise<LoadedRe
 	sources.add(path);
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
+	if (stats.size > MAX_FILE_MIB * 2 ** 20) {
+		throw new RespondFileError({
+			at: file,
+			reason: `it is larger than ${MAX_FILE_MIB} MiB, too large for source code`,
+		});
+	}
 	try {
 		const startedAt = Date.now() / 1_000;
 		const version = await output.capture(null, () => loadRespond(path, sources));

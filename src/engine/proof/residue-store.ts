@@ -130,7 +130,8 @@ export class ResidueStore {
 	 * which may pass.
 	 */
 	async read(iteration: number): Promise<Buffer | undefined> {
-		const content = this.#pending.get(iteration) ?? (await readIfPresent(this.#path(iteration)));
+		const maxBytes = this.#options.exponent / 8 + 1_024;
+		const content = this.#pending.get(iteration) ?? (await readIfPresent(this.#path(iteration), maxBytes));
 		if (content === undefined) return undefined;
 		const bytes = content.subarray(0, Math.ceil(this.#options.exponent / 8));
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;

@@ -19,6 +19,11 @@ export const SHORT_TEST_SECONDS = 60;
 /** The saves of the verification of a proof have names that start like this. */
 export const VERIFICATION_PREFIX = "verify-";
 
+/** A save has a header and up to five residues of exponent / 8 bytes. This bound leaves a wide margin. */
+export function maxSaveBytes(exponent: number): number {
+	return exponent + 2 ** 24;
+}
+
 export function testsFolder(dataDir: string): string {
 	return join(dataDir, "tests");
 }
@@ -102,7 +107,7 @@ export class SaveStore {
 	}
 
 	async #readFrom(path: string, { exponent, kind, iterations }: SavedWork): Promise<Save | undefined> {
-		const bytes = await readIfPresent(path);
+		const bytes = await readIfPresent(path, maxSaveBytes(exponent));
 		if (bytes === undefined) return undefined;
 		try {
 			const save = decodeSave(bytes);

@@ -1,7 +1,7 @@
 // One --program: it runs a test in that test's folder, measures the program's speed, and turns what
 // the program leaves into a result. Only a proof that our own engine has verified counts.
 import { hash } from "node:crypto";
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
 import { type Engine, NotAProofError, type ResidueResult, type WorkOptions } from "../../../engine/engine.ts";
@@ -16,6 +16,7 @@ import { readResultLine, runProgram } from "./run-program.ts";
 import { REPORT_ITERATIONS } from "./settings.ts";
 import { TestFolder } from "./test-folder.ts";
 import { runTrial } from "./trial.ts";
+import { readTextSync } from "../../../platform/locked-files.ts";
 
 /** Until it is measured, a card is taken to be this many times as fast as one of our workers. */
 const TYPICAL_CARD_SPEEDUP = 30;
@@ -69,7 +70,7 @@ export class ProgramWorker {
 		const { size, mtimeMs } = statSync(program.path);
 		const id = hash("sha256", JSON.stringify([this.name, program.path, program.extraArguments, size, mtimeMs]));
 		this.#file = join(options.dataDir, "programs", `${program.name}-${id.slice(0, 12)}.json`);
-		this.#speed = attempt(() => Object(JSON.parse(readFileSync(this.#file, "utf8"))), undefined);
+		this.#speed = attempt(() => Object(JSON.parse(readTextSync(this.#file))), undefined);
 	}
 
 	get needsSelfTest(): boolean {

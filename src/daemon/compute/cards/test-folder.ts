@@ -1,11 +1,12 @@
 // The working directory of one test by another program. Beside the program's own files it holds
 // test.json, with what the node needs to continue the test.
-import { existsSync, readdirSync, readFileSync, statfsSync } from "node:fs";
+import { existsSync, readdirSync, statfsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
 import { writeAtomicallySync } from "../../../platform/atomic-file.ts";
 import { ensureFolder, rm } from "../../../platform/retrying-files.ts";
 import { lockWhenFree } from "./supervisor.ts";
+import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
 /** A save has up to three residues, and is written before the last one is deleted. */
@@ -34,7 +35,7 @@ export class TestFolder {
 
 	/** Undefined if the test has not begun, or the file is damaged. */
 	read(): TestState | undefined {
-		const state: TestState = Object(attempt(() => JSON.parse(readFileSync(join(this.path, STATE_FILE), "utf8")), {}));
+		const state: TestState = Object(attempt(() => JSON.parse(readTextSync(join(this.path, STATE_FILE))), {}));
 		return [state.power, state.done, state.seconds].every(Number.isFinite) ? state : undefined;
 	}
 
