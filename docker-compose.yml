@@ -10,6 +10,7 @@ x-node: &node
   environment:
     # Within the compose network, each node serves HTTP under its service name. Only node1's page is published, and only to this machine.
     GIMPS_NODE_HTTP_HOST: 0.0.0.0
+    GIMPS_NODE_HTTP_NO_PASSWORD: "true"
     GIMPS_NODE_HTTP_ALLOW: node1,node2,node3,node4
     # Set this variable to pino for pino-pretty and pino's transports.
     GIMPS_NODE_LOG_FORMAT: ${GIMPS_NODE_LOG_FORMAT:-json}

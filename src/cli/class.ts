@@ -138,7 +138,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();
 		await classroom.open(port).catch(({ code }: NodeJS.ErrnoException) => {
 			throw new CommandError(
-				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: choose another with --port`,
+				`port ${port} ${code === "EADDRINUSE" ? "is in use" : `cannot be used (${code})`}: choose another with --port${port < 1_024 ? ", 1024 or higher" : ""}`,
 			);
 		});
 		return classroom;
@@ -161,6 +161,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	const access = {
 		"public-url": publicUrl,
 		"http-host": config["http-host"],
+		"http-no-password": config["http-no-password"],
 		"http-allow": config["http-allow"],
 		"http-password-file": config["http-password-file"],
 	};

@@ -22,7 +22,7 @@ import type { Classroom } from "../teaching/classroom/classroom.ts";
 import { MAX_CLASS_LINE_BYTES } from "../teaching/classroom/messages.ts";
 import { PORT_OFFSET } from "../teaching/classroom/programs.ts";
 import { isSystemError } from "../platform/file-error.ts";
-import { createPortAllocator } from "../platform/free-ports.ts";
+import { createPortAllocator, freePortNear } from "../platform/free-ports.ts";
 import { reachableUrl } from "../platform/own-addresses.ts";
 import { defaultName } from "../common/node-names.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
@@ -34,6 +34,7 @@ import { asTyped, defineCommand, EXAMPLE_COMMAND, explainBusyPort, nodeCommand }
 import { createLogFormatter } from "./terminal/log-sentences.ts";
 import type { LiveViewOptions } from "./terminal/live-view.ts";
 import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts";
+import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
 
 /**
  * The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that
@@ -251,12 +252,16 @@ async function startDashboard(
 		visitorsUrl: config["public-url"],
 	};
 	const dashboard = await startClusterHttp(options)
-		.catch(explainBusyPort(`choose another dashboard port with ${asTyped(`--http ${config.http + 1}`)}`))
+		.catch(async (error: Error) => {
+			const option = `--http ${await freePortNear(config.http)}`;
+			return explainBusyPort(`choose another dashboard port with ${asTyped(option)}`)(error);
+		})
 		.catch((error: unknown) => {
 			throw isSystemError(error)
 				? new CommandError(`the dashboard cannot listen: ${error.message}; check --http-host and --http`)
 				: error;
 		});
+	warnIfDashboardIsOpen(config, warn);
 	noteDashboard(config["data-dir"], config["base-port"], dashboard.url);
 	return dashboard;
 }
@@ -317,7 +322,7 @@ async function openVisitors(
 		const server = await open(port).catch(() => null);
 		if (server !== null) return server;
 	}
-	return open(ports.at(-1)!).catch(explainBusyPort("choose another port with --visitors"));
+	return open(ports.at(-1)!).catch(explainBusyPort("choose another port with --visitors, 1024 or higher"));
 }
 
 /**

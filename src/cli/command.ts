@@ -12,6 +12,7 @@ import {
 } from "../daemon/config/reading.ts";
 import { path } from "../daemon/config/values.ts";
 import { CommandError } from "../platform/shutdown.ts";
+import { shellWord } from "../common/shell-word.ts";
 
 export interface Command {
 	readonly addTo: (yargs: Argv) => Argv;
@@ -106,12 +107,15 @@ export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly s
 }
 
 /**
- * Returns options as the user has to type them: "--http 8081", or "npm start -- --http 8081" if the
- * program was started by `npm start`.
+ * Returns an option as the user has to type it: "--http 8081", or "npm start -- --http 8081" if the program was started
+ * by `npm start`. That whole command keeps the user's other options, which may be the remedy for an earlier error.
  */
-export function asTyped(options: string): string {
-	if (isNpmScript("assignment")) return `npm run assignment -- ${options}`;
-	return isNpmStart() ? `npm start -- ${options}` : options;
+export function asTyped(option: string): string {
+	if (!isNpmScript("assignment") && !isNpmStart()) return option;
+	const [name] = option.split(" ");
+	const typed: string[] = JSON.parse(process.env["GIMPS_START_ARGUMENTS"] ?? "[]");
+	const others = typed.filter((word, index) => word.split("=")[0] !== name && typed[index - 1] !== name);
+	return [isNpmStart() ? "npm start --" : "npm run assignment --", option, ...others.map(shellWord)].join(" ");
 }
 
 export function isNpmStart(): boolean {
@@ -137,5 +141,6 @@ export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException &
 
 /** The remedy if the port of one of a cluster's nodes is in use. */
 export function suggestBasePort(busyPort: number): string {
-	return `choose another first port with ${asTyped(`--base-port ${busyPort < 60_000 ? busyPort + 1_000 : busyPort - 1_000}`)}`;
+	const port = busyPort < 60_000 ? Math.max(busyPort + 1_000, 2_001) : busyPort - 1_000;
+	return `choose another first port with ${asTyped(`--base-port ${port}`)}`;
 }

@@ -3,6 +3,7 @@
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
+import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
 import { optionGroup } from "../daemon/config/reading.ts";
 import { httpRoots } from "../daemon/config/values.ts";
 import { startClusterHttp } from "../daemon/http/serve.ts";
@@ -67,6 +68,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			report(`watching for nodes in ${dataDir}`);
 			void watchFolder(dataDir, http.nodes, report, stopping.signal);
 		}
+		warnIfDashboardIsOpen(config, (line) => process.stderr.write(`${line}\n`));
 		await new Promise<void>(onStopSignal);
 		stopping.abort();
 		await http.close();

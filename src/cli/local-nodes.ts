@@ -3,7 +3,8 @@
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
-import { integer, path } from "../daemon/config/values.ts";
+import { DATA_DIR_OPTION } from "../daemon/config/host-folder.ts";
+import { integer } from "../daemon/config/values.ts";
 import { type Answer, askNode, hasChannel, refuse, type Request } from "../daemon/control/channel.ts";
 import {
 	describeWhereabouts,
@@ -21,7 +22,7 @@ import { isInUse } from "../storage/idle-folders.ts";
 import { folderOfService } from "./service/managers.ts";
 
 export const LOCAL_NODE_OPTIONS = {
-	"data-dir": { help: "data folder of the running node", fallback: "gimps-data", read: path },
+	"data-dir": { help: "data folder of the running node", ...DATA_DIR_OPTION },
 	node: {
 		help: "select a node in that folder by port, --id or job number; default: all",
 		read: integer(0, Number.MAX_SAFE_INTEGER),

@@ -1,17 +1,24 @@
 // The command page: writes an HTML file that simulates a network in the browser, without a server.
 // It overwrites only files that it wrote itself.
-import { existsSync, readFileSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
 import { CommandError } from "../platform/shutdown.ts";
 import { defineCommand, NO_OPTIONS, withFile } from "./command.ts";
 import { explainFileError } from "../platform/file-error.ts";
+import { howToBuild, howToInstallOptionalPackages } from "../platform/install-advice.ts";
+import { attempt } from "../common/attempt.ts";
+import { waitForBuiltFile } from "../platform/built-files.ts";
 
 /** A file of the build. Its copies are recognized by the marker, a text in them. */
 interface BuiltFile {
 	readonly source: URL;
 	readonly marker: string;
 }
+
+/** Far more than either built file. */
+const MAX_COPY_BYTES = 2 ** 26;
 
 const PAGE: BuiltFile = {
 	source: new URL("../../dist/standalone/standalone.html", import.meta.url),
@@ -29,26 +36,34 @@ export const pageCommand = defineCommand(NO_OPTIONS, {
 	describe: "Write an HTML file that shows how gossip works, without a server",
 	builder: (yargs) => withFile(yargs, "HTML file to write"),
 	examples: [["$0 page gossip.html", "write the file, then open it in a browser or send it to others"]],
-	handler: (_, { file }) => {
+	handler: async (_, { file }) => {
 		if (!existsSync(PAGE.source)) {
-			throw new CommandError("the exercise page has not been built: run `npm run build` in the project folder");
+			throw new CommandError(`the exercise page has not been built: ${howToBuild()}`);
 		}
 		const problem = copy(PAGE, file);
 		if (problem !== null) throw new CommandError(`cannot write the page: ${problem}`);
 		process.stderr.write(`open this file in a browser: ${pathToFileURL(resolve(file)).href}\n`);
-		const pythonProblem = existsSync(PYTHON.source)
+		const pythonProblem = (await waitForBuiltFile(PYTHON.source))
 			? copy(PYTHON, join(dirname(file), PYTHON_NAME))
-			: "the optional package pyodide is not installed; install it with npm install --include=optional";
+			: whyPythonIsMissing();
 		if (pythonProblem === null) {
 			process.stderr.write(`to use Python in the exercise, keep ${PYTHON_NAME} in the same folder\n`);
 		} else process.stderr.write(`Python will not be available in the exercise: ${pythonProblem}\n`);
 	},
 });
 
+function whyPythonIsMissing(): string {
+	const isInstalled = attempt(() => createRequire(import.meta.url).resolve("pyodide"), null) !== null;
+	return isInstalled
+		? `it has not been built; ${howToBuild()}`
+		: `the optional package pyodide is not installed; ${howToInstallOptionalPackages()}`;
+}
+
 /** Returns why the file was not written, or null if it was. */
 function copy({ source, marker }: BuiltFile, target: string): string | null {
 	try {
-		if (existsSync(target) && !readFileSync(target).includes(marker)) {
+		const size = statSync(target, { throwIfNoEntry: false })?.size;
+		if (size !== undefined && (size > MAX_COPY_BYTES || !readFileSync(target).includes(marker))) {
 			return `${target} already exists and was not written by this command: choose another name or folder`;
 		}
 		writeFileSync(target, readFileSync(source));

@@ -96,6 +96,11 @@ async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnSta
 async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
 	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
 	const close = await openDht({ package: await loadDht(), host, port }).catch((error: NodeJS.ErrnoException) => {
+		if (error.code === "EACCES") {
+			throw new CommandError(
+				`this user is not allowed to use port ${port}: choose another with --port, 1024 or higher`,
+			);
+		}
 		if (error.code !== "EADDRINUSE") throw error;
 		// hyperdht's errors name no port. They come after the chosen ports were found to be free.
 		if (!("port" in error)) {

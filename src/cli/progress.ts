@@ -1,7 +1,7 @@
 // Shows the progress of tests and of searches for factors: on a terminal as one line that is
 // updated in place, otherwise as a new line every 30 s.
 import { plural } from "../common/plural.ts";
-import { RemainingTime } from "../common/remaining-time.ts";
+import { EstimateCheck, RemainingTime } from "../common/remaining-time.ts";
 import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
 import { duration } from "./terminal/format.ts";
 import { canDraw } from "./terminal/style.ts";
@@ -28,20 +28,25 @@ export interface ProgressOptions {
 	readonly now?: (() => number) | undefined;
 }
 
-/** Returns extra parts for the line, given the remaining time of the computation. */
-type ExtraParts = (secondsToGo: number) => readonly string[];
+/** Returns extra parts for the line, given the remaining time of the computation, if that is known. */
+type ExtraParts = (secondsToGo: number | undefined) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
 	/**
 	 * Smooths the remaining time. It starts afresh for each computation, which the label identifies.
 	 */
-	let estimate = { label: "", smoother: new RemainingTime() };
+	let estimate = { label: "", check: new EstimateCheck(), smoother: new RemainingTime() };
 	let nextLineAt = now() + FIRST_LINE_DELAY_MS;
 	let isDrawn = false;
 	let lastResumeMessage = "";
 
 	function show(progress: Progress, extra: ExtraParts = () => []): void {
 		if ("iteration" in progress && progress.resumedAt > 0) logResumeOnce(progress);
+		const label = labelOf(progress);
+		const check = estimate.label === label ? estimate.check : new EstimateCheck();
+		if (!check.update(now() / 1_000, remainingSeconds(progress))) {
+			estimate = { label, check, smoother: new RemainingTime() };
+		}
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
 			if (isBacklogged(stream)) return;
 			// Some terminals, such as serial lines, report a width of 0.
@@ -74,10 +79,13 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 	/** The most important parts come first, because the line may be cut. */
 	function format(progress: Progress, extra: ExtraParts): string {
 		const label = labelOf(progress);
-		if (estimate.label !== label) estimate = { label, smoother: new RemainingTime() };
 		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));
 		const isOverdue = (progress.kind === "gcd" || progress.kind === "tuning") && progress.done > MAX_GUESSED_SHARE;
-		const times = [...(isOverdue ? [] : [`${duration(secondsToGo)} to go`]), ...extra(secondsToGo)];
+		const { isSettled } = estimate.check;
+		const times = [
+			...(isOverdue || !isSettled ? [] : [`${duration(secondsToGo)} to go`]),
+			...extra(isSettled ? secondsToGo : undefined),
+		];
 		if (progress.kind === "TF") {
 			const { exponent, done, bits } = progress;
 			return [`M${exponent}: ${percent(done, 1)} of the candidates below 2^${bits.toFixed(1)}`, ...times].join(", ");
@@ -94,7 +102,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		].join(", ");
 	}
 
-	return { show, log, clear };
+	return { show, log, clear, isEstimateSettled: () => estimate.check.isSettled };
 }
 
 export function remainingSeconds(progress: Progress): number {

@@ -180,8 +180,10 @@ async function findDatabaseFolders(
 	if (exact !== undefined && all.every(({ job }) => job === undefined)) return sortByOwner([exact], all);
 	const nodes = all.filter((each) => chosen.includes(each));
 	if (nodes.length > 0) return sortByOwner(nodes, all);
-	const others = all.length === 0 ? "" : `; this one has ${listOccupants(all)}`;
-	const remedy = `specify the node with --node, and the data folder with --data-dir${others}`;
+	const remedy =
+		all.length === 0
+			? "run this command in the folder where the node was started, or pass its --data-dir"
+			: `specify the node with --node, and the data folder with --data-dir; this one has ${listOccupants(all)}`;
 	throw new CommandError(`there is no database in ${join(dataDir, `node-${node ?? port}`)}: ${remedy}`);
 }
 

@@ -21,3 +21,28 @@ export class RemainingTime {
 		return Math.max(0, this.#smoothedEnd - now);
 	}
 }
+
+/** A wrong estimate below this is soon corrected, so it is shown immediately. */
+const SHORT_SECONDS = 300;
+const SETTLING_SECONDS = 15;
+const MIN_ESTIMATES = 3;
+const MAX_RATIO = 2;
+
+/**
+ * Decides whether an estimate is worth showing. On a busy machine, the first ones can be hundreds of times too long,
+ * so a long estimate counts as settled only after those of the last 15 s have agreed within a factor of two.
+ */
+export class EstimateCheck {
+	isSettled = false;
+	#series = { startedAt: 0, end: Number.NaN, count: 0 };
+
+	/** Returns whether the estimate agrees with the earlier ones. All times are in seconds. */
+	update(now: number, estimate: number): boolean {
+		const ratio = Math.max(estimate, SHORT_SECONDS) / Math.max(this.#series.end - now, SHORT_SECONDS);
+		const agrees = ratio <= MAX_RATIO && ratio >= 1 / MAX_RATIO;
+		if (!agrees) this.#series = { startedAt: now, end: now + estimate, count: 0 };
+		const hasLasted = ++this.#series.count >= MIN_ESTIMATES && now - this.#series.startedAt >= SETTLING_SECONDS;
+		this.isSettled = hasLasted || estimate <= SHORT_SECONDS;
+		return agrees;
+	}
+}

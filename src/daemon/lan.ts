@@ -1,24 +1,45 @@
 // Chooses --host and --advertise for a node that other machines must reach, so that every machine can
 // run the same command. Both --lan and the command join use it.
+import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
-import { formatAddress, parseAddress } from "../common/address.ts";
-import { createAddressChooser, ownAddresses } from "../platform/own-addresses.ts";
+import { formatAddress, isLoopback, isName, parseAddress, reachOf } from "../common/address.ts";
+import { resolveName } from "../platform/dns.ts";
+import { createAddressChooser, ownAddresses, ownIpv6Addresses } from "../platform/own-addresses.ts";
 import type { NodeConfig } from "./config/options.ts";
 
 /** Shorter than links take to time out, so that the next ones are greeted with the new address. */
 export const ADDRESS_CHECK_INTERVAL_MS = 4_000;
+/** A slow name server delays the start by at most this time. */
+const LOOKUP_WAIT_MS = 3_000;
 
 /** Options that the user has passed take precedence. */
-export function withLanAddress(config: NodeConfig): NodeConfig {
+export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 	if (config.followsOwnAddress !== undefined) return config;
-	const usesIpv6 = [...config.peers, config.advertise].some((address) => address?.startsWith("["));
-	const allInterfaces = usesIpv6 ? "::" : "0.0.0.0";
-	const host = config.given.has("host") ? config.host : allInterfaces;
+	const host = config.given.has("host") ? config.host : (await needsIpv6(config)) ? "::" : "0.0.0.0";
 	const isWildcard = ["0.0.0.0", "::"].includes(host);
-	const ownHost = isWildcard ? ownAddresses()[0] : host;
+	const ownHost = isWildcard ? (ownAddresses()[0] ?? (host === "::" ? ownIpv6Addresses()[0] : undefined)) : host;
 	const detected = ownHost === undefined ? null : formatAddress({ host: ownHost, port: config.port });
 	const followsOwnAddress = isWildcard && config.advertise === null;
 	return { ...config, host, advertise: config.advertise ?? detected, followsOwnAddress };
+}
+
+/** A node listens on IPv6 only if it has to, because an IPv6 address can often be reached from the internet. */
+async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
+	const hosts = [...peers, advertise ?? ""].flatMap((address) => parseAddress(address)?.host ?? []);
+	if (hosts.some((host) => host.includes(":"))) return true;
+	const own = ownIpv6Addresses();
+	if (own.length === 0) return false;
+	if (ownAddresses().length === 0) return true;
+	const signal = AbortSignal.timeout(LOOKUP_WAIT_MS);
+	setMaxListeners(0, signal);
+	const names = (hosts.length === 0 ? [hostname()] : hosts).filter((host) => isName(host) && !isLoopback(host));
+	const answers = await Promise.all(names.map((name) => resolveName(name, signal).catch(() => [])));
+	return answers.some((found) => {
+		const remote = found.filter(({ address }) => !isLoopback(address));
+		if (remote.length > 0) return remote.every(({ family }) => family === 6);
+		// On Debian, a machine's own name is a loopback address, which hides what others get for it.
+		return found.length > 0 && own.every((address) => reachOf(address) === "private");
+	});
 }
 
 /**

@@ -10,6 +10,7 @@ import { nodeFolder } from "./create-node.ts";
 import { alertOnPrimes } from "./compute/prime-alert.ts";
 import { RecentEvents } from "./logging/recent-events.ts";
 import type { LeaseOptions } from "../storage/folder-lease.ts";
+import { startInOwnFolder } from "./shared-home.ts";
 
 /**
  * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after
@@ -36,9 +37,10 @@ export interface RunningNode {
 
 /** The config must have passed checkNode(). */
 export function runNode(
-	config: NodeConfig,
+	given: NodeConfig,
 	dependencies: Omit<Dependencies, "recent" | "lease" | "signal">,
 ): RunningNode {
+	let config = given;
 	const { promise: stopRequested, resolve: stop } = Promise.withResolvers<StopReason>();
 	const file = config.respond;
 	const respond =
@@ -76,7 +78,10 @@ export function runNode(
 			respond: await respond,
 			signal: stopping.signal,
 		}));
-	let starting = start(/* isRestart */ false);
+	let starting = startInOwnFolder(given, (chosen) => {
+		config = chosen;
+		return start(/* isRestart */ false);
+	});
 	const started = starting.then(() => undefined);
 	const supervise = async (): Promise<StopReason> => {
 		await started;

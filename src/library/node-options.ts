@@ -18,23 +18,23 @@ export interface TableOptions {
 	readonly host?: string | undefined;
 	/** HOST:PORT at which other machines reach this node */
 	readonly advertise?: number | string | null | undefined;
-	/** search over the internet with all nodes that use this network name; without a name, join the public network */
+	/** name of a network to join over the internet; without a name, the public one */
 	readonly join?: number | string | null | undefined;
 	/** with `join`: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones */
 	readonly dhtBootstrap?: List<number | string> | null | undefined;
-	/** with `join`: save bandwidth by opening few connections and accepting none; default: false */
+	/** with `join`: save bandwidth by using few connections; default: false */
 	readonly quiet?: Flag | undefined;
 	/** with `join`: relay messages between nodes that cannot reach each other directly */
 	readonly relay?: Flag | null | undefined;
 	/** how many peers to connect to; other peers can connect as well; default: 8 */
 	readonly links?: number | string | undefined;
-	/** display name of this node; default: a name such as Euler, or with `join` or `lan` this computer's name */
+	/** name to publish; default: a name such as Euler, or with `join` or `lan` the host name */
 	readonly name?: number | string | null | undefined;
 	/** without `join`: number that identifies the node; default: its port, or with `lan` a number derived from its key */
 	readonly id?: number | string | null | undefined;
 	/** shell command to run when this node finds a prime, or verifies a new one; GIMPS_EXPONENT is set to the exponent */
 	readonly onPrime?: string | null | undefined;
-	/** TypeScript, JavaScript or Python file with a function that handles PING, PONG and PRIME instead of the built-in handler */
+	/** TypeScript, JavaScript or Python file with your own handler for PING, PONG and PRIME */
 	readonly respond?: string | URL | null | undefined;
 	/** port for the node's dashboard and HTTP API; 0: any free port; default: no HTTP */
 	readonly http?: number | string | null | undefined;
@@ -42,21 +42,23 @@ export interface TableOptions {
 	readonly httpHost?: string | undefined;
 	/** additional host names that the HTTP server accepts */
 	readonly httpAllow?: List<number | string> | undefined;
-	/** file with the password that the dashboard and the HTTP API require; or set GIMPS_NODE_HTTP_PASSWORD to the password */
+	/** file with the password for the dashboard and the API; or set GIMPS_NODE_HTTP_PASSWORD */
 	readonly httpPasswordFile?: string | URL | null | undefined;
+	/** don't warn about a missing password; default: false */
+	readonly httpNoPassword?: Flag | undefined;
 	/** HTTP addresses of other nodes to show on the dashboard */
 	readonly httpPeers?: List<number | string> | undefined;
 	/** port on which browsers on your network can join as nodes; default: off */
 	readonly visitors?: number | string | null | undefined;
-	/** public URL of the `visitors` page, if it has a DNS name or a proxy; default: this machine's address */
+	/** public URL of the `visitors` page, if it has a DNS name or a proxy */
 	readonly publicUrl?: string | URL | null | undefined;
 	/** cores to use, or all; chooses `workers` and `threads` to suit the exponents, the memory and the disk */
 	readonly cores?: number | string | null | undefined;
 	/** also search with PRPLL, PrMers or mprime: its path, or "PATH ARGUMENTS"; repeat it for each graphics card */
 	readonly program?: List<string> | undefined;
-	/** seconds without progress after which a `program` is stopped; default: 120 or more, depending on the exponent */
+	/** seconds without progress before a `program` is stopped; default: 120 or more */
 	readonly programTimeout?: number | string | null | undefined;
-	/** work only during these hours (local time), as in 22-6 */
+	/** work only at these local times, as in 22-6 or 18:30-07:00,sat-sun */
 	readonly hours?: string | null | undefined;
 	/** pause while the load from other programs exceeds this value */
 	readonly pauseWhenBusy?: number | string | null | undefined;
@@ -76,7 +78,7 @@ export interface TableOptions {
 	readonly nice?: number | string | undefined;
 	/** percentage of the time spent computing, to keep a laptop cool; default: 100 */
 	readonly throttle?: number | string | undefined;
-	/** shared: nodes divide the exponents among themselves; alone: this node searches on its own; default: shared */
+	/** shared: nodes divide the exponents; alone: this node searches on its own; default: shared */
 	readonly search?: EitherCase<"shared" | "alone"> | undefined;
 	/** lowest exponent to search; default: 2 */
 	readonly from?: number | string | undefined;
@@ -84,7 +86,7 @@ export interface TableOptions {
 	readonly to?: number | string | null | undefined;
 	/** test to use: ll (Lucas-Lehmer), prp (Fermat, can have a proof), or auto: prp for tests with a proof, otherwise ll; default: auto */
 	readonly kind?: EitherCase<"auto" | "ll" | "prp"> | undefined;
-	/** shared search: generate a proof for PRP tests that take longer than this many seconds; default: 60 */
+	/** shared search: build a proof for PRP tests longer than this many seconds; default: 60 */
 	readonly proveAbove?: number | string | undefined;
 	/** disk space for stored proofs, in GiB; each proof in progress may use the same amount; default: 10 */
 	readonly proofDisk?: number | string | undefined;
@@ -94,7 +96,7 @@ export interface TableOptions {
 	readonly exitWhenDone?: Flag | undefined;
 	/** seconds between searches for a prime; default: 10, or 0 with `exitWhenDone` */
 	readonly generateEvery?: number | string | null | undefined;
-	/** seconds between PINGs to each peer; default: 5 */
+	/** seconds between PINGs; default: 5 */
 	readonly pingEvery?: number | string | undefined;
 	/** seconds between checks for silent peers; default: 1 */
 	readonly evictEvery?: number | string | undefined;
@@ -104,11 +106,11 @@ export interface TableOptions {
 	readonly primeTtl?: number | string | undefined;
 	/** key file from gimps-node key; only nodes with the same key can connect */
 	readonly networkKey?: string | URL | null | undefined;
-	/** start without the peers remembered from earlier runs; the key and the results are kept; default: false */
+	/** start without the peers remembered from earlier runs; default: false */
 	readonly forgetPeers?: Flag | undefined;
 	/** maximum number of connections to peers; defaults to 2048 in a private network; default: 128 */
 	readonly maxLinks?: number | string | undefined;
-	/** with `visitors`: accept many visitors from one public address or network, as if it were private; default: false */
+	/** accept many `visitors` from one public address or network; default: false */
 	readonly remoteRoom?: Flag | undefined;
 	/** longest line accepted from a peer, in KiB; default: 64 */
 	readonly maxLineKib?: number | string | undefined;
@@ -116,6 +118,6 @@ export interface TableOptions {
 	readonly maxQueueKib?: number | string | undefined;
 	/** folder for the node's key, results and save files; default: gimps-data */
 	readonly dataDir?: string | URL | undefined;
-	/** JSON file with options, for example {"port": 5001} */
+	/** JSON file with options, as in {"port": 5001} */
 	readonly config?: string | URL | null | undefined;
 }

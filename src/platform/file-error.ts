@@ -2,9 +2,14 @@
 // is wrong, and what to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
 import { constants } from "node:os";
-import { dirname } from "node:path";
+import { dirname, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
+import { shellWord } from "../common/shell-word.ts";
 import { FenceError } from "./write-fence.ts";
+
+/** Changing the owner of one of these would damage the system, or take over somebody's home. */
+const SHARED_FOLDER =
+	/^\/(|(etc|usr|proc|sys|dev)(\/.*)?|(var|home|Users)(\/[^/]+)?|root|opt|srv|mnt|media|tmp|run|boot)$/;
 
 /** Whether the operating system caused the error, such as a full disk or a missing permission. */
 export function isSystemError(error: unknown): error is Error & { readonly code: string } {
@@ -66,7 +71,7 @@ export function obstacleAt(path: string, isFolder = false): string | undefined {
 		return `${path} is a file where a folder is needed: rename it, or choose another folder`;
 	}
 	if (!isFolder && stats?.isDirectory() === true) {
-		return `${path} is a folder where a file is needed: rename the folder`;
+		return `${path} is a folder where a file is needed: name a file instead, or rename the folder`;
 	}
 	const target = stats === undefined ? attempt(() => readlinkSync(path), undefined) : undefined;
 	return target === undefined
@@ -85,7 +90,7 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 		case "EPERM":
 			return `permission denied for ${path}${process.platform === "win32" ? "" : ownerAdvice(path)}`;
 		case "EROFS":
-			return `the disk with ${path} is mounted read-only: mount it for writing`;
+			return `the disk with ${path} is mounted read-only: mount it for writing, or use a folder on another disk`;
 		case "ENOSPC":
 		case "EDQUOT":
 			return `the disk with ${path} is full: make room on it`;
@@ -96,13 +101,18 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 
 /** Uses numeric ids, because for a container the command is typed on the host, by another user. */
 function ownerAdvice(path: string): string {
-	const owner = attempt(() => statSync(path).uid, undefined);
-	if (owner === undefined) return dirname(path) === path ? "" : ownerAdvice(dirname(path));
+	const stats = attempt(() => statSync(path), undefined);
+	if (stats === undefined) return dirname(path) === path ? "" : ownerAdvice(dirname(path));
 	const user = process.getuid!();
-	if (owner === user) return `: check the permissions of ${path} with "ls -ld"`;
-	const facts = `: ${path} belongs to user ${owner}, but this process runs as user ${user}`;
-	if (dirname(path) === path) return `${facts}; use another folder`;
-	return `${facts}; use another folder, or if this one is meant for gimps-node, run "sudo chown -R ${user} ${path}" (for a Docker bind mount, on the host and with the host's path)`;
+	if (stats.uid === user) {
+		const [bits, letters] = stats.isDirectory() ? [0o700, "rwx"] : [0o600, "rw"];
+		if ((stats.mode & bits) !== bits) return `: run "chmod u+${letters} ${shellWord(path)}"`;
+		// Renaming or deleting a file needs permission for its folder.
+		return stats.isDirectory() ? "" : ownerAdvice(dirname(path));
+	}
+	const facts = `: ${path} belongs to user ${stats.uid}, but this process runs as user ${user}`;
+	if (SHARED_FOLDER.test(resolve(path))) return `${facts}; use another folder`;
+	return `${facts}; use another folder, or if this one is meant for gimps-node, run "sudo chown -R ${user} ${shellWord(path)}" (for a Docker bind mount, on the host and with the host's path)`;
 }
 
 /**

@@ -38,6 +38,13 @@ export function createPortAllocator(
 	};
 }
 
+/** A free port to suggest in place of one that is busy or privileged; 0, meaning any port, if none is nearby. */
+export async function freePortNear(unusable: number): Promise<number> {
+	const first = unusable < 1_024 || unusable > 65_000 ? 8_080 : unusable + 1;
+	for (let port = first; port < first + 100; port++) if ((await tryListen(port))?.close() !== undefined) return port;
+	return 0;
+}
+
 /** Returns undefined if the port cannot be opened, usually because it is in use. */
 async function tryListen(port: number): Promise<Server | undefined> {
 	const server = createServer().listen(port, "127.0.0.1");

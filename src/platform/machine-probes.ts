@@ -23,19 +23,22 @@ export type MachineProbes = ReturnType<typeof machineProbes>;
 export function machineProbes({ platform = process.platform, processors = cpus, powerSupplies = POWER_SUPPLIES } = {}) {
 	return {
 		load: loadMeter(platform, processors),
-		time: localTime,
+		clock: localTime,
 		isOnBattery: () => isOnBattery(platform, powerSupplies),
 		firstRunning,
 	};
 }
 
 /**
- * Returns a time such as "14:05 CEST". Prefers `date`, because Node treats POSIX time zones such as
- * CET-1CEST,M3.5.0,M10.5.0/3 as UTC.
+ * Returns the weekday (0 is Monday) and a time such as "14:05 CEST". Prefers `date`, because Node treats POSIX time
+ * zones such as CET-1CEST,M3.5.0,M10.5.0/3 as UTC.
  */
-function localTime(): string {
-	const time = process.platform === "win32" ? "" : outputOf("date", "+%H:%M %Z").trim();
-	return time || new Date().toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
+function localTime(): { readonly weekday: number; readonly time: string } {
+	const output = process.platform === "win32" ? "" : outputOf("date", "+%u %H:%M %Z").trim();
+	if (output !== "") return { weekday: Number(output[0]) - 1, time: output.slice(2) };
+	const now = new Date();
+	const time = now.toLocaleTimeString("en-GB", { hour: "2-digit", minute: "2-digit", timeZoneName: "short" });
+	return { weekday: (now.getDay() + 6) % 7, time };
 }
 
 /**

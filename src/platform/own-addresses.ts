@@ -23,6 +23,14 @@ export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
 
+/** Omits link-local addresses, which every adapter has. */
+export function ownIpv6Addresses(): string[] {
+	return Object.values(attempt(networkInterfaces, {}))
+		.flatMap((all = []) => all)
+		.filter(({ address, family, internal }) => family === "IPv6" && !internal && !address.startsWith("fe80:"))
+		.map(({ address }) => address);
+}
+
 /**
  * Returns a function that picks the address to advertise. An address that already carries a connection
  * to another machine is known to work, so it beats any guess from routes and adapter names.

@@ -16,6 +16,15 @@ const PROGRESS: TestProgress = {
 	resumedAt: 0,
 };
 
+/** What a terminal shows for reports with these speeds, ten seconds apart. */
+function linesFor(progress: TestProgress, speeds: readonly number[]): string[] {
+	const written: string[] = [];
+	const stream = { isTTY: true, columns: 80, write: (text: string) => written.push(text.replace("\r\u001B[K", "")) };
+	const line = progressLine({ stream, now: () => 10_000 * written.length });
+	for (const msPerIteration of speeds) line.show({ ...progress, msPerIteration });
+	return written;
+}
+
 describe("the progress line", () => {
 	it("has no time left for a gcd that takes longer than expected", () => {
 		const written: string[] = [];
@@ -37,19 +46,13 @@ describe("the progress line", () => {
 	});
 
 	it("shows the remaining time at 80 columns, even if it is months", () => {
-		const written: string[] = [];
-		const line = progressLine({
-			stream: { isTTY: true, columns: 80, write: (text) => written.push(text) },
-			now: () => 0,
-		});
-		line.show({
-			...PROGRESS,
-			exponent: 136_279_841,
-			iteration: 12_345_678,
-			iterations: 136_279_839,
-			msPerIteration: 99.4,
-		});
-		expect(written).toEqual(["\r\u001B[KM136279841 LL 9.06 %, 142 d 13 h to go, 99.4 ms each"]);
+		const record = { ...PROGRESS, exponent: 136_279_841, iteration: 12_345_678, iterations: 136_279_839 };
+		expect(linesFor(record, [99.4, 99.4, 99.4]).at(-1)).toBe("M136279841 LL 9.06 %, 142 d 13 h to go, 99.4 ms each");
+	});
+
+	it("shows no remaining time from a slow start", () => {
+		const times = linesFor(PROGRESS, [1_258, 300, 2]).map((line) => /, ([^,]+) to go/.exec(line)?.[1]);
+		expect(times).toEqual([undefined, undefined, "2 min 9 s"]);
 	});
 
 	it("is shown on a terminal that does not report its width, and on a narrow one", () => {

@@ -28,7 +28,7 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 
 	const isOwn = await Promise.all(config.peers.map((peer) => leadsHere(peer, port)));
 	const peers = config.peers.filter((_, index) => !isOwn[index]);
-	return { ...(isLocal ? config : withLanAddress(config)), peers };
+	return { ...(isLocal ? config : await withLanAddress(config)), peers };
 }
 
 /**

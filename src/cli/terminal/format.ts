@@ -1,4 +1,5 @@
 // Formats durations and counts for users. Pure.
+import { hasEstimate } from "../../daemon/state/describe/running-tests.ts";
 
 /** Returns the largest unit and, unless its count is 0, the next one: "3 h 12 min". */
 export function duration(seconds: number): string {
@@ -9,4 +10,9 @@ export function duration(seconds: number): string {
 	if (largest < 0) return "0 s";
 	const shown = parts.slice(largest, largest + 2).filter(({ count }) => count > 0);
 	return shown.map(({ unit, count }) => `${count} ${unit}`).join(" ");
+}
+
+/** As in ", 10 min to go"; empty until the estimate is reliable. */
+export function timeToGo(test: Parameters<typeof hasEstimate>[0]): string {
+	return hasEstimate(test) ? `, ${duration(test.to_go)} to go` : "";
 }

@@ -119,6 +119,7 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 			return names[value] ?? (toText(record[`${field}_label`]) || nodeLabel(value, toText(record[`${field}_name`])));
 		}
 		if (`${field}_labels` in record) return toText(record[`${field}_labels`]);
+		if (field === "seconds_to_go" && record["is_estimate_early"] === true) return "an unknown time";
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};

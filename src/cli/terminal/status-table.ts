@@ -7,10 +7,10 @@ import { addressTable, describeMissingPeers } from "../../daemon/state/describe/
 import { bestInformed, otherReservations } from "../../daemon/state/describe/other-nodes.ts";
 import { formatCount, formatTime } from "../../daemon/state/describe/overview-parts.ts";
 import { isClubMember } from "../../daemon/state/describe/overview.ts";
-import { describeStage, formatShare, longTests } from "../../daemon/state/describe/running-tests.ts";
+import { describeStage, formatShare, hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
 import { describeActivity, describeLargest, describePeers, finderLabel } from "../../daemon/state/describe/summary.ts";
 import { readState, type ShownState } from "../../daemon/state/reading.ts";
-import { duration } from "./format.ts";
+import { duration, timeToGo } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
 import { pad, truncate } from "./screen.ts";
 
@@ -112,7 +112,7 @@ function activityOf(state: ShownState): string {
 	if (first === undefined) return activity;
 	const purpose = first.purpose === "search" ? "" : " (check)";
 	const parts = [`M${first.exponent}${purpose} ${describeStage(first)}`];
-	if (state.hunt?.paused == null && first.to_go > 0) parts.push(`${duration(first.to_go)} to go`);
+	if (state.hunt?.paused == null && hasEstimate(first)) parts.push(`${duration(first.to_go)} to go`);
 	if (more.length > 0) parts.push(`${more.length} more`);
 	return `${activity}: ${parts.join(", ")}`;
 }
@@ -123,9 +123,7 @@ function testLines(states: readonly ShownState[]): string[] {
 		const tests = state.hunt?.paused == null ? longTests(state).slice(0, state.search.workers) : [];
 		return tests.length < 2
 			? []
-			: tests.map(
-					(test) => `M${test.exponent} ${describeStage(test)}, ${duration(test.to_go)} to go, on ${state.label}`,
-				);
+			: tests.map((test) => `M${test.exponent} ${describeStage(test)}${timeToGo(test)}, on ${state.label}`);
 	});
 	const proofs = states.flatMap((state) =>
 		(state.hunt?.paused == null ? state.search.proof_checks : []).map(

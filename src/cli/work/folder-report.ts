@@ -137,14 +137,15 @@ export async function workReport(
 	if (isJson) return `${JSON.stringify(report)}\n`;
 
 	const { paused, workers, lines, secondsToGo, primes, factored, unsent, rejected, warnings, setAside } = report;
+	const showsTimes = status?.isEstimateEarly !== true;
 	const advancing = new Set(paused === null ? workers.map(({ exponent }) => exponent) : []);
 	const waitingSaves = report.saved.filter(({ exponent }) => !advancing.has(exponent));
 	return [
 		`folder   ${folder}: ${running ? describeActivity(report) : describeIdle(occupant)}`,
-		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report)}`),
+		...workers.map((worker) => `worker ${worker.worker} ${describeWorker(worker, report, showsTimes)}`),
 		...report.waitingForDisk.map((exponent) => `waiting  M${exponent} needs more disk space to continue`),
 		...waitingSaves.map(({ exponent, kind, percent }) => `saved    M${exponent} ${kind} ${percent.toFixed(2)} %`),
-		`lines    ${lines} left in worktodo.txt${!secondsToGo || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
+		`lines    ${lines} left in worktodo.txt${!secondsToGo || !showsTimes || lines === 0 ? "" : `, all done in ${duration(secondsToGo)}`}`,
 		...(report.held === null
 			? []
 			: [`held     ${plural(report.held.count, "unfinished assignment")}; fetching stops at ${report.held.limit}`]),
@@ -197,6 +198,7 @@ function describeIdle(occupant: Occupant | undefined): string {
 function describeWorker(
 	{ exponent, kind, percent, secondsToGo }: WorkStatus["workers"][number],
 	{ paused, computing, workers, waitingForDisk }: Activity,
+	showsTime: boolean,
 ): string {
 	const isPaused = paused !== null;
 	if (exponent === undefined) {
@@ -208,5 +210,5 @@ function describeWorker(
 	const progress = `M${exponent} ${kind} ${percent?.toFixed(2)} %`;
 	if (isPaused) return `${progress}, paused`;
 	if (waitingForDisk.includes(exponent)) return `${progress}, waiting for disk space`;
-	return secondsToGo === undefined ? progress : `${progress}, ${duration(secondsToGo)} to go`;
+	return secondsToGo === undefined || !showsTime ? progress : `${progress}, ${duration(secondsToGo)} to go`;
 }

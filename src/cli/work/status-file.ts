@@ -103,6 +103,7 @@ function statusOf(options: StatusFileOptions, running: boolean) {
 		paused: pauses.reason ?? null,
 		results: resultCount(),
 		secondsToGo: progress.secondsToGo() ?? null,
+		...(!progress.areEstimatesSettled() && { isEstimateEarly: true }),
 		computing: running && options.isComputing(),
 		setAside: options.setAside(),
 		waitingForDisk: running ? (options.waitingForDisk?.() ?? []) : [],

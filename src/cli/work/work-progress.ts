@@ -69,12 +69,13 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	 * Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less
 	 * than the worker's own remaining time.
 	 */
-	function describeQueue(worker: number, workerSeconds: number): readonly string[] {
+	function describeQueue(worker: number, workerSeconds: number | undefined): readonly string[] {
 		const { started, running, waiting } = queue();
 		const number = running.get(worker)?.number;
 		const total = started + waiting.length;
 		if (number === undefined || total < 2) return [];
 		const position = `line ${number} of ${total}`;
+		if (workerSeconds === undefined) return [position];
 		const isLast = waiting.length === 0 && running.size === 1;
 		const seconds = isLast ? undefined : secondsToGo();
 		return seconds === undefined ? [position] : [position, `all done in ${duration(Math.max(seconds, workerSeconds))}`];
@@ -111,6 +112,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			displays[worker - 1]?.clear();
 		},
 		clearAll,
+		areEstimatesSettled: (): boolean =>
+			[...latestByWorker.keys()].every((worker) => displays[worker - 1]!.isEstimateSettled()),
 		secondsToGo,
 	};
 }

@@ -38,6 +38,7 @@ import { WORK_OPTIONS } from "./options.ts";
 import { checkFolder } from "./folder-report.ts";
 import { type Failures, startStatusFile } from "./status-file.ts";
 import { workProgress, type WorkProgress } from "./work-progress.ts";
+import { hoursPerDay } from "../../daemon/config/hours.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
@@ -239,7 +240,7 @@ async function work(
 		waitingForDisk: () => (folder.isDiskFull && workers.computing === 0 ? running() : stalled()),
 		held: () => client?.held,
 		setAside: () => workers.blocked,
-		warnings: () => client?.warnings ?? [],
+		warnings: () => [...workers.warnings, ...(client?.warnings ?? [])],
 		failures: problems.failures,
 		log,
 	});
@@ -315,8 +316,8 @@ function openSession(
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
 	const onFailure = (cause: string): void => void failures.set("AutoPrimeNet", { at: performance.now(), cause });
-	const hoursPerDay = hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24;
-	const testSeconds = (exponent: number): number => (engine.estimateSeconds(exponent) * 24) / hoursPerDay;
+	const dailyHours = hoursPerDay(hours);
+	const testSeconds = (exponent: number): number => (engine.estimateSeconds(exponent) * 24) / dailyHours;
 	const dataDir = join(dir, DATA_DIR);
 	return PrimeNetSession.open({
 		...dependencies,

@@ -1,4 +1,5 @@
 // Follows the progress of a test on the engine, and describes it for GET /state.
+import { EstimateCheck } from "../../common/remaining-time.ts";
 import type { OverallProgress, Stage, TestOptions, TestProgress } from "../../engine/engine.ts";
 import type { TestingState } from "../logging/observations.ts";
 
@@ -10,18 +11,30 @@ export interface RunningTest {
 	 */
 	stageProgress?: TestProgress;
 	overallProgress?: OverallProgress;
+	estimateCheck?: EstimateCheck;
 }
 
 export function trackProgress(test: RunningTest): Pick<TestOptions, "onProgress" | "onOverall"> {
+	const check = (test.estimateCheck = new EstimateCheck());
 	return {
-		onProgress: (progress) => (test.stageProgress = progress),
-		onOverall: (progress) => (test.overallProgress = progress),
+		onProgress: (progress) => {
+			test.stageProgress = progress;
+			if (test.overallProgress === undefined) check.update(performance.now() / 1_000, secondsLeftIn(progress));
+		},
+		onOverall: (progress) => {
+			test.overallProgress = progress;
+			check.update(performance.now() / 1_000, progress.secondsToGo);
+		},
 	};
+}
+
+function secondsLeftIn({ iteration, iterations, msPerIteration }: TestProgress): number {
+	return ((iterations - iteration) * msPerIteration) / 1_000;
 }
 
 /** Describes a running test for GET /state. Returns null before the engine's first report. */
 export function testingState(
-	{ exponent, stageProgress, overallProgress }: RunningTest,
+	{ exponent, stageProgress, overallProgress, estimateCheck }: RunningTest,
 	purpose: "search" | "claim",
 ): TestingState | null {
 	if (stageProgress === undefined && overallProgress === undefined) return null;
@@ -32,8 +45,7 @@ export function testingState(
 		iterations: exponent,
 		msPerIteration: 0,
 	};
-	const eta =
-		stageProgress === undefined ? overallProgress!.secondsToGo : ((iterations - iteration) * msPerIteration) / 1_000;
+	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : secondsLeftIn(stageProgress);
 	// A small exponent has only reports on its stage, which then stand for the whole test.
 	// "confirmation" is the second run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
@@ -54,6 +66,7 @@ export function testingState(
 		stage_done: Number((overall.stageDone ?? overall.done).toFixed(6)),
 		done: Number(overall.done.toFixed(6)),
 		to_go: Number(overall.secondsToGo.toFixed(1)),
+		...(estimateCheck?.isSettled === false && { is_estimate_early: true }),
 		...(overallProgress?.program !== undefined && { program: overallProgress.program }),
 	};
 }

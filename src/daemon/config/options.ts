@@ -4,6 +4,7 @@
 // checkCluster() reject combinations of options that cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
+import { DATA_DIR_OPTION } from "./host-folder.ts";
 import { PASSWORD_OPTION } from "./password.ts";
 import { PAUSE_OPTIONS } from "./pauses.ts";
 import * as parse from "./values.ts";
@@ -49,7 +50,7 @@ const visitors = {
 	read: parse.port,
 };
 const publicUrl = {
-	help: "public URL of the --visitors page, if it has a DNS name or a proxy; default: this machine's address",
+	help: "public URL of the --visitors page, if it has a DNS name or a proxy",
 	read: parse.pageUrl,
 };
 const linkCount = parse.integer(0, reservedOutboundLinks);
@@ -64,6 +65,7 @@ export const HTTP_ACCESS_OPTIONS = {
 		read: parse.wordList,
 	},
 	"http-password-file": PASSWORD_OPTION,
+	"http-no-password": flagOption("don't warn about a missing password"),
 };
 
 /**
@@ -101,7 +103,7 @@ export const SHARED_OPTIONS = {
 		read: parse.integer(1, 100),
 	},
 	search: {
-		help: "shared: nodes divide the exponents among themselves; alone: this node searches on its own",
+		help: "shared: nodes divide the exponents; alone: this node searches on its own",
 		fallback: "shared",
 		read: parse.oneOf(["shared", "alone"] as const),
 	},
@@ -113,7 +115,7 @@ export const SHARED_OPTIONS = {
 		read: parse.oneOf(["auto", "ll", "prp"] as const),
 	},
 	"prove-above": {
-		help: "shared search: generate a proof for PRP tests that take longer than this many seconds",
+		help: "shared search: build a proof for PRP tests longer than this many seconds",
 		fallback: "60",
 		read: parse.integer(0, 1e9),
 	},
@@ -134,7 +136,7 @@ export const SHARED_OPTIONS = {
 		help: `seconds between searches for a prime; default: ${GENERATE_INTERVAL_MS / 1_000}, or 0 with --exit-when-done`,
 		read: parse.secondsOrZero,
 	},
-	"ping-every": secondsOption("seconds between PINGs to each peer", PING_INTERVAL_MS),
+	"ping-every": secondsOption("seconds between PINGs", PING_INTERVAL_MS),
 	"evict-every": secondsOption("seconds between checks for silent peers", EVICT_INTERVAL_MS),
 	"stale-after": secondsOption("seconds without a message after which a peer is evicted", STALE_AFTER_MS),
 	"prime-ttl": {
@@ -146,15 +148,13 @@ export const SHARED_OPTIONS = {
 		help: "key file from gimps-node key; only nodes with the same key can connect",
 		read: parse.networkKey,
 	},
-	"forget-peers": flagOption("start without the peers remembered from earlier runs; the key and the results are kept"),
+	"forget-peers": flagOption("start without the peers remembered from earlier runs"),
 	"max-links": {
 		help: `maximum number of connections to peers; defaults to ${MAX_MEMBER_LINKS} in a private network`,
 		fallback: String(MAX_LINKS),
 		read: parse.integer(1, 65_535),
 	},
-	"remote-room": flagOption(
-		"with --visitors: accept many visitors from one public address or network, as if it were private",
-	),
+	"remote-room": flagOption("accept many --visitors from one public address or network"),
 	"max-line-kib": kibOption("longest line accepted from a peer, in KiB", lineLimitBytes, 16_384),
 	"max-queue-kib": kibOption("maximum data queued for one peer, in KiB", linkQueueLimitBytes, 1_048_576),
 	"log-level": {
@@ -164,10 +164,9 @@ export const SHARED_OPTIONS = {
 	},
 	"data-dir": {
 		help: "folder for the node's key, results and save files",
-		fallback: "gimps-data",
-		read: parse.path,
+		...DATA_DIR_OPTION,
 	},
-	config: { help: 'JSON file with options, for example {"port": 5001}', read: parse.path },
+	config: { help: 'JSON file with options, as in {"port": 5001}', read: parse.path },
 };
 
 export const NODE_OPTIONS = withHelpGroups({
@@ -187,7 +186,7 @@ export const NODE_OPTIONS = withHelpGroups({
 	},
 	advertise: { help: "HOST:PORT at which other machines reach this node", read: parse.address },
 	join: {
-		help: "search over the internet with all nodes that use this network name; without a name, join the public network",
+		help: "name of a network to join over the internet; without a name, the public one",
 		bareValue: PUBLIC_NETWORK,
 		read: parse.networkName,
 		readVariable: parse.networkNameInVariable,
@@ -196,7 +195,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		help: "with --join: DHT bootstrap nodes, as HOST:PORT,HOST:PORT; default: public ones",
 		read: parse.addresses,
 	},
-	quiet: flagOption("with --join: save bandwidth by opening few connections and accepting none"),
+	quiet: flagOption("with --join: save bandwidth by using few connections"),
 	relay: {
 		help: "with --join: relay messages between nodes that cannot reach each other directly",
 		isFlag: true,
@@ -208,7 +207,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: linkCount,
 	},
 	name: {
-		help: "display name of this node; default: a name such as Euler, or with --join or --lan this computer's name",
+		help: "name to publish; default: a name such as Euler, or with --join or --lan the host name",
 		read: parse.nodeName,
 	},
 	id: {
@@ -220,7 +219,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: parse.shellCommand,
 	},
 	respond: {
-		help: "TypeScript, JavaScript or Python file with a function that handles PING, PONG and PRIME instead of the built-in handler",
+		help: "TypeScript, JavaScript or Python file with your own handler for PING, PONG and PRIME",
 		read: parse.path,
 	},
 	http: {
@@ -244,7 +243,7 @@ export const NODE_OPTIONS = withHelpGroups({
 		read: parse.commands,
 	},
 	"program-timeout": {
-		help: "seconds without progress after which a --program is stopped; default: 120 or more, depending on the exponent",
+		help: "seconds without progress before a --program is stopped; default: 120 or more",
 		read: parse.seconds,
 	},
 	...PAUSE_OPTIONS,
@@ -304,7 +303,7 @@ export function checkNode(config: NodeConfig): void {
 	}
 	checkSharedOptions(config);
 	if (config.join !== null && config.id !== null) {
-		throw new UsageError("--id cannot be used with --join, where a node's id comes from its key");
+		throw new UsageError("--id cannot be used with --join, where a node's id comes from its key: omit --id");
 	}
 	const needsJoin = (["dht-bootstrap", "quiet", "relay"] as const).find((name) => config[name]);
 	if (config.join === null && needsJoin !== undefined) {
@@ -349,14 +348,16 @@ export function checkRange({ from, to }: Pick<NodeConfig, "from" | "to">): void 
 
 function checkSharedOptions(config: NodeConfig | ClusterConfig): void {
 	if (config.visitors !== null && config["network-key"] !== null) {
-		throw new UsageError("--visitors cannot be used with --network-key: a browser cannot hold the key");
+		throw new UsageError(
+			"--visitors cannot be used with --network-key: a browser cannot hold the key, so omit one of the two",
+		);
 	}
 	if (config.visitors === null && config["public-url"] !== null) {
 		throw new UsageError("--public-url requires --visitors: pass both");
 	}
 	if (config["stale-after"] <= config["ping-every"]) {
 		throw new UsageError(
-			"--stale-after must be longer than --ping-every, or peers will be evicted even though they respond",
+			`--stale-after must be longer than --ping-every, or peers will be evicted even though they respond: raise it above ${config["ping-every"] / 1_000}`,
 		);
 	}
 	checkRange(config);

@@ -1,9 +1,13 @@
 // The options with which `run` and `work` pause by themselves.
+import { parseHours } from "./hours.ts";
 import { flagOption } from "./reading.ts";
 import { decimal, list, parser } from "./values.ts";
 
 export const PAUSE_OPTIONS = {
-	hours: { help: "work only during these hours (local time), as in 22-6", read: parser("string", parseHours) },
+	hours: {
+		help: "work only at these local times, as in 22-6 or 18:30-07:00,sat-sun",
+		read: parser("string", parseHours),
+	},
 	"pause-when-busy": {
 		help: "pause while the load from other programs exceeds this value",
 		read: decimal(0.1, 1_000, "a number from 0.1 to 1000"),
@@ -15,12 +19,3 @@ export const PAUSE_OPTIONS = {
 		read: list,
 	},
 };
-
-/** Parses a range of hours. It may cross midnight, as 22-6 does. */
-function parseHours(text: unknown): Readonly<Record<"from" | "to", number>> {
-	const [from, to] = typeof text === "string" && /^\d{1,2}-\d{1,2}$/.test(text) ? text.split("-").map(Number) : [];
-	if (from === undefined || to === undefined || from > 23 || to > 24 || from === to) {
-		throw new Error("must be two different whole hours of the day, as in 22-6");
-	}
-	return { from, to };
-}

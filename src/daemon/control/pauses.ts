@@ -1,6 +1,7 @@
 // Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
 // named programs run, on battery, and on request.
 import { setTimeout as sleep } from "node:timers/promises";
+import { nextStart } from "../config/hours.ts";
 import type { Config } from "../config/reading.ts";
 import type { PAUSE_OPTIONS } from "../config/pauses.ts";
 import { hasMarker, setMarker } from "./markers.ts";
@@ -68,12 +69,9 @@ export function createPauses(
 	const findReason = (): string | undefined => {
 		if (isUserPause) return `until ${resumedBy}`;
 		if (hours !== null) {
-			const { from, to } = hours;
-			const time = machine.time();
-			const hour = Number.parseInt(time, 10);
-			// A range such as 22-6 crosses midnight.
-			const isWithin = from < to ? hour >= from && hour < to : hour >= from || hour < to;
-			if (!isWithin) return `until ${from}:00; this machine's clock says ${time}`;
+			const { weekday, time } = machine.clock();
+			const start = nextStart(hours, weekday, time);
+			if (start !== undefined) return `until ${start}; this machine's clock says ${time}`;
 		}
 		const ourLoad = reason === undefined ? ownLoad() : 0;
 		if (busyLoad !== null && machine.load() - ourLoad > busyLoad) {

@@ -270,7 +270,7 @@ export function refusal(
 	const publicUrl = URL.parse(options.publicUrl ?? "");
 	if (name === null || (name !== publicUrl?.hostname && !isAllowedHost(name, options))) {
 		const option = options.publicUrl === undefined ? `--http-allow ${name}` : "--public-url and the URL of this page";
-		const remedy = name === null || isLoopback(options.host) ? "" : `; use its address, or start it with ${option}`;
+		const remedy = name === null ? "" : `; use its address, or start it with ${option}`;
 		return `refused: this server does not accept the host ${JSON.stringify(host ?? "")}${remedy}`;
 	}
 	if (method === "GET" || method === "HEAD") return null;

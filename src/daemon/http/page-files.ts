@@ -8,6 +8,7 @@ import { promisify } from "node:util";
 import { gzip } from "node:zlib";
 import { waitForBuiltFile } from "../../platform/built-files.ts";
 import { type HttpResponse, text } from "./http.ts";
+import { howToBuild } from "../../platform/install-advice.ts";
 
 /** The path works from both src/daemon/http and dist/cli. */
 const BUILT_PAGE = new URL("../../../dist/page/", import.meta.url);
@@ -68,9 +69,7 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	if (simulation !== undefined) await waitForBuiltFile(file);
 	const found = await stat(file).catch(() => undefined);
 	if (found?.isFile() !== true) {
-		return path === ""
-			? text("The dashboard is not built yet: run `npm run build` in the project folder.\n", 503)
-			: null;
+		return path === "" ? text(`The dashboard is not built yet: ${howToBuild()}\n`, 503) : null;
 	}
 	// The tag is weak, because it is the same with and without compression.
 	const etag = `W/"${found.size}-${found.mtimeMs}"`;

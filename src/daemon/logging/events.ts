@@ -17,6 +17,7 @@ type StageProgress = {
 	readonly stage: string;
 	readonly percent: number;
 	readonly seconds_to_go: number;
+	readonly is_estimate_early?: true;
 	readonly program?: string;
 };
 type ProgramTest = { readonly program: string; readonly exponent: number };

@@ -35,6 +35,8 @@ export const TESTING_STATE = s.object({
 	 */
 	done: s.number(Number.NaN),
 	to_go: s.number(Number.NaN),
+	/** Present while the measured speed varies too much for `eta` and `to_go` to be shown. */
+	is_estimate_early: s.optional(s.boolean()),
 });
 
 /** A prime that the node has accepted. */

@@ -47,12 +47,13 @@ export function createProgressLog(
 }
 
 /** A test of three months advances by about 0.001 % a minute. */
-function describe({ exponent, stage, step, done, stage_done = done, to_go, program }: TestingState) {
+function describe({ exponent, stage, step, done, stage_done = done, to_go, is_estimate_early, program }: TestingState) {
 	return {
 		exponent,
 		stage: step ?? stage,
 		percent: Number((100 * stage_done).toFixed(4)),
 		seconds_to_go: Math.round(to_go),
+		...(is_estimate_early === true && { is_estimate_early }),
 		...(program !== undefined && { program }),
 	};
 }

@@ -127,6 +127,7 @@ class SequenceRun {
 	#squaringsPerStep: number;
 	/** A moving average. It is unknown at the start and after an error. */
 	#msPerIteration: number | undefined;
+	#squaringsAveraged = 0;
 	readonly #startedAt = now();
 	#lastReportAt = this.#startedAt;
 	readonly #saveTimer: SaveTimer;
@@ -150,7 +151,10 @@ class SequenceRun {
 		this.#context.onSquarings?.(done);
 		if (done > 0) {
 			const ms = tookMs / done;
-			this.#msPerIteration = OLD_WEIGHT * (this.#msPerIteration ?? ms) + (1 - OLD_WEIGHT) * ms;
+			// Steps are weighted by their length. Otherwise one short step that was preempted would dominate the average.
+			const earlier = OLD_WEIGHT * this.#squaringsAveraged;
+			this.#squaringsAveraged = earlier + done;
+			this.#msPerIteration = (earlier * (this.#msPerIteration ?? ms) + tookMs) / this.#squaringsAveraged;
 			this.#squaringsPerStep = nextStepLength(this.#squaringsPerStep, ms);
 		}
 		const roundOff = this.#sequence.squarer.takeRoundOff();

@@ -11,6 +11,7 @@ import type { DhtPackage } from "hyperdht";
 import { isLoopback } from "../../common/address.ts";
 import { attempt } from "../../common/attempt.ts";
 import { Relay } from "./relay.ts";
+import { howToInstallOptionalPackages } from "../../platform/install-advice.ts";
 
 /** The package hyperdht is missing or does not run on this machine. The message says what to do. */
 export class MissingPackageError extends Error {
@@ -27,9 +28,7 @@ export async function loadDht(): Promise<DhtPackage> {
 	} catch (error) {
 		const { code = "", message } = error as NodeJS.ErrnoException;
 		if (/MODULE_NOT_FOUND/.test(code)) {
-			throw new MissingPackageError(
-				"the swarm needs the optional package hyperdht: install it with npm install --include=optional",
-			);
+			throw new MissingPackageError(`the swarm needs the optional package hyperdht: ${howToInstallOptionalPackages()}`);
 		}
 		throw new MissingPackageError(
 			`the swarm's package hyperdht does not run on this machine: ${message.split("\n", 1)[0]}`,

@@ -3,7 +3,7 @@
 // exponent that has no accepted result yet.
 import { sum } from "../../common/sum.ts";
 import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
-import { longTests } from "../../daemon/state/describe/running-tests.ts";
+import { hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
 import type { ShownSearch, ShownState } from "../../daemon/state/reading.ts";
 import * as s from "../../common/lenient.ts";
 import { formatDate, formatDuration, formatInt, joinNames, nowSeconds, plural } from "../common/format.ts";
@@ -141,7 +141,12 @@ function describeRate(): string {
 		network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);
 	if (perSecond >= 1.5) return `${formatInt(perSecond)} results per second`;
-	const secondsToNext = Math.min(...states.flatMap((state) => longTests(state).map(({ to_go }) => to_go)));
+	const secondsToNext = Math.min(
+		...states
+			.flatMap(longTests)
+			.filter(hasEstimate)
+			.map(({ to_go }) => to_go),
+	);
 	if (Number.isFinite(secondsToNext) && secondsToNext > 10) return `Next result in ${formatDuration(secondsToNext)}`;
 	if (perSecond > 0) return `A result every ${formatDuration(Math.max(1, 1 / perSecond))}`;
 	if (Number.isFinite(secondsToNext)) return "Next result in a few seconds";

@@ -1,7 +1,13 @@
 // The tables of the view "Search" that show who works on what: the tests of the nodes that report
 // to this dashboard, and the exponents that other machines have reserved, even if they are switched off.
 import { otherReservations } from "../../daemon/state/describe/other-nodes.ts";
-import { describeStage, formatShare, longTests, stageVerb } from "../../daemon/state/describe/running-tests.ts";
+import {
+	describeStage,
+	formatShare,
+	hasEstimate,
+	longTests,
+	stageVerb,
+} from "../../daemon/state/describe/running-tests.ts";
 import type { ShownState, ShownTest } from "../../daemon/state/reading.ts";
 import {
 	formatCompact,
@@ -70,7 +76,7 @@ function workRows(node: NodeRecord, hasStages: boolean) {
 					{test && [" ", <span class="share">{describeStage(test)}</span>]}
 				</td>
 			)}
-			{hasStages && <td>{test && formatDuration(test.to_go)}</td>}
+			{hasStages && <td>{test && hasEstimate(test) && formatDuration(test.to_go)}</td>}
 			<td>{state && row === 0 && formatCompact(state.search.tests_per_second ?? 0)}</td>
 		</tr>
 	));

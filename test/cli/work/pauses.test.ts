@@ -6,6 +6,7 @@ import { basename, join } from "node:path";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { createPauses, type Pauses } from "../../../src/daemon/control/pauses.ts";
 import { machineProbes } from "../../../src/platform/machine-probes.ts";
+import { parseHours } from "../../../src/daemon/config/hours.ts";
 
 describe("pauses", () => {
 	let dataDir = "";
@@ -32,7 +33,7 @@ describe("pauses", () => {
 		const dependencies = { ownLoad: () => ownLoad, onPause, log: (line: string) => void logged.push(line) };
 		const machine = {
 			load: () => load,
-			time: () => `${String(hour).padStart(2, "0")}:30 CEST`,
+			clock: () => ({ weekday: 0, time: `${String(hour).padStart(2, "0")}:30 CEST` }),
 			isOnBattery: () => isOnBattery,
 			firstRunning: () => program,
 		};
@@ -40,11 +41,11 @@ describe("pauses", () => {
 	}
 
 	it.each([
-		[{ from: 22, to: 6 }, [22, 23, 0, 1, 2, 3, 4, 5]],
-		[{ from: 9, to: 12 }, [9, 10, 11]],
-		[{ from: 20, to: 24 }, [20, 21, 22, 23]],
+		["22-6", [22, 23, 0, 1, 2, 3, 4, 5]],
+		["9-12", [9, 10, 11]],
+		["20-24", [20, 21, 22, 23]],
 	])("allow work only within %j", (hours, expected) => {
-		const pauses = create({ hours });
+		const pauses = create({ hours: parseHours(hours) });
 		const workingHours = Array.from({ length: 24 }, (_, i) => i).filter((at) => {
 			hour = at;
 			pauses.check();
@@ -113,7 +114,7 @@ describe("pauses", () => {
 	});
 
 	it("by the user last until the user ends them, at any hour and across restarts", () => {
-		const pauses = create({ hours: { from: 0, to: 24 } });
+		const pauses = create({ hours: parseHours("0-24") });
 		pauses.toggle();
 		expect(pauses.reason).toContain("SIGUSR1");
 		const restarted = create();

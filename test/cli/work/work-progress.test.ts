@@ -35,7 +35,7 @@ describe("the progress of the workers", () => {
 		progress.log("all of us");
 		expect(written).toEqual([
 			expect.stringMatching(/^worker 2: M86243 LL 25.00 %.*\n$/),
-			"worker 1: M61: 50.00 % of the candidates below 2^40.0, 2 h to go\n",
+			"worker 1: M61: 50.00 % of the candidates below 2^40.0\n",
 			"all of us\n",
 		]);
 	});
@@ -83,7 +83,7 @@ describe("the progress of the workers", () => {
 			() => 1,
 		);
 		now = 6_000;
-		progress.show(1, { ...LL, msPerIteration: 10 });
+		progress.show(1, { ...LL, msPerIteration: 4 });
 		// The machine is faster for a moment. The remaining time follows slowly.
 		now = 40_000;
 		progress.show(1, LL);

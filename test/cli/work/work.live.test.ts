@@ -64,6 +64,17 @@ describe("the command work", () => {
 			.split("\n")
 			.map((line) => JSON.parse(line) as Record<string, unknown>);
 
+	it("says how to cancel a test whose line was deleted", async () => {
+		await put("PRP=1,2,2976221,-1\n");
+		const work = start([]);
+		await until("the test starts", () => work.stderr().includes("2976221"));
+		await put("");
+		await until("it warns", () => work.stderr().includes("still running: to cancel it, restart"));
+		work.child.kill("SIGTERM");
+		await work.ended;
+		expect(await start(["--exit-when-done"]).ended).toBe(0);
+	});
+
 	it("chooses workers and threads with --cores, and says so", async () => {
 		await put("Test=4423\nTest=4409\nFactor=N/A,160000103,30,31\n");
 		const work = start(["--cores", "2", "--exit-when-done"]);
@@ -347,8 +358,8 @@ describe("the command work", () => {
 	);
 
 	it.each([
-		[["--hours", "22"], "two different whole hours"],
-		[["--hours", "25-3"], "two different whole hours"],
+		[["--hours", "22"], "hours, days or both"],
+		[["--hours", "25-3"], "hours, days or both"],
 		[["--pause-when-busy", "much"], "from 0.1 to 1000"],
 		[["--workers", "0"], "all, or a whole number from 1 to 256"],
 		[["--user", ""], "must not be empty"],

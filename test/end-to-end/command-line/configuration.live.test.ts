@@ -135,7 +135,7 @@ test.for(COMMAND_NAMES)("the help of %s is a summary that points to the manual",
 	expect((await help.ended).code).toBe(0);
 	expect(help.stdout).toContain(`docs/reference/commands.md#${name}`);
 	const takesNodeOptions = ["run", "join", "cluster"].includes(name);
-	expect(help.stdout.trimEnd().split("\n").length).toBeLessThanOrEqual(takesNodeOptions ? 160 : 80);
+	expect(help.stdout.trimEnd().split("\n").length).toBeLessThanOrEqual(takesNodeOptions ? 150 : 80);
 });
 
 test("--version prints the version of this package", async () => {

@@ -57,7 +57,7 @@ const untilShown = (started: DaemonProcess, what: RegExp): Promise<unknown> =>
 test("a cluster shows the live view, and restores the terminal", async ({ skip }) => {
 	skip(!hasScript, "needs `script` from util-linux");
 	const { started, port, folder } = await cluster();
-	await untilShown(started, /\w+ and \w+\S* \S*connected/);
+	await untilShown(started, /\d+ \w+ and \d+ \w+\S* \S*connected/);
 	await untilShown(started, /2 nodes, all healthy/);
 	expect(started.stdout).toContain(ENTER_ALTERNATE_SCREEN);
 	expect(started.stdout).toMatch(/http:\/\/localhost:\d+.*Ctrl-C to stop/);
@@ -77,7 +77,7 @@ test("a cluster shows the live view, and restores the terminal", async ({ skip }
 test("the live view counts down to the eviction of a silent node", async ({ skip }) => {
 	skip(!hasScript, "needs `script` from util-linux");
 	const { started } = await cluster();
-	await untilShown(started, /\w+ and \w+\S* \S*connected/);
+	await untilShown(started, /\d+ \w+ and \d+ \w+\S* \S*connected/);
 	const dashboardPort = /http:\/\/localhost:(\d+)/.exec(started.stdout)![1];
 	const { nodes } = (await (await fetch(`http://127.0.0.1:${dashboardPort}/cluster`)).json()) as ClusterState;
 	const pid = nodes[0]!.pid!;

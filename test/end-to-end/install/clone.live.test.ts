@@ -7,6 +7,7 @@ import {
 	globSync,
 	mkdirSync,
 	readFileSync,
+	rmSync,
 	symlinkSync,
 	writeFileSync,
 } from "node:fs";
@@ -47,6 +48,23 @@ test("after a pull, the old build keeps its version, and says that it is old", (
 	expect(run().stderr).toMatch(/^gimps-node: this build is older than its sources: run `npm run build` in .*\n$/);
 	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
 	expect(run()).toMatchObject({ status: 0, stdout: `${manifest.version}\n` });
+});
+
+test("three commands finish an interrupted build once, but an installed package never builds", async () => {
+	const clone = copyClone();
+	const run = async () => {
+		const command = bed.run(["page", "gossip.html"], {
+			program: [process.execPath, join(clone, "bin/gimps-node.js")],
+			cwd: bed.folder(),
+		});
+		expect((await command.ended).code, command.stderr).toBe(0);
+		expect(command.stdout).toBe("");
+		return command.stderr;
+	};
+	rmSync(join(clone, "dist/standalone"), { recursive: true });
+	expect((await Promise.all([run(), run(), run()])).join().match(/building gossip/g)).toHaveLength(1);
+	for (const path of ["src/build", "dist/python"]) rmSync(join(clone, path), { recursive: true });
+	expect(await run()).toContain("it has not been built; reinstall gimps-node");
 });
 
 /** What each script prints once it works. Those for a cluster are then stopped. */

@@ -177,7 +177,7 @@ test("without the optional package a node runs normally, and --join explains wha
 	const lonely = bed.run([...joining, "--data-dir", bed.folder(), "--port", String(await freePorts())], { program });
 	const [ended] = await Promise.all([lonely.ended, bed.node([], { program })]);
 	expect(ended).toEqual({ code: 1, signal: null });
-	expect(lonely.stderr).toBe(
-		"gimps-node: the swarm needs the optional package hyperdht: install it with npm install --include=optional\n",
+	expect(lonely.stderr).toMatch(
+		/^gimps-node: the swarm needs the optional package hyperdht: .*--include=optional.*\n$/,
 	);
 });

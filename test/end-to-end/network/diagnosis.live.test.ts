@@ -45,8 +45,9 @@ test("reports a separate cause for each address", async () => {
 	}
 	const text = await status(node);
 	for (const port of Object.values(ports)) {
-		const { address, hint } = (await addressAt(node, port))!;
-		expect(text).toContain(`${address}: ${hint}`);
+		const { address, cause, hint } = (await addressAt(node, port))!;
+		// A node with peers that finds itself in --peers is a healthy seed.
+		expect(text.includes(`${address}: ${hint}`), text).toBe(cause !== "self");
 		expect(node.log.filter((line) => line["hint"] === hint)).toHaveLength(1);
 	}
 	expect(await status(node, "--addresses")).toMatch(new RegExp(`:${good.port} +configured +connected +now`));

@@ -1,11 +1,13 @@
 // Hosts in network namespaces that all run the same --lan command, and name servers that fail.
-import { writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { type DaemonProcess, seededProgram } from "../../helpers/daemon-process.ts";
 import { HttpClient, labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { createLogFormatter } from "../../../src/cli/terminal/log-sentences.ts";
+import { createPaint } from "../../../src/cli/terminal/style.ts";
 
 const HOSTS = ["lab1", "lab2", "lab3", "lab4", "lab5"];
 const COMMAND = "--lan --peers lab1:5001";
@@ -33,13 +35,24 @@ afterEach(async () => {
 	await lab?.close();
 });
 
-function start(host: string, line: string): Promise<DaemonProcess> {
+/** Each host has its own home folder, unless one is given. */
+function run(host: string, line: string, home = host): DaemonProcess {
 	const mounts = ["hosts", "resolv.conf"].map((file) => `mount --bind ${join(folder, file)} /etc/${file}`).join(" && ");
-	const env = { GIMPS_NODE_DATA_DIR: join(folder, host), GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" };
-	const shell = ["unshare", "--mount", "sh", "-c", `${mounts} && exec "$@"`, "sh"];
-	return bed
-		.run(line.split(" "), { env, program: [...lab!.onNetworkOf(host), ...shell, ...seededProgram()] })
-		.listening();
+	const cwd = join(folder, home);
+	mkdirSync(cwd, { recursive: true });
+	const env = line.startsWith("-") ? { GIMPS_NODE_WORKERS: "0", GIMPS_NODE_HTTP: "8080" } : {};
+	const shell = ["unshare", "--mount", "--uts", "sh", "-c", `hostname ${host} && ${mounts} && exec "$@"`, "sh"];
+	return bed.run(line.split(" "), { cwd, env, program: [...lab!.onNetworkOf(host), ...shell, ...seededProgram()] });
+}
+
+function start(host: string, line: string, home = host): Promise<DaemonProcess> {
+	return run(host, line, home).listening();
+}
+
+async function status(host: string, home = host): Promise<string> {
+	const command = run(host, "status", home);
+	await command.ended;
+	return command.stdout;
 }
 
 function stateReader(host: string): () => Promise<NodeState> {
@@ -54,6 +67,19 @@ test("five hosts share a search, and stay connected without the first", async ()
 	for (const node of nodes) await node.logged("range settled");
 	for (const state of states) await expect.poll(state).toMatchObject({ biggest_prime: 9_941, links: { length: 4 } });
 	await expect.poll(async () => (await states[0]!()).search.journals).toBeGreaterThan(1);
+	for (const node of nodes) {
+		const readable = node.stdout
+			.split("\n")
+			.map(createLogFormatter(createPaint(false)))
+			.join("\n");
+		expect(readable).toMatch(/lab\d received PRIME \d+ .*from lab\d/);
+		expect(readable).not.toMatch(/\d{16}/);
+	}
+	const seed = await status("lab1");
+	expect(seed).toMatch(/found by lab\d.*Peers +(lab\d\W+){4}/s);
+	expect(seed).not.toMatch(/Not connected|Warning|key /);
+	// No journal has a name.
+	expect((await states[0]!()).members!.slice(1).map(({ name }) => name)).toEqual(["", "", "", ""]);
 	lab!.cut("lab1");
 	for (const state of states.slice(1)) await expect.poll(state).toMatchObject({ links: { length: 3 } });
 });
@@ -100,4 +126,34 @@ test("dead names delay neither a slow name nor the shutdown", async () => {
 	await expect.poll(() => client.json("http://127.0.0.1:8080/1/state")).toMatchObject({ id: 1 });
 	node.child.kill("SIGTERM");
 	await expect.poll(() => node.child.exitCode).toBe(0);
+});
+
+test("machines with a shared home keep their own folders, in whatever order they start", async () => {
+	const nodes = await Promise.all(["lab1", "lab2"].map((host) => start(host, COMMAND, "home")));
+	await nodes[0]!.logged("link opened", { peer_label: "lab2" });
+	expect(await status("lab2", "home")).toMatch(/This node +lab2/);
+	const refused = run("lab3", `${COMMAND} --data-dir gimps-data`, "home");
+	expect((await refused.ended).code).toBe(1);
+	expect(refused.stderr).toContain("its own --data-dir");
+	for (const node of nodes) await node.end("SIGTERM");
+	await start("lab3", COMMAND, "home");
+	for (const index of [1, 0]) {
+		const again = await start(HOSTS[index]!, COMMAND, "home");
+		expect(await again.logged("listening")).toMatchObject({ key: (await nodes[index]!.logged("listening"))["key"] });
+	}
+});
+
+test("connects to a name that has only an IPv6 address", async () => {
+	for (const n of [1, 2]) lab!.run(`ip -n lab${n} address add fd07::${n}/64 dev eth0 nodad`);
+	writeFileSync(join(folder, "hosts"), "fd07::1 lab1\n");
+	await start("lab1", COMMAND);
+	await (await start("lab2", COMMAND)).logged("link opened", { peer_label: "lab1" });
+});
+
+test("two clones and their seed all report the copied folder", async () => {
+	await (await start("lab2", "--lan")).end("SIGTERM");
+	cpSync(join(folder, "lab2"), join(folder, "lab3"), { recursive: true });
+	const nodes = await Promise.all(HOSTS.slice(0, 3).map((host) => start(host, `${COMMAND} --ping-every 0.5`)));
+	for (const node of nodes) await node.logged("clone found");
+	expect(await status("lab1")).toContain("the nodes at 10.77.0.2 and 10.77.0.3 have the same key");
 });

@@ -234,7 +234,11 @@ export class OwnerControl {
 	async #takeOver(target: number | string, club: Club): Promise<Answer> {
 		const view = club.observe();
 		if (view === null) return NOT_SHARED;
-		if (!this.#hasWorkers) return refuse("this node has no workers: run the command on a machine that runs tests");
+		if (!this.#hasWorkers) {
+			return refuse(
+				"this node has no workers: run the command on a machine that runs tests, or restart it with --workers 1",
+			);
+		}
 		if (this.#node.core.isLeaving) return refuse("the node is leaving: run gimps-node leave --undo first");
 		return this.#takeOvers.request(target, view);
 	}

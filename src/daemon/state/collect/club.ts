@@ -1,5 +1,6 @@
 // Observes the machines of a shared search: who is there, and with which range. It supplies the field
 // `club` of GET /state, and warns if members have parted ways (roster.ts has the rules).
+import { hoursPerDay } from "../../config/hours.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import type { ClubState, NodeState, SearchState } from "../node-state.ts";
 import { unixSeconds } from "../../../peer/system-clock.ts";
@@ -22,6 +23,7 @@ import {
 	type OwnRange,
 	searchingElsewhere,
 } from "./roster.ts";
+import { hasEstimate } from "../describe/running-tests.ts";
 
 const MAX_MEMBERS = 64;
 const MAX_RESERVATIONS = 64;
@@ -249,7 +251,7 @@ export class Club {
 		const now = unixSeconds(clock.now());
 		const isOwnWorking = working.some(({ trust }) => trust === "own");
 		const ownKey = machines.find(({ trust }) => trust === "own")?.key;
-		const own = isOwnWorking ? testing.filter(({ purpose, step }) => purpose === "search" && step !== "tuning") : [];
+		const own = isOwnWorking ? testing.filter((test) => test.purpose === "search" && hasEstimate(test)) : [];
 		const estimate = timeLeft({
 			now,
 			left: this.#leftByInterval(shared),
@@ -257,7 +259,7 @@ export class Club {
 			workingMachines: working.length,
 			running: [
 				...own.map(({ exponent, done, to_go: toGo }) => {
-					return { exponent, done, seconds: ((toGo / (1 - done)) * 24) / hoursPerDay(this.#config) };
+					return { exponent, done, seconds: ((toGo / (1 - done)) * 24) / hoursPerDay(this.#config.hours) };
 				}),
 				...shared.reservations
 					.filter(({ key }) => key !== ownKey)
@@ -272,10 +274,6 @@ export class Club {
 			? unknown
 			: { ends: Math.round(now + estimate.seconds), is_first_guess: estimate.isFirstGuess };
 	}
-}
-
-export function hoursPerDay({ hours }: NodeConfig): number {
-	return hours === null ? 24 : (hours.to - hours.from + 24) % 24 || 24;
 }
 
 function listNames(machines: readonly Machine[], named: readonly Elsewhere[]): string {

@@ -3,7 +3,7 @@ import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../node-state.ts";
 import type { Sources } from "./sources.ts";
 import type { RecentEvents } from "../../logging/recent-events.ts";
-import { hoursPerDay } from "./club.ts";
+import { hoursPerDay } from "../../config/hours.ts";
 import { distantWork } from "./members.ts";
 import { warningsOf } from "./warnings.ts";
 
@@ -38,7 +38,7 @@ export function huntState(
 	return {
 		has_long_tests: hasLongTests,
 		paused,
-		hours_per_day: hoursPerDay(config),
+		hours_per_day: hoursPerDay(config.hours),
 		is_leaving: core.isLeaving,
 		begun: begun.map(({ exponent, reason, done }) => ({
 			exponent,

@@ -52,7 +52,7 @@ export function warningsOf(observed: Observations): string[] {
 	}
 	if (isStalled(observed)) {
 		warnings.push(
-			"Nothing has been computed for over half an hour: if other programs are using all cores, lower --nice.",
+			"Nothing has been computed for over half an hour: if other programs are using all cores, restart the node with --nice 0.",
 		);
 	}
 	warnings.push(...observed.ofClub);

@@ -4,7 +4,7 @@ import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
 import { formatEstimate, formatTime, type OverviewRow, type Tone, withOmitted } from "./overview-parts.ts";
-import { describeStage, formatShare } from "./running-tests.ts";
+import { describeStage, formatShare, hasEstimate } from "./running-tests.ts";
 import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
 import type { ShownState, ShownTest } from "../reading.ts";
@@ -88,7 +88,7 @@ function describeEnd(
 ): string {
 	if (now === null || test.step === "waiting") return "unknown";
 	if (hunt?.paused != null) return "unknown while paused";
-	if (test.step === "tuning" || test.to_go === 0) return "not measured yet";
+	if (!hasEstimate(test)) return "not measured yet";
 	const hoursPerDay = hunt?.hours_per_day ?? 24;
 	const end = formatEstimate(now + (test.to_go * 24) / hoursPerDay, now, { isDayOnly: hoursPerDay < 24 });
 	if (end === null) return "unknown";

@@ -32,3 +32,8 @@ export function stageVerb({ stage, purpose }: ShownTest): string {
 	if (stage === "confirmation") return "confirms";
 	return purpose === "search" ? "tests" : "checks";
 }
+
+/** Whether the test's remaining time is reliable enough to show. */
+export function hasEstimate(test: Pick<ShownTest, "to_go" | "step" | "is_estimate_early">): boolean {
+	return test.to_go > 0 && test.step !== "tuning" && test.is_estimate_early !== true;
+}
