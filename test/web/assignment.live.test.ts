@@ -43,7 +43,7 @@ async function expectCardsToMatch(page: Page, ports: number[]) {
 			expect(await card.locator(".largest sup").innerText()).toBe(String(largest));
 			expect(await card.locator(".finder").innerText()).toContain(largest > 2 ? String(finder) : "nobody");
 			const shownPeers = await card.locator("[data-peer] > :first-child").allInnerTexts();
-			expect(shownPeers).toEqual(Object.keys(peers));
+			expect(shownPeers.toSorted()).toEqual(Object.keys(peers).toSorted());
 		}
 		return true;
 	});

@@ -70,6 +70,15 @@ describe("a broadcast", () => {
 		expect(outcome(200, { watchedIds: new Set([1, 2, 3]) })).toBe("first copy");
 	});
 
+	test("is not forwarded before it arrives, even if a node's clock is behind", () => {
+		const { found, finder } = FIND;
+		const hops = [
+			{ from: 8, to: 9, ttl: 1, sent: found + 0.25, received: found + 0.375, news: true },
+			{ from: finder, to: 8, ttl: 2, sent: found + 0.5, received: found + 0.25, news: true },
+		];
+		expect([...broadcastOf({ ...FIND, hops }, NETWORK, 200).firstCopies.keys()]).toEqual([finder, 8, 9]);
+	});
+
 	test("is missed by running nodes that were present, and not by one that joined later", () => {
 		const broadcast = broadcastOf(FIND, NETWORK, 200);
 		const node = { id: 5, name: "", absence: "", hasConfirmed: false as boolean | null, wasPresent: true };

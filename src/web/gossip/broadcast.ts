@@ -80,15 +80,16 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 		.toSorted((a, b) => a - b);
 	const start = firstSent - find.found > MAX_ANNOUNCE_DELAY_SECONDS ? firstSent : find.found;
 	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - start));
-	const hops = find.hops.map((hop) => {
-		const sentMs = msSinceStart(hop.sent ?? hop.received ?? find.found);
-		// The clocks of two machines may differ, but a copy must not arrive before it was sent.
-		return {
-			...hop,
-			sentMs,
-			arrivedMs: hop.received === null ? sentMs + 1 : Math.max(sentMs, msSinceStart(hop.received)),
-		};
-	});
+	// The nodes' clocks may differ, but no copy may arrive before it was sent, or be forwarded before it arrived.
+	const informedMs = new Map<number, number>();
+	const hops = find.hops
+		.toSorted((a, b) => b.ttl - a.ttl)
+		.map((hop) => {
+			const sentMs = Math.max(informedMs.get(hop.from) ?? 0, msSinceStart(hop.sent ?? hop.received ?? find.found));
+			const arrivedMs = hop.received === null ? sentMs + 1 : Math.max(sentMs, msSinceStart(hop.received));
+			if (hop.news && !informedMs.has(hop.to)) informedMs.set(hop.to, arrivedMs);
+			return { ...hop, sentMs, arrivedMs };
+		});
 	hops.sort((a, b) => a.arrivedMs - b.arrivedMs);
 	const positionOf = createReplayScale(hops.flatMap(({ sentMs, arrivedMs }) => [sentMs, arrivedMs]));
 	const firstCopies = new Map<number, Transmission | null>([[find.finder, null]]);

@@ -115,7 +115,7 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 			<p class="legend wrap soft">
 				<span class="delivered">delivered it first</span>
 				<span class="duplicate">carried only duplicates</span>
-				{!isClass && "2, 1, 0: a copy's ttl"}
+				{!isClass && "digits show each hop's ttl"}
 				{cluster !== null && !isClass && !isUnfinished && broadcast?.isRumour === false && (
 					<b>Can you stop the gossip? Click a link to cut it and send a test message.</b>
 				)}

@@ -61,14 +61,15 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 		view.isPaused = true;
 		redraw();
 	};
-	const rowId = (index: number): string => `log-${node.id ?? node.index}-${index}`;
+	const activeId = `log-${node.id ?? node.index}-${activeIndex}`;
 	const drawRow = (row: Row, index: number) => {
 		const isActive = index === activeIndex;
 		const isSelected = isActive || (row.kind === "message" && view.isSelectedMessage(row));
 		// The row is selected on mousedown, because a running log may have moved on by the time of the click.
 		return (
 			<div
-				id={rowId(index)}
+				key={"raw" in row ? row : undefined}
+				id={isActive ? activeId : undefined}
 				role="option"
 				aria-selected={isSelected}
 				class={classes("row", ...stylesOf(row), isActive && "active")}
@@ -92,7 +93,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 				role="listbox"
 				aria-multiselectable="true"
 				aria-label={`Messages for ${node.name}, newest first`}
-				aria-activedescendant={activeIndex === -1 ? undefined : rowId(activeIndex)}
+				aria-activedescendant={activeIndex === -1 ? undefined : activeId}
 				ref={list}
 				onKeyDown={onKeyDown}
 				onScroll={onScroll}

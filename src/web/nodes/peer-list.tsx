@@ -14,6 +14,8 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	const evicted = node.evictedPeers.toSorted((a, b) => a - b);
 	// The ages of a stopped node's peers are those in its last report.
 	const now = node.isReachable === true ? nowSeconds() : node.stateReceivedAt / 1_000;
+	const ids = [...peers.keys()].toSorted((a, b) => a - b);
+	const { direct = [], indirect = [] } = Object.groupBy(ids, (peer) => (isDirect(state, peer) ? "direct" : "indirect"));
 	const drawPeer = (peer: number) => {
 		const age = Math.max(0, now - peers.get(peer)!);
 		const link = links.get(peer);
@@ -26,36 +28,50 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	};
 	return (
 		<>
-			<ul class="peers wrap" aria-label={`Peers of ${node.name}`} tabIndex={peers.size > 3 ? 0 : undefined}>
-				{peers.size + evicted.length === 0 && <li class="soft">none</li>}
-				{[...peers.keys()].toSorted((a, b) => a - b).map(drawPeer)}
-				{evicted.map((peer) => (
-					<li key={`gone ${peer}`} class="bad" data-gone={peer}>
-						<s title={network.nameOf(peer)}>{network.shortNameOf(peer)}</s> evicted
-					</li>
-				))}
-			</ul>
-			{/* A cluster chooses its nodes' --peers, so advice about that option would not help its user. */}
-			{network.cluster === null &&
-				describeMissingPeers(state).map((line) => (
-					<p key={line} class="bad missing-peer">
-						Not connected to {line}
-					</p>
-				))}
+			<dt>Peers</dt>
+			<dd>
+				<ul class="peers wrap" aria-label={`Peers of ${node.name}`} tabIndex={direct.length > 3 ? 0 : undefined}>
+					{direct.length + evicted.length === 0 && <li class="soft">none</li>}
+					{direct.map(drawPeer)}
+					{evicted.map((peer) => (
+						<li key={`gone ${peer}`} class="bad" data-gone={peer}>
+							<s title={network.nameOf(peer)}>{network.shortNameOf(peer)}</s> evicted
+						</li>
+					))}
+				</ul>
+				{/* A cluster chooses its nodes' --peers, so advice about that option would not help its user. */}
+				{network.cluster === null &&
+					describeMissingPeers(state).map((line) => (
+						<p key={line} class="bad missing-peer">
+							Not connected to {line}
+						</p>
+					))}
+			</dd>
+			{indirect.length > 0 && (
+				<>
+					<dt title="Peers that a PRIME or --peers has named, but that are not connected. They expire unless they connect.">
+						Heard of
+					</dt>
+					<dd>
+						<ul class="peers wrap" tabIndex={indirect.length > 3 ? 0 : undefined}>
+							{indirect.map(drawPeer)}
+						</ul>
+					</dd>
+				</>
+			)}
 		</>
 	);
 }
 
-/** A node also lists finders that it knows only from a PRIME. Those are not lost links, and they expire silently. */
+/** Whether the peer is connected, or was when its entry was last renewed. Otherwise it was only heard of. */
+function isDirect({ linked, peers, acquaintances }: ShownState, peer: number): boolean {
+	const heard = acquaintances.find((each) => each.peer === peer)?.heard ?? 0;
+	return linked.includes(peer) || peers.get(peer)! - heard < 1;
+}
+
 function LinkNote({ state, peer }: { readonly state: ShownState; readonly peer: number }) {
 	if (network.isCut(state.id, peer)) return <span class="bad">link cut</span>;
 	const link = state.ways.get(peer);
 	if (state.linked.includes(peer)) return link?.isFar === true ? <>{link.text}</> : null;
-	const heard = state.acquaintances.find((each) => each.peer === peer)?.heard ?? 0;
-	if (state.peers.get(peer)! - heard < 1) return <span class="bad">link closed</span>;
-	return (
-		<span class="soft" title="Named by a PRIME or by --peers, but not connected. This entry will expire.">
-			heard of
-		</span>
-	);
+	return isDirect(state, peer) ? <span class="bad">link closed</span> : null;
 }

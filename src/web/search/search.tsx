@@ -58,7 +58,7 @@ export function Search() {
 	);
 }
 
-/** `search` is from searchIdOf(). Earlier releases did not store it, so their visits are ignored. */
+/** `search` is from searchIdOf(). Earlier releases did not store it. */
 const VISIT = s.object({ at: s.number(), settled: s.number(), search: s.text() });
 
 /** Tells searches apart, since different nodes or ranges may be served at the same address one after another. */
@@ -78,6 +78,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 	let visit: s.Parsed<typeof VISIT> | null = null;
 	const redraw = useRedraw();
 	if (search === null) return null;
+	const isThisSearch = (stored: s.Parsed<typeof VISIT>): boolean =>
+		stored.search === "" ? stored.at > 0 && stored.settled <= resolvedCount : stored.search === search;
 	try {
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
@@ -85,8 +87,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user
 		// last saw it.
 		localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount, search }));
-		if (summarised.search === search) visit = summarised;
-		else if (latest.search === search && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
+		if (isThisSearch(summarised)) visit = summarised;
+		else if (isThisSearch(latest) && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
 			visit = latest;
 			localStorage.setItem(SUMMARISED_VISIT_KEY, JSON.stringify(latest));
 		}
