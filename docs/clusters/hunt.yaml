@@ -41,7 +41,7 @@ spec:
         - name: node
           image: registry.example.org/gimps-node
           # A StatefulSet restarts a pod that exits, so the node stays after its range, and after `leave`.
-          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME), --stay-after-leave]
+          args: [join, /club/club.txt, --cores, all, --name, $(POD_NAME), --stay-after-leave, --http-no-password]
           env:
             - name: POD_NAME
               valueFrom:
