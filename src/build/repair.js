@@ -10,7 +10,7 @@ export async function finishInterruptedBuild() {
 	if (!isInterrupted()) return;
 	process.stderr.write("gimps-node set-up: the last build is incomplete, finishing it now\n");
 	const { runBuilder } = await import("./clone.js");
-	await runBuilder([]);
+	await runBuilder(["--repair"]);
 }
 
 /** build.ts writes the plan when it starts: the files that a complete build has. */
