@@ -243,7 +243,7 @@ describe("a cluster on a terminal", () => {
 		expect(coloured).not.toEqual(plain);
 	});
 
-	it("fits every terminal size, whatever the names of the nodes are", async () => {
+	it("fits every terminal size, whatever the names of the nodes are", { tags: "long" }, async () => {
 		await assert(
 			property(
 				integer({ min: 1, max: 200 }),

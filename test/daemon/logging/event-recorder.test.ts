@@ -66,7 +66,7 @@ test("the summaries of messages keep their released wording", () => {
 	]);
 });
 
-test("nodes that search together log what happens, without fields that every line has anyway", () => {
+test("nodes that search together log what happens, without fields that every line has anyway", { tags: "long" }, () => {
 	const network = new SharedNetwork({ seed: 1, nodes: 3, from: 20_000, to: 21_800, secondsPerTest: 0.5 });
 	const logs = network.daemons.map((daemon) => {
 		const { recorder, ...log } = startRecorder(() => network.clock.now);

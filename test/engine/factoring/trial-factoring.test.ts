@@ -43,7 +43,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		},
 	);
 
-	it("reports odd numbers of all sizes exactly if 2^p = 1 modulo them", () => {
+	it("reports odd numbers of all sizes exactly if 2^p = 1 modulo them", { tags: "long" }, () => {
 		const random = seeded(7);
 		for (const test of each.tests) {
 			const { bits: largest, minBits } = test;
@@ -102,7 +102,7 @@ describe.each(kernels)("the factoring kernel $name", (each) => {
 		},
 	);
 
-	it("finds a factor exactly if division finds one", async () => {
+	it("finds a factor exactly if division finds one", { tags: "long" }, async () => {
 		for (let exponent = 11; exponent < 700; exponent += 2) {
 			if (!isPrime(exponent)) continue;
 			const maxK = 3000;

@@ -179,7 +179,7 @@ describe("Knowledge", () => {
 				pair.compare();
 				pair.compareSummaries();
 			}),
-			{ numRuns: isLong ? 150 : 60 },
+			{ numRuns: isLong ? 150 : 20 },
 		);
 	});
 
@@ -205,7 +205,7 @@ describe("Knowledge", () => {
 				const [seen, ...others] = [one, two, three].map((knowledge) => viewOf(knowledge, start));
 				for (const view of others) expect(view).toEqual(seen);
 			}),
-			{ numRuns: isLong ? 100 : 40 },
+			{ numRuns: 100 },
 		);
 	});
 

@@ -1,3 +1,4 @@
+/** @module-tag long */
 // Tests which results of other keys a node tests again, how often, and in which order.
 import { describe, expect, it } from "vitest";
 import { DAY, HOUR, MINUTE, NO_WORK, ScriptedNode, SECOND } from "../core/scripted-node.ts";
@@ -204,7 +205,7 @@ describe("a claimed prime", () => {
 	});
 });
 
-it("after 4 double checks in a row a node runs one test of its own, if it has any", () => {
+it("after 4 double checks in a row a node runs one test of its own, if it has any", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ from: OPEN[50]!, to: OPEN[50]!, doubleCheck: 1, searches: false });
 	node.trusted("ann").publish(...results(0, 10));
 	node.search();
@@ -251,7 +252,7 @@ it.for([true, false])("a key that has lost its confirmer is checked (restart: %s
 	expect(node.tests).toHaveLength(1);
 });
 
-it("a prime in a journal is tested once its test takes less than a minute", () => {
+it("a prime in a journal is tested once its test takes less than a minute", { tags: "quick" }, () => {
 	const node = new ScriptedNode({ ...NO_WORK, secondsPerTest: 70 });
 	node.trusted("ann").publish(ll(216_091));
 	node.restart({ secondsPerTest: 20 });
@@ -259,13 +260,17 @@ it("a prime in a journal is tested once its test takes less than a minute", () =
 	expect(node.tests).toEqual([216_091]);
 });
 
-it("a double check has the kind of the trusted key's test, whatever an untrusted key has published", () => {
-	const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
-	const eve = node.trusted("eve");
-	node.author("mal").publish(ll(A, WRONG));
-	eve.publish(prp(A, WRONG));
-	expect(node.running.get(A)?.kind).toBe("PRP");
-});
+it(
+	"a double check has the kind of the trusted key's test, whatever an untrusted key has published",
+	{ tags: "quick" },
+	() => {
+		const node = new ScriptedNode({ ...NO_WORK, doubleCheck: 1 });
+		const eve = node.trusted("eve");
+		node.author("mal").publish(ll(A, WRONG));
+		eve.publish(prp(A, WRONG));
+		expect(node.running.get(A)?.kind).toBe("PRP");
+	},
+);
 
 it("only results that are not confirmed yet are checked to trust a key", () => {
 	const node = new ScriptedNode(NO_WORK);

@@ -41,7 +41,7 @@ test.each([MAX_LAG_MS / 2, MAX_LAG_MS])("a correct node that reads everything %i
 	expect(await failures(undefined, () => ms)).toEqual({ failed: [], "not reached": [] });
 });
 
-test.each([0, 1, 2, 3, 4, 5, 6])("a correct node that is slow at times passes (%i)", async (seed) => {
+test.each([0, 1, 2, 3, 4, 5, 6])("a correct node that is slow at times passes (%i)", { tags: "long" }, async (seed) => {
 	const random = new SeededRandom(seed);
 	const inBursts: Lag = (now) => MAX_LAG_MS - ((now + seed * 400) % MAX_LAG_MS);
 	const rarely: Lag = () => (random.next() < 0.2 ? MAX_LAG_MS : 0);

@@ -211,7 +211,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		expect((outcome as Result).grade.rules.indexOf(false)).toBe(4);
 	});
 
-	test("the steps that the panel offers lead to the solution, and then to hard mode", { tags: "quick" }, async () => {
+	test("the steps that the panel offers lead to the solution, and then to hard mode", async () => {
 		let code = startOf("exercise", language);
 		let { feedback } = await tryCode(code, language);
 		while (feedback.offer?.type === "step") ({ feedback } = await tryCode((code = feedback.offer.code), language));

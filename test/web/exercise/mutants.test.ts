@@ -6,11 +6,13 @@ import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { findRepair } from "../../../src/teaching/exercise/repair.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { mutantsOf } from "./mutants.ts";
 import { brokenRules, runPlainly } from "./plain-run.ts";
 import { load, NO_OBSERVER } from "./try-code.ts";
 
-test.each(["js", "py"] as const)(
+// Python takes many times as long, and feedback.test.ts has scripted mistakes in both languages.
+test.each(isFullSweep ? (["js", "py"] as const) : (["js"] as const))(
 	"in %s only equivalent mutants pass, and the rule and the cause named are true",
 	{ timeout: 900_000 },
 	async (language) => {
