@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";
 import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
-import { optionGroup } from "../daemon/config/reading.ts";
+import { optionGroup, UsageError } from "../daemon/config/reading.ts";
 import { httpRoots } from "../daemon/config/values.ts";
 import { startClusterHttp } from "../daemon/http/serve.ts";
 import { CommandError, onStopSignal } from "../platform/shutdown.ts";
@@ -16,18 +16,13 @@ import { isClosed, LOCAL_NODE_OPTIONS } from "./local-nodes.ts";
 export const DASHBOARD_OPTIONS = optionGroup("Dashboard:", {
 	nodes: {
 		help: "HTTP addresses of the nodes to show, separated by commas; default: the nodes in --data-dir",
-		read: parseNodes,
+		fallback: "",
+		read: httpRoots,
 	},
 	"data-dir": { ...LOCAL_NODE_OPTIONS["data-dir"], help: "data folder of the nodes to show" },
 	http: CLUSTER_OPTIONS.http,
 	...HTTP_ACCESS_OPTIONS,
 });
-
-function parseNodes(text: string): string[] {
-	const urls = httpRoots(text);
-	if (urls.length === 0) throw new Error("must be PORT, HOST:PORT or http://HOST:PORT");
-	return urls;
-}
 
 function report(line: string): void {
 	process.stderr.write(`${sanitize(line)}\n`);
@@ -41,8 +36,12 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		["$0 dashboard --nodes 9001,http://lab7:9002", "show two nodes that were started with --http"],
 	],
 	handler: async (config) => {
+		const usesFolder = config.nodes.length === 0;
+		if (usesFolder && config.given.has("nodes")) {
+			throw new UsageError("--nodes must be PORT, HOST:PORT or http://HOST:PORT");
+		}
 		const dataDir = resolve(config["data-dir"]);
-		if (config.nodes === null) {
+		if (usesFolder) {
 			if (isClosed(dataDir)) {
 				throw new CommandError(`${dataDir} belongs to another user: run this command as that user`);
 			}
@@ -54,7 +53,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 			allowedHosts: config["http-allow"],
 			password: config["http-password-file"],
 			onWrongPassword: (host) => process.stderr.write(`the dashboard received a wrong password from ${host}\n`),
-			nodes: (config.nodes ?? []).map((url) => ({ url })),
+			nodes: config.nodes.map((url) => ({ url })),
 		}).catch((error: NodeJS.ErrnoException) => {
 			throw new CommandError(
 				error.code === "EADDRINUSE"
@@ -64,7 +63,7 @@ export const dashboardCommand = defineCommand(DASHBOARD_OPTIONS, {
 		});
 		process.stderr.write(`dashboard: ${http.url}\n`);
 		const stopping = new AbortController();
-		if (config.nodes === null) {
+		if (usesFolder) {
 			report(`watching for nodes in ${dataDir}`);
 			void watchFolder(dataDir, http.nodes, report, stopping.signal);
 		}

@@ -16,7 +16,7 @@ afterAll(() => bed.close());
 
 const HOSTS = ["lab1", "lab2"];
 const SLOWLY = { interval: 1_000 };
-const FOLLOWED = ["cluster", "control", "lab", "monitoring", "networks", "resources", "services"];
+const FOLLOWED = ["cluster", "control", "dashboard", "lab", "monitoring", "networks", "resources", "services"];
 const NOT_FOLLOWED = {
 	backups: "test/helpers/backup-guide.ts runs its commands",
 	docker: "needs a Docker engine: npm run verify:compose",
@@ -51,6 +51,13 @@ describe("the commands of", skipFor(skipReason), () => {
 		await run(find("gimps-node resume"));
 		await run(find("gimps-node leave"));
 		expect(await node.exitCode).toBe(0);
+	});
+
+	test("dashboard.md show a node that was started without --http", async () => {
+		const { find, start, run } = await openGuide("dashboard");
+		start("gimps-node --port 5002 --workers 0");
+		await start(find("gimps-node dashboard")).prints("showing node-5002");
+		expect(await run("gimps-node status --http 8080")).toContain("5002 Robinson");
 	});
 
 	test("lab.md let two computers find each other, and show them on one page", async () => {
