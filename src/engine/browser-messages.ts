@@ -14,9 +14,14 @@ export type ToEngine =
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }
 	/**
 	 * Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported,
-	 * or null.
+	 * or null. With `factorFirst`, the answer is "factored" if the number has an easy factor.
 	 */
-	| { readonly type: "test"; readonly exponent: number; readonly resume: SequenceState | null }
+	| {
+			readonly type: "test";
+			readonly exponent: number;
+			readonly resume: SequenceState | null;
+			readonly factorFirst?: boolean;
+	  }
 	| { readonly type: "cancel"; readonly exponent: number }
 	/** Pauses all tests, or resumes them. */
 	| { readonly type: "rest"; readonly isResting: boolean };
@@ -27,4 +32,5 @@ export type FromEngine =
 	/** A state from which the test can be resumed later. */
 	| { readonly type: "state"; readonly exponent: number; readonly state: SequenceState }
 	| ({ readonly type: "tested" } & WithChecksum<ResidueResult>)
+	| { readonly type: "factored"; readonly exponent: number; readonly factor: string }
 	| { readonly type: "failed"; readonly exponent: number; readonly reason: string };

@@ -89,6 +89,9 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 				({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 2_203 && ids.includes(finder),
 			);
 		});
+		await until("each node has accepted a visitor's factor", async () =>
+			(await Promise.all(ports.map(stateOf))).every(({ search }) => search.settled.factored > 0),
+		);
 		await anna.page.getByText(/Your device: (\d+ ms|less)/).waitFor();
 		await ben.page.getByText(/you have reached 19\d\d/).waitFor();
 		await projector.page.getByRole("heading", { name: /This room has reached 19\d\d/ }).waitFor();

@@ -5,6 +5,7 @@ import type { FromEngine, ToEngine } from "../../src/engine/browser-messages.ts"
 import { checksumOfResult } from "../../src/engine/checksums.ts";
 import type { DriverDependencies } from "../../src/search/core/create-driver.ts";
 import type { Input } from "../../src/search/core/events.ts";
+import type { NodeStatus } from "../../src/web/join/node-status.ts";
 
 const exponent = 4_423;
 const outcome = { kind: "LL", res64: "0".repeat(16), shift: 0 };
@@ -15,6 +16,7 @@ let engine: EventTarget;
 let handlers: NonNullable<DriverDependencies["engine"]>;
 let toEngine: ToEngine[];
 let toNode: Input[];
+let status: NodeStatus;
 
 beforeEach(async () => {
 	const page = new EventTarget();
@@ -22,7 +24,7 @@ beforeEach(async () => {
 	engine = new EventTarget();
 	[toEngine, toNode] = [[], []];
 	vi.stubGlobal("addEventListener", page.addEventListener.bind(page));
-	vi.stubGlobal("postMessage", () => {});
+	vi.stubGlobal("postMessage", (latest: NodeStatus) => (status = latest));
 	vi.resetModules();
 	vi.doMock("../../src/web/join/runtime.ts", () => ({
 		engine,
@@ -74,7 +76,7 @@ test.for([
 	await perform(second);
 	await answer();
 	expect(toNode).toEqual([TESTED, VERDICT]);
-	expect(toEngine).toEqual([{ type: "test", exponent, resume: null }]);
+	expect(toEngine).toEqual([{ type: "test", exponent, resume: null, factorFirst: first === "test" }]);
 });
 
 test("a claim gets its verdict although the search has cancelled its own test of that exponent", async () => {
@@ -83,7 +85,7 @@ test("a claim gets its verdict although the search has cancelled its own test of
 	await perform("cancel");
 	await answer();
 	expect(toNode).toEqual([VERDICT]);
-	expect(toEngine).toEqual([{ type: "test", exponent, resume: null }]);
+	expect(toEngine).toEqual([{ type: "test", exponent, resume: null, factorFirst: true }]);
 });
 
 test("if a shared run fails, the search is told and the claim is looked up", async () => {
@@ -111,4 +113,37 @@ test("from the second failure in a row the search is told after a pause, unless 
 	await vi.advanceTimersByTimeAsync(5_000);
 	await fail();
 	expect(toNode.slice(2)).toEqual([TESTED, { type: "test-failed", exponent }]);
+});
+
+const FACTORED = { type: "factored", exponent: 4_441, factor: "26647" } as const;
+const FACTOR_RESULT = { type: "tested", exponent: 4_441, outcome: { kind: "factor", factor: "26647" } };
+
+test("a factor is the search's result, and counts on the page", async () => {
+	handlers.test({ type: "test", exponent: 4_441 });
+	await answer(FACTORED);
+	expect(toNode).toEqual([FACTOR_RESULT]);
+	expect(toEngine).toMatchObject([{ factorFirst: true }]);
+	expect(status.testCount).toBe(1);
+});
+
+test("a wrong factor is never published", async () => {
+	await perform("test");
+	await answer({ ...FACTORED, exponent });
+	expect(toNode).toEqual([{ type: "test-failed", exponent }]);
+});
+
+test("a double check asks for the residue", () => {
+	handlers.test({ type: "test", exponent: 4_441, kind: "LL" });
+	expect(toEngine).toMatchObject([{ factorFirst: false }]);
+});
+
+test("a claim gets its verdict although the search's run ends with a factor", async () => {
+	handlers.test({ type: "test", exponent: 4_441 });
+	handlers.check({ type: "check", exponent: 4_441 } as never);
+	await answer(FACTORED);
+	expect(toEngine).toMatchObject([{ factorFirst: true }, { factorFirst: false }]);
+	const result = { ...RESULT, exponent: 4_441, prime: false, res64: "9F1F41F723BD1D5F" };
+	await answer({ ...result, checksum: checksumOfResult(result) });
+	expect(toNode).toMatchObject([FACTOR_RESULT, { type: "verdict", verdict: "composite" }]);
+	expect(status.testCount).toBe(1);
 });

@@ -60,6 +60,7 @@ export function now(): number {
 
 const POLL_INTERVAL_MS = 250;
 const state = { isPaused: false };
+let channel: InstanceType<typeof MessageChannel> | undefined;
 
 /** While the engine is paused, yieldToEventLoop() does not return, which halts all tests. */
 export function setPaused(isPaused: boolean): void {
@@ -67,8 +68,14 @@ export function setPaused(isPaused: boolean): void {
 }
 
 export async function yieldToEventLoop(): Promise<void> {
-	do await new Promise((resolve) => setTimeout(resolve, state.isPaused ? POLL_INTERVAL_MS : 0));
-	while (state.isPaused);
+	// A message arrives immediately, whereas browsers delay repeated timers by 4 ms each.
+	const { port1, port2 } = (channel ??= new MessageChannel());
+	await new Promise((resolve) => {
+		port1.addEventListener("message", resolve, { once: true });
+		port1.start();
+		port2.postMessage(null, []);
+	});
+	while (state.isPaused) await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
 }
 
 export function runInThread<Args extends unknown[], Result>(

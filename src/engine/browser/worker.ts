@@ -1,4 +1,4 @@
-// The web worker in which a browser tab runs its Lucas-Lehmer primality tests, one after another.
+// The web worker in which a browser tab looks for easy factors and runs Lucas-Lehmer tests, one after another.
 // It shares its arithmetic with the daemon, but uses one thread, and does not confirm a prime by a
 // second run. The tab's node controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
@@ -15,7 +15,8 @@ import { defaultShape } from "../squaring/default-shape.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
-import { setKernel, setPaused } from "./runtime.ts";
+import { findEasyFactor } from "./easy-factor.ts";
+import { setKernel, setPaused, yieldToEventLoop } from "./runtime.ts";
 
 declare function postMessage(message: FromEngine): void;
 declare function addEventListener(type: "message", listener: (event: { readonly data: ToEngine }) => void): void;
@@ -41,11 +42,11 @@ addEventListener("message", ({ data }) => {
 	else if (data.type === "cancel") controllers.get(data.exponent)?.abort();
 	else if (data.type === "rest") setPaused(data.isResting);
 	else {
-		const { exponent, resume } = data;
+		const { exponent } = data;
 		const abort = new AbortController();
 		controllers.set(exponent, abort);
 		queue = queue
-			.then(() => test(exponent, resume, abort.signal))
+			.then(() => test(data, abort.signal))
 			.catch((error: unknown) =>
 				abort.signal.aborted ? undefined : postMessage({ type: "failed", exponent, reason: String(error) }),
 			)
@@ -53,9 +54,13 @@ addEventListener("message", ({ data }) => {
 	}
 });
 
-/** `resume` is the state that an unfinished test reported, or null. */
-async function test(exponent: number, resume: SequenceState | null, signal: AbortSignal): Promise<void> {
+async function test(request: Extract<ToEngine, { type: "test" }>, signal: AbortSignal): Promise<void> {
+	const { exponent, resume, factorFirst } = request;
+	// A paused tab must not factor either.
+	await yieldToEventLoop();
 	signal.throwIfAborted();
+	const factor = factorFirst ? findEasyFactor(exponent) : undefined;
+	if (factor !== undefined) return postMessage({ type: "factored", exponent, factor: String(factor) });
 	let latest = resume;
 	const write = ({ state }: Save): Promise<void> => {
 		// A copy, so that a test whose state gets damaged can restart from it.

@@ -4,7 +4,7 @@ import type { PassingBroadcast } from "./passing-broadcast.ts";
 export interface TestStatus {
 	/** `done` runs from 0 to 1. */
 	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
-	/** Tests completed during this visit. */
+	/** How many exponents this visit has tested or factored. */
 	readonly testCount: number;
 	/** Why the latest test has failed; null if it has not. */
 	readonly testError: string | null;

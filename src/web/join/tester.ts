@@ -1,18 +1,22 @@
-// Runs the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and
+// Runs the trial factoring and the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and
 // estimates how long tests take on this device. The state of an unfinished test is saved, so that
 // the next visit can resume it.
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import { checksumOfResult } from "../../engine/checksums.ts";
+import { dividesMersenne } from "../../search/exponents.ts";
 import type { TestStatus } from "./node-status.ts";
 import { engine, sendToEngine } from "./runtime.ts";
 import type { BrowserStorage } from "./storage.ts";
 
 type Outcome = { readonly kind: "LL"; readonly res64: string; readonly shift: number };
+type Factor = { readonly kind: "factor"; readonly factor: string };
 /** Who needs a test: the node's own search, or the check of a prime that a peer has announced. */
 type Purpose = "search" | "claim";
 
 interface Run {
 	readonly waiting: Map<Purpose, (outcome: Outcome | null) => void>;
+	/** Set while the search accepts a factor instead of a residue. */
+	onFactor?: ((outcome: Factor) => void) | undefined;
 	done: number;
 }
 
@@ -54,11 +58,21 @@ export class Tester {
 		return new Promise((resolve) => run.waiting.set(purpose, resolve));
 	}
 
+	/** Like the search's test(), but resolves with a factor if the number has an easy one. */
+	factorOrTest(exponent: number): Promise<Outcome | Factor | null> {
+		if (this.#running.has(exponent)) return this.test(exponent, "search");
+		return new Promise((resolve) =>
+			this.#start(exponent, { waiting: new Map([["search", resolve]]), onFactor: resolve, done: 0 }),
+		);
+	}
+
 	/** Cancels the search's test. The run continues if a claim is waiting for it. */
 	cancel(exponent: number): void {
-		const waiting = this.#running.get(exponent)?.waiting;
-		waiting?.delete("search");
-		if (waiting?.size !== 0) return;
+		const run = this.#running.get(exponent);
+		if (run === undefined) return;
+		run.waiting.delete("search");
+		run.onFactor = undefined;
+		if (run.waiting.size > 0) return;
 		this.#running.delete(exponent);
 		sendToEngine({ type: "cancel", exponent });
 	}
@@ -74,7 +88,8 @@ export class Tester {
 	#start(exponent: number, run: Run): void {
 		this.#running.set(exponent, run);
 		const saved = this.#storage.unfinishedTest;
-		sendToEngine({ type: "test", exponent, resume: saved?.exponent === exponent ? saved : null });
+		const resume = saved?.exponent === exponent ? saved : null;
+		sendToEngine({ type: "test", exponent, resume, factorFirst: run.onFactor !== undefined });
 		clearTimeout(this.#idleTimer);
 		this.#onStatus({ testing: { exponent, done: 0, secondsToGo: 0 } });
 	}
@@ -84,7 +99,7 @@ export class Tester {
 		const run = this.#running.get(exponent);
 		if (run === undefined) return;
 		if (message.type === "state") return this.#storage.saveTest(message.state);
-		if (message.type === "tested" && checksumOfResult(message) !== message.checksum) {
+		if (isDamaged(message)) {
 			return this.#handleMessage({ type: "failed", exponent, reason: "its result has changed in memory" });
 		}
 		clearTimeout(this.#idleTimer);
@@ -96,11 +111,27 @@ export class Tester {
 		this.#idleTimer = setTimeout(() => this.#onStatus({ testing: null }), IDLE_DELAY_MS);
 		this.#onStatus({ testError: message.type === "failed" ? message.reason : null });
 		if (message.type === "failed") return run.waiting.forEach((resolve) => resolve(null));
+		if (message.type === "factored") return this.#handleFactor(exponent, message.factor, run);
 		this.durations.set(exponent, message.seconds);
 		if (exponent > MIN_MEASURED_EXPONENT) this.#timeFactor = message.seconds / exponent ** TIME_POWER;
 		this.#onStatus({ testCount: ++this.#testCount });
 		for (const resolve of run.waiting.values()) resolve({ kind: "LL", res64: message.res64, shift: message.shift });
 	}
+
+	#handleFactor(exponent: number, factor: string, { waiting, onFactor }: Run): void {
+		if (onFactor !== undefined) {
+			waiting.delete("search");
+			onFactor({ kind: "factor", factor });
+		}
+		// A claim or a double check that has joined the run still needs the residue.
+		if (waiting.size > 0) this.#start(exponent, { waiting, done: 0 });
+		else this.#onStatus({ testCount: ++this.#testCount });
+	}
+}
+
+function isDamaged(message: FromEngine): boolean {
+	if (message.type === "factored") return !dividesMersenne(message.exponent, message.factor);
+	return message.type === "tested" && checksumOfResult(message) !== message.checksum;
 }
 
 /**
