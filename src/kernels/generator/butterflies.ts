@@ -36,17 +36,20 @@ export function transformNode(
 	return direction === "forward" ? forward(e, twiddled(node, mul)) : twiddled(inverse(e, node), mulConjugate);
 }
 
-/** The same for inputs in memory, which the results replace. */
+/** transformNode() in place, for `count` successive complex vectors at each of the addresses. */
 export function transformAt(
 	e: Emitter,
 	direction: Direction,
 	addresses: readonly string[],
 	twiddles: readonly Complex[],
+	count = 1,
 ): void {
-	const values = addresses.map((address) => e.loadComplex(address));
-	const transform = (): void =>
-		transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z));
-	e.withEarlyStores(transform);
+	for (const offset of range(count).map((i) => i * e.complexDoubles)) {
+		const values = addresses.map((address) => e.loadComplex(address, offset));
+		const transform = (): void =>
+			transformNode(e, direction, values, twiddles).forEach((z, k) => e.storeComplex(at(addresses, k), z, offset));
+		e.withEarlyStores(transform);
+	}
 }
 
 /**

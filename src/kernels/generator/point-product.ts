@@ -14,7 +14,7 @@
 //
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b,
 // e.subProduct(s, a, b) is s - a b, and e.productMinus(a, b, s) is a b - s.
-import { mul } from "./complex.ts";
+import { mul, mulConjugate } from "./complex.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 
 const LEAVES = [0, 1, 2, 3];
@@ -48,9 +48,14 @@ export function multiplyNodes(
 		point: at(points, leaf),
 		mirror: at(mirrors, 3 - leaf),
 	});
-	const products = leafWeights(e, quarter, w).map(
-		(weight, leaf) => () => pointProduct(e, pairAt(first, leaf), second && pairAt(second, leaf), weight()),
-	);
+	const products =
+		second === undefined && e.processor.negatesPointWeights
+			? negatedLeafWeights(e, quarter, w).map(
+					(timesWeight, leaf) => () => pointSquare(e, pairAt(first, leaf), timesWeight),
+				)
+			: leafWeights(e, quarter, w).map(
+					(weight, leaf) => () => pointProduct(e, pairAt(first, leaf), second && pairAt(second, leaf), weight()),
+				);
 	e.interleave(products).forEach(({ point, mirror }, leaf) => {
 		first.points[leaf] = point;
 		first.mirrors[3 - leaf] = mirror;
@@ -71,6 +76,30 @@ export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Com
 		() => ({ re: e.sub(quarter, im), im: re }),
 		() => ({ re: e.add(quarter, im), im: negate(re) }),
 	];
+}
+
+/** Returns a function for each leaf that multiplies by -(1 + zeta) / 4. Conjugate products avoid negations. */
+function negatedLeafWeights(e: Emitter, quarter: Vector, w: Complex): ((z: Complex) => Complex)[] {
+	const re = e.mul(quarter, w.re);
+	const im = e.mul(quarter, w.im);
+	const minusQuarter = e.constant(-0.25);
+	return [
+		(z) => mulConjugate(e, { re: e.sub(minusQuarter, re), im }, z),
+		(z) => mul(e, { re: e.add(minusQuarter, re), im }, z),
+		(z) => mulConjugate(e, { re: e.add(minusQuarter, im), im: re }, z),
+		(z) => mul(e, { re: e.sub(minusQuarter, im), im: re }, z),
+	];
+}
+
+/** Squares like pointProduct(), but adds -D, which saves two operations if a b - c takes two. */
+function pointSquare(e: Emitter, pair: PointPair, timesNegatedWeight: (z: Complex) => Complex): PointPair {
+	const { point, mirror } = pair;
+	const minusD = timesNegatedWeight(square(e, mirrorDifference(e, pair)));
+	const realPart = ({ re, im }: Complex): Vector => e.subProduct(e.addProduct(minusD.re, re, re), im, im);
+	return {
+		point: { re: realPart(point), im: e.addProduct(minusD.im, e.add(point.re, point.re), point.im) },
+		mirror: { re: realPart(mirror), im: e.productMinus(e.add(mirror.re, mirror.re), mirror.im, minusD.im) },
+	};
 }
 
 export interface PointPair {

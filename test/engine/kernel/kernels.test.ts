@@ -61,13 +61,14 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		}
 	});
 
-	// Machine code combines the stages of long rows. BigInt would take too long at these sizes.
-	test.each(isNative(name) ? [4, 5, 6] : [])(`${name}: agrees with WebAssembly on rows of %i stages`, (stages) => {
+	// All kernels but wasm-fma-256 combine the stages of long rows. BigInt would take too long at these sizes.
+	const longRowStages = name === "wasm-fma-256" ? [] : [4, 5, 6, ...(lanes === 2 ? [7] : [])];
+	test.each(longRowStages)(`${name}: agrees with wasm-fma-256 on rows of %i stages`, (stages) => {
 		const length = 8 * lanes * 4 ** stages;
 		const shape = shapesFor(length, lanes).find(({ rowStages }) => rowStages === stages)!;
 		const choices = [
 			{ kernel: name, shape },
-			{ kernel: "wasm-128", shape: defaultShape(length, "wasm-128") },
+			{ kernel: "wasm-fma-256", shape: defaultShape(length, "wasm-fma-256") },
 		] as const;
 		const [actual, expected] = choices.map((choice) => {
 			const squarer = new TransformSquarer({
