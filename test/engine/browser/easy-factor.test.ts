@@ -15,10 +15,10 @@ function factorByBigInt(p: number): number | undefined {
 	return candidates.find((candidate) => dividesMersenne(p, String(candidate)));
 }
 
-test("powers of 2 are exact right up to the largest modulus", () => {
+test("powers of 2 are exact right up to the largest modulus", async () => {
 	const exponents = fc.integer({ min: 1, max: LARGEST_EXPONENT });
 	const distances = fc.oneof(fc.nat(100), fc.integer({ min: 0, max: MAX_MODULUS / 2 - 2 }));
-	fc.assert(
+	await fc.assert(
 		fc.property(exponents, distances, (exponent, distance) => {
 			const modulus = MAX_MODULUS - 1 - 2 * distance;
 			return powerModulo(2, exponent, modulus) === Number(powerOfTwo(exponent, BigInt(modulus)));

@@ -36,8 +36,8 @@ it.each([
 	[
 		"the default shapes",
 		"src/engine/squaring/default-shape.ts",
-		"maxCachedLength: 2 ** 20",
-		"maxCachedLength: 1",
+		"uncachedGroupColumns: 128",
+		"uncachedGroupColumns: 16",
 		false,
 	],
 	["the kernel", "dist/kernels/wasm-128.wasm", "runPass", "runPast", false],
