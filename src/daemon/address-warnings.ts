@@ -1,13 +1,11 @@
-// Finds the mistakes in --host, --http-host and --advertise that let a node start, but keep other
-// machines from reaching it. They show only in the address that the system has really bound.
+// Finds the mistakes in --host, --http-host and --advertise that let a node start, but keep other machines from
+// reaching it. They show only in the address that the system has really bound.
 import { isIPv4, isIPv6 } from "node:net";
 import { isLoopback, isName, parseAddress } from "../common/address.ts";
 import { resolveName } from "../platform/dns.ts";
 import type { NodeConfig } from "./config/options.ts";
 
-/**
- * Returns a sentence for each mistake, with its remedy. bound: the address of the node's TCP port.
- */
+/** Returns a sentence for each mistake, with its remedy. `bound` is the address of the node's TCP port. */
 export async function addressWarnings(
 	config: Pick<NodeConfig, "host" | "advertise" | "http" | "http-host">,
 	bound: string,

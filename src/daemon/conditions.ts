@@ -1,11 +1,11 @@
-// Waits for states of a node, such as "the search is done". They change only with an input of the
-// core, so they are checked after each, and a timer runs only while one of them holds.
+// Waits for conditions on a node, such as "the search is done". Conditions change only when the core gets an input, so
+// they are checked after each input. A timer runs only while a condition is true.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CoreDriver } from "../search/core/create-driver.ts";
 
-/** While a condition holds, this is how often we look whether it has lasted, and is stored. */
+/** While a condition is true, we check this often whether it has lasted long enough and its writes are on disk. */
 const POLL_INTERVAL_MS = 100;
-/** A command may wait twice for the disk, and gives up on its answer after 20 s. */
+/** Two waits for the disk must fit within a command's 20 s timeout. */
 const WRITE_WAIT_MS = 8_000;
 
 interface Wait {
@@ -29,8 +29,8 @@ export class Conditions {
 	}
 
 	/**
-	 * Resolves once the condition has been true at every poll for `durationMs`, and the driver has
-	 * written what the core had stored when it became true.
+	 * Resolves once the condition has been true at every poll for `durationMs`, and the driver has written what the core
+	 * had stored when it became true.
 	 */
 	until(condition: () => boolean, durationMs: number): Promise<void> {
 		return new Promise((resolve) => {
@@ -55,7 +55,7 @@ export class Conditions {
 		}
 	}
 
-	/** No promise resolves afterwards. */
+	/** Stops polling. Pending until() promises never resolve. */
 	stop(): void {
 		this.#isStopped = true;
 		clearTimeout(this.#timer);

@@ -1,6 +1,6 @@
-// Builds the parts of a daemon that compute, and the handlers through which the core uses them:
-// `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are
-// imported results of the GIMPS project.
+// Builds the parts of a daemon that compute, and the handlers through which the core uses them: `tests` runs the
+// primality tests, `proofs` keeps the files that prove long tests, and `lists` are imported results of the GIMPS
+// project.
 import { join } from "node:path";
 import type { NodeConfig } from "./config/options.ts";
 import type { Engine } from "../engine/engine.ts";
@@ -17,8 +17,8 @@ import type { Emit } from "./logging/events.ts";
 import type { Identity } from "../storage/identity.ts";
 
 /**
- * Separate pools of compute processes for the search, for peers' claims of primes and for their
- * proofs, so that none waits for another.
+ * Separate pools of compute processes for the search, for peers' claims of primes and for their proofs, so that none
+ * waits for another.
  */
 export interface Engines {
 	readonly searchEngine: SearchEngine;

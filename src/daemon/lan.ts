@@ -1,5 +1,5 @@
-// Chooses --host and --advertise for a node that other machines must reach, so that every machine can
-// run the same command. Both --lan and the command join use it.
+// Chooses --host and --advertise for a node that other machines must reach, so that every machine can run the same
+// command. Both --lan and the command join use it.
 import { setMaxListeners } from "node:events";
 import { hostname } from "node:os";
 import { formatAddress, isLoopback, isName, parseAddress, reachOf } from "../common/address.ts";
@@ -7,12 +7,14 @@ import { resolveName } from "../platform/dns.ts";
 import { createAddressChooser, ownAddresses, ownIpv6Addresses } from "../platform/own-addresses.ts";
 import type { NodeConfig } from "./config/options.ts";
 
-/** Shorter than links take to time out, so that the next ones are greeted with the new address. */
+/** The address is checked faster than links time out, so that their replacements advertise the new address. */
 export const ADDRESS_CHECK_INTERVAL_MS = 4_000;
 /** A slow name server delays the start by at most this time. */
 const LOOKUP_WAIT_MS = 3_000;
 
-/** Options that the user has passed take precedence. */
+/**
+ * Returns the config with --host and --advertise chosen for the LAN. Options that the user has passed take precedence.
+ */
 export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 	if (config.followsOwnAddress !== undefined) return config;
 	const host = config.given.has("host") ? config.host : (await needsIpv6(config)) ? "::" : "0.0.0.0";
@@ -37,14 +39,14 @@ async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
 	return answers.some((found) => {
 		const remote = found.filter(({ address }) => !isLoopback(address));
 		if (remote.length > 0) return remote.every(({ family }) => family === 6);
-		// On Debian, a machine's own name is a loopback address, which hides what others get for it.
+		// On Debian, a machine's own name resolves to loopback, so we cannot see what it resolves to on other machines.
 		return found.length > 0 && own.every((address) => reachOf(address) === "private");
 	});
 }
 
 /**
- * Returns a function that chooses the address to advertise again, and reports any change. `inUse`
- * returns this machine's addresses that carry links.
+ * Returns a function that chooses the address to advertise again, and reports any change. `inUse` returns this
+ * machine's addresses that carry links.
  */
 export function createAddressCheck(
 	{ advertise, host: boundHost, port, followsOwnAddress }: NodeConfig,
@@ -64,8 +66,8 @@ export function createAddressCheck(
 }
 
 /**
- * The default name with --join or --lan. Undefined if the host name says nothing: it is empty, "localhost",
- * a number, or the hex id of a container.
+ * The default name with --join or --lan. Undefined if the host name says nothing: it is empty, "localhost", a number,
+ * or the hex id of a container.
  */
 export function computerName(): string | undefined {
 	const [name = ""] = hostname().split(".");

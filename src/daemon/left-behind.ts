@@ -1,11 +1,11 @@
-// A node's folder is named after its port or id, so another --port starts a new node. This finds the
-// work that its user may have left behind in that way.
+// A node's folder is named after its port or id, so another --port starts a new node. This finds the work that its user
+// may have left behind in that way.
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { findOccupants } from "./control/occupants.ts";
 
-/** The folders next to this one that have saves of tests, which no node and no job will continue. */
+/** Lists the sibling folders with saved tests that no node or queued job will resume. */
 export async function foldersLeftBehind(ownFolder: string): Promise<string[]> {
 	const hasSaves = (folder: string): boolean => attempt(() => readdirSync(join(folder, "tests")).length > 0, false);
 	const others = await findOccupants(

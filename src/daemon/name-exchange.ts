@@ -1,6 +1,6 @@
 // Learns the names and addresses of other nodes from their messages. With --lan it also adds the field `msg_lan`
-// (docs/protocol/extensions.md) to messages for peers on the LAN. The core never sees that field, so a host name
-// cannot be signed, stored, or forwarded to any other peer.
+// (docs/protocol/extensions.md) to messages for peers on the LAN. The core never sees that field, so a host name cannot
+// be signed, stored, or forwarded to any other peer.
 import { randomBytes } from "node:crypto";
 import { parseHost } from "../common/address.ts";
 import type { LinkInfo } from "../common/connection.ts";
@@ -13,7 +13,7 @@ import type { Clones } from "./state/collect/clones.ts";
 import type { Labels } from "./state/collect/labels.ts";
 
 const MAX_NAME_LENGTH = 64;
-/** 6 random bytes in base64url. */
+/** A run token identifies one start of a node: 6 random bytes in base64url. */
 const RUN_FORMAT = /^[\w-]{8}$/;
 
 interface Link {

@@ -21,8 +21,7 @@ interface SwarmDependencies {
 export type CreateSwarm = (dependencies: SwarmDependencies) => TransportOptions["swarm"];
 
 /**
- * With --join, nodes find each other over the internet, in a distributed hash table (DHT). Null
- * without that option.
+ * With --join, nodes find each other over the internet, in a distributed hash table (DHT). Null without that option.
  */
 export async function loadSwarm(config: NodeConfig): Promise<CreateSwarm | null> {
 	const { join: name } = config;
@@ -40,8 +39,7 @@ function swarmOptions(
 ): SwarmOptions {
 	const { quiet } = config;
 	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
-	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered
-	// connections.
+	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered connections.
 	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
 	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
 	return {

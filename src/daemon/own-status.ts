@@ -1,5 +1,5 @@
-// Publishes what this node is doing (search/member-status.ts) whenever that changes. Only a node of
-// a private network does so, or one whose owner has given it a name.
+// Publishes what this node is doing (search/member-status.ts) whenever that changes. Only a node of a private network
+// does so, or one whose owner has given it a name.
 import { isDeepStrictEqual } from "node:util";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
 import type { NodeConfig } from "./config/options.ts";
@@ -7,9 +7,14 @@ import type { RecentEvents } from "./logging/recent-events.ts";
 import type { MemberStatus } from "../search/member-status.ts";
 import type { DaemonNode } from "./create-node.ts";
 
-/** Less than the time for which an idle node stays after `gimps-node leave`. */
+/**
+ * How often the status is checked for changes. It must be shorter than an idle node's delay after `gimps-node leave`.
+ */
 export const OWN_STATUS_INTERVAL_MS = 500;
-/** A node that gives way to other programs may pause every minute, and each record is kept forever. */
+/**
+ * Publishing pauses is rate-limited: a node that yields to other programs may pause every minute, and each record is
+ * kept forever.
+ */
 const PAUSE_RATE: Rate = { burst: 8, perSecond: 1 / 1_800 };
 
 interface Dependencies extends Pick<DaemonNode, "clock" | "core" | "database" | "feed"> {
@@ -22,7 +27,7 @@ export class OwnStatus {
 	readonly #config: NodeConfig;
 	readonly #dependencies: Dependencies;
 	readonly #pauses: TokenBucket;
-	/** The latest that this run has handed to the journal. */
+	/** The last status that this run has passed to the journal. */
 	#published: MemberStatus | undefined;
 
 	constructor(config: NodeConfig, dependencies: Dependencies) {
@@ -41,7 +46,7 @@ export class OwnStatus {
 		return search === "shared" && (name !== null || networkKey !== null);
 	}
 
-	/** Call this only after the stored results are loaded. */
+	/** Publishes the status if it has changed. Call this only after the stored results are loaded. */
 	publish(): void {
 		if (!this.isPublished) return;
 		const { clock, database, feed, key } = this.#dependencies;
@@ -55,7 +60,7 @@ export class OwnStatus {
 	get #activity(): MemberStatus["activity"] {
 		const { core, isPaused, recent } = this.#dependencies;
 		if (core.isLeaving) return "leaving";
-		// A job is about to exit, and would have to wait until its peers have one more record.
+		// A job does not publish "finished", because delivering that record to its peers would delay its exit.
 		if (this.#role !== "job" && recent.latest("range-settled") !== undefined) return "finished";
 		return isPaused() ? "paused" : "working";
 	}

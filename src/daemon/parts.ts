@@ -1,5 +1,4 @@
-// What a starting node consists of. daemon.ts creates these, and hands them to timers.ts and
-// daemon-handle.ts.
+// The types of a node's components, which daemon.ts creates and passes to timers.ts and daemon-handle.ts.
 import type { NodeConfig } from "./config/options.ts";
 import type { OwnerControl } from "./control/handlers/owner-control.ts";
 import type { DaemonNode } from "./create-node.ts";
@@ -18,7 +17,7 @@ export interface Parts {
 	/** Obeys the owner's commands, such as `gimps-node pause`. */
 	readonly control: OwnerControl;
 	readonly httpServers: HttpServers;
-	/** Only for a node that runs a user's respond function. */
+	/** The output of the user's respond function; undefined if the node runs none. */
 	readonly userOutput: UserOutput | undefined;
 	readonly lifetime: Lifetime;
 }

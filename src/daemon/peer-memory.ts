@@ -1,6 +1,6 @@
-// Keeps in the database what a restart must know about the peers: where they are, and how much of
-// this node's journal they have. A node that knows of peers asks them before it signs again, which
-// saves its key if it was restored from a backup (search/journals/head-check.ts).
+// Keeps in the database what a restart must know about the peers: where they are, and how much of this node's journal
+// they have. A node that knows of peers asks them before it signs again, which saves its key if it was restored from a
+// backup (search/journals/head-check.ts).
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { attempt } from "../common/attempt.ts";
@@ -10,7 +10,7 @@ import type { Core } from "../search/core/core.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
 import type { Change } from "../storage/types.ts";
 
-/** A crash or a backup misses at most this much. */
+/** How often peer data is saved, and so the most that a crash or a backup can miss. */
 export const PEER_MEMORY_INTERVAL_MS = 1_000;
 
 interface Dependencies {
@@ -23,7 +23,7 @@ export class PeerMemory {
 	readonly #node: Dependencies;
 	readonly #key: string;
 	readonly #deliveredEarlier: number;
-	/** Null after a failed write. */
+	/** The data that was last written; null after a failed write. */
 	#stored: Change | null;
 
 	constructor(node: Dependencies, key: string, folder: string) {
@@ -50,7 +50,7 @@ export class PeerMemory {
 	}
 }
 
-/** Releases up to 1.3.0 kept the number in a file. */
+/** Reads `deliveredSeq` from delivered.json, where releases up to 1.3.0 stored it. */
 function readLegacyFile(folder: string, key: string): number {
 	const seq: unknown = attempt(() => JSON.parse(readTextSync(join(folder, "delivered.json")))[key], 0);
 	return isCount(seq) ? seq : 0;

@@ -1,15 +1,18 @@
-// Interprets what the node's database contained at the start: the state with which the core
-// resumes, and whether the node may still use its key.
+// Interprets what the node's database contained at the start: the state with which the core resumes, and whether the
+// node may still use its key.
 import type { RestoredCore } from "../search/core/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
 import type { Retired } from "../storage/identity.ts";
 import type { StoredState } from "../storage/types.ts";
 
-/** `formerKeys` are the keys that the node has retired since its last wrong result. */
+/**
+ * Converts the stored state into the core's initial state. `formerKeys` are the keys that the node has retired since
+ * its last wrong result.
+ */
 export function restoreCore(stored: StoredState, ownKey: string, formerKeys: readonly string[] = []): RestoredCore {
-	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database
-	// was lost: peers must then send us our own results.
+	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database was lost: peers
+	// must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
 	// Any database that has been used could be a restored copy.
 	const mayBeBackup = stored.journals.length > 0 || stored.lease !== null || peers.length > 0;

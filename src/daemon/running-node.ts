@@ -1,6 +1,6 @@
-// Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it
-// again if its key can no longer sign or its disk was mounted again, and stops it on request, at
-// the end of its range, or when it has lost its folder.
+// Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it again if its key can
+// no longer sign or its disk was mounted again, and stops it on request, at the end of its range, or when it has lost
+// its folder.
 import type { NodeConfig } from "./config/options.ts";
 import type { NodeState } from "./state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
@@ -13,8 +13,8 @@ import type { LeaseOptions } from "../storage/folder-lease.ts";
 import { startInOwnFolder } from "./shared-home.ts";
 
 /**
- * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after
- * too many wrong results.
+ * Why a node has stopped: on request or, with --exit-when-done, at the end of its range or after too many wrong
+ * results.
  */
 export type StopReason = "requested" | "done" | "gave-up";
 
@@ -23,12 +23,12 @@ export interface RunningNode {
 	readonly started: Promise<void>;
 	/** Resolves when the node has stopped. Rejects if it could not start, or has lost its folder. */
 	readonly stopped: Promise<StopReason>;
-	/** These two are available once `started` has resolved. */
+	/** status() and addresses() are available once `started` has resolved. */
 	readonly status: () => NodeState;
 	readonly addresses: () => NodeAddresses;
 	/**
-	 * Calls the action with the current daemon. During a start it waits; if that fails, it is
-	 * dropped.
+	 * Calls the action with the current daemon. During startup the action is deferred, and it is dropped if startup
+	 * fails.
 	 */
 	readonly whenStarted: (action: (daemon: Daemon) => unknown) => void;
 	/** Asks the node to save its work and stop. May be called at any time, and repeatedly. */
@@ -107,7 +107,7 @@ export function runNode(
 			throw error;
 		})
 		.finally(() => {
-			// This also replaces the errors of the writes that were refused.
+			// Report the loss of the folder, rather than any write errors that it caused.
 			if (loss !== undefined) throw loss;
 		});
 	return {

@@ -1,5 +1,5 @@
-// Lets machines with a shared home folder all run the same --lan command. The first one keeps the default data
-// folder, and each of the others moves to a subfolder (config/host-folder.ts).
+// Lets machines with a shared home folder all run the same --lan command. The first one keeps the default data folder,
+// and each of the others moves to a subfolder (config/host-folder.ts).
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readLimitedSync, writeFileSync } from "../platform/retrying-files.ts";
@@ -11,9 +11,15 @@ import { DEFAULT_DATA_DIR, hostFolder } from "./config/host-folder.ts";
 import type { NodeConfig } from "./config/options.ts";
 import { nodeFolder } from "./create-node.ts";
 
-/** In a node's folder: the name of the machine that keeps it, so that no other takes it while that one is off. */
+/**
+ * The file in a node's folder that names the owning machine, so that no other machine takes the folder while the owner
+ * is off.
+ */
 const OWNER_FILE = "host.txt";
-/** When machines start together, the winner writes its name just after it has taken the lock. */
+/**
+ * How long to wait for the lock holder's name. When machines start together, the winner writes its name just after it
+ * has taken the lock.
+ */
 const HOLDER_WAIT_SECONDS = 3;
 
 /** Calls `start` with the config, or with this machine's own data folder if the default belongs to another machine. */

@@ -1,7 +1,7 @@
-// Finds the results and proofs of this node that no peer has, so that an owner who leaves does not
-// delete their only copy. peer-memory.ts remembers how much of the journal a peer has confirmed as
-// stored, and proof-files.ts marks such proofs. What was only sent does not count. In a club the
-// peers that had a copy may have gone since, so the members who remain count too.
+// Finds the results and proofs of this node that no peer has, so that an owner who leaves does not delete their only
+// copy. peer-memory.ts remembers how much of the journal a peer has confirmed as stored, and proof-files.ts marks such
+// proofs. What was only sent does not count. In a club the peers that had a copy may have gone since, so the members
+// who remain count too.
 import { resolve } from "node:path";
 import { isComputedByOthers } from "../gimps/result.ts";
 import type { ProofFiles } from "./compute/proofs/proof-files.ts";
@@ -30,7 +30,7 @@ interface Dependencies {
 export interface Undelivered {
 	readonly results: number;
 	readonly proofs: number;
-	/** The same for users, such as "2 results (the prime M9689, M9697) and 1 proof (M9689)". */
+	/** A description for users, such as "2 results (the prime M9689, M9697) and 1 proof (M9689)". */
 	readonly what: string;
 }
 
@@ -53,7 +53,7 @@ export class SoleCopies {
 		return `keep ${resolve(this.#folder)}, or report them with gimps-node results --export FOLDER --all`;
 	}
 
-	/** Null if peers have everything. */
+	/** Returns this node's results and proofs that no peer has confirmed; null if there are none. */
 	async find(): Promise<Undelivered | null> {
 		const { results, isComplete } = await this.#results();
 		const proofs = (await this.#node.proofs.unsent()).filter((exponent) => !this.#isConfirmed(exponent));
@@ -66,8 +66,8 @@ export class SoleCopies {
 	}
 
 	/**
-	 * What this node keeps for its club and has not exported, if those who had it too have gone or are
-	 * leaving. Null if there is no such thing.
+	 * Returns the club's unexported results and proofs whose other holders have left or are leaving; null if there are
+	 * none.
 	 */
 	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
 		const { clock, clubResults, core, proofs } = this.#node;
@@ -91,7 +91,10 @@ export class SoleCopies {
 		return summarize(isAlone ? clubResults.unreported : 0, ["all that were not exported"], keptProofs);
 	}
 
-	/** `isComplete` is false if batches that no peer has confirmed cannot be read, or are not written yet. */
+	/**
+	 * Reads this node's undelivered results. `isComplete` is false if batches that no peer has confirmed cannot be read,
+	 * or are not written yet.
+	 */
 	async #results(): Promise<{ readonly results: ResultRecord[]; readonly isComplete: boolean }> {
 		const { core, database, peerMemory, untilStored } = this.#node;
 		const unsigned = core.unpublishedResults.filter((record) => !isComputedByOthers(record));

@@ -10,7 +10,7 @@ import { MEMBERS_INTERVAL_MS } from "./state/collect/members.ts";
 
 const MAINTENANCE_INTERVAL_MS = 60_000;
 
-/** None of the timers keeps the process alive. */
+/** Starts the daemon's timers. None of them keeps the process alive. */
 export function startTimers({ config, node }: Parts, { members, ownStatus }: Reports): NodeJS.Timeout[] {
 	const sampleSpeed = (): void => node.recorder.searchRate.sample(node.clock.now(), node.workDone());
 	sampleSpeed();
@@ -32,8 +32,8 @@ function maintain(
 	{ core, clock, driver, engines, tests, proofs, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
-	// Delete, after a grace period, the save files of tests whose exponents have been resolved,
-	// unless they are checks that will continue, and those of tests that ended long ago.
+	// After a grace period, delete the saves of finished tests and of resolved exponents. Checks that will continue keep
+	// their saves.
 	for (const engine of engines) {
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))

@@ -1,6 +1,5 @@
-// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches
-// of results, and of leases (reservations of exponents). Each request gets exactly one reply, as an
-// input of the core with the same id.
+// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches of results, and of
+// leases (reservations of exponents). Each request gets exactly one reply, as an input of the core with the same id.
 import type { Handlers } from "../peer/driver.ts";
 import type { Input, SignatureOutput } from "../search/core/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";
@@ -9,8 +8,8 @@ import type { VerifiedBatch } from "../search/shared/events.ts";
 import { hashText, verifyText } from "../storage/signatures.ts";
 
 /**
- * Many checks can end at once, and the core needs milliseconds for each batch. So replies are
- * queued, and after this long we let other events run.
+ * Many checks can end at once, and the core needs milliseconds for each batch. So replies are queued, and after this
+ * long we let other events run.
  */
 const MAX_TURN_MS = 4;
 

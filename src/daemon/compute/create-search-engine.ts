@@ -6,7 +6,10 @@ import type { ProgramEngineOptions } from "./cards/program-engine.ts";
 import type { SearchEngine } from "./search-engine.ts";
 import { withTinyTests } from "./tiny-tests.ts";
 
-/** `signal` shortens the start of a node that has been asked to stop. That node gets an idle engine. */
+/**
+ * Creates the search engine. If `signal` aborts during startup, an idle engine is returned so that the node can stop
+ * quickly.
+ */
 export async function createSearchEngine(
 	{ program: commands, "program-timeout": timeoutMs }: NodeConfig,
 	options: ProgramEngineOptions,

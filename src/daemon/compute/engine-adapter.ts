@@ -1,11 +1,11 @@
-// Runs the primality tests that the core requests on the engine (pools of compute processes), and
-// feeds the results back to the core. There are two kinds:
+// Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results
+// back to the core. There are two kinds:
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled
 //   test is never answered.
 // - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It
 //   has an engine of its own, so that it and the search do not wait for each other.
-// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times;
-// the final value (the residue) shows whether 2^p - 1 is prime.
+// A test of 2^p - 1 may first look for a factor. Without one, it squares a number about p times; the final value (the
+// residue) shows whether 2^p - 1 is prime.
 import type { NodeConfig } from "../config/options.ts";
 import { checksumOfResult } from "../../engine/checksums.ts";
 import type { Engine, TestKind, TestResult, TriedElsewhere } from "../../engine/engine.ts";
@@ -23,11 +23,13 @@ import { outcomeOf } from "./test-outcome.ts";
 import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 /**
- * The core requests only checks that should be short (secondsPerCheck), but the estimate may be
- * wrong, or the machine busy.
+ * The time limit for testing a claim. The core requests only checks that should be short (secondsPerCheck), but the
+ * estimate may be wrong, or the machine busy.
  */
 const CLAIM_TIMEOUT_MS = 300_000;
-/** A shorter test reports its progress within a second or so. */
+/**
+ * Tests at least this long are listed before their first progress report. Shorter ones report within about a second.
+ */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
 
 interface SearchTest extends RunningTest {
@@ -44,9 +46,7 @@ interface Dependencies {
 	readonly checkEngine: Pick<Engine, "test">;
 	readonly proofs: Pick<ProofFiles, "plan" | "isBegun" | "addOwn" | "removeNew" | "drop">;
 	readonly feed: (input: Input) => void;
-	/**
-	 * How far others have already looked for factors, according to imported lists of GIMPS results.
-	 */
+	/** How far others have already looked for factors, according to imported lists of GIMPS results. */
 	readonly triedElsewhere: (exponent: number) => TriedElsewhere | undefined;
 	/** Whether the core already has a "composite" result from this node's own test. */
 	readonly isCompositeHere: (exponent: number) => boolean;
@@ -60,18 +60,15 @@ interface Dependencies {
 export class EngineAdapter {
 	testsDone = 0;
 	readonly #dependencies: Dependencies;
-	/**
-	 * An exponent can be in both collections, because the search may reach it while a claim of it is
-	 * being tested.
-	 */
+	/** An exponent can be in both collections, because the search may reach it while a claim of it is being tested. */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
 	/** Unlike #searchTests, this keeps a cancelled test until it has stopped using its files. */
 	readonly #runs = new Set<SearchTest>();
 	readonly #failurePause = new FailurePause();
 	/**
-	 * Finished tests whose save file or proof is still on disk, by exponent. The files are kept until
-	 * the result is stored, so that a crash loses no work.
+	 * Finished tests whose save file or proof is still on disk, by exponent. The files are kept until the result is
+	 * stored, so that a crash loses no work.
 	 */
 	readonly #answered = new Set<number>();
 
@@ -80,8 +77,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Answers with the input "tested" or "test-failed", unless the test is cancelled. isConfirmation:
-	 * the second run of a prime that is already published.
+	 * Starts a test of the search. Answers with the input "tested" or "test-failed", unless the test is cancelled.
+	 * isConfirmation: the second run of a prime that is already published.
 	 */
 	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
 		const test = { exponent, abort: new AbortController() };
@@ -101,9 +98,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Deletes the leftover files of these finished tests (default: all). Call it once their results
-	 * are stored. Otherwise a retest would resume from the final save file, and a wrong residue would
-	 * confirm itself.
+	 * Deletes the leftover files of these finished tests (default: all). Call it once their results are stored. Otherwise
+	 * a retest would resume from the final save file, and a wrong residue would confirm itself.
 	 */
 	async forget(exponents: Iterable<number> = this.#answered): Promise<void> {
 		const { searchEngine, proofs, onFailure } = this.#dependencies;
@@ -121,7 +117,7 @@ export class EngineAdapter {
 		return this.#dependencies.proofs.removeNew((exponent) => isSuperseded(exponent) && !isInUse(exponent));
 	}
 
-	/** Answers with the input "verdict". */
+	/** Tests a prime that a peer has announced, and feeds the input "verdict" to the core. */
 	check(exponent: number): void {
 		void this.#testClaim(exponent).then((answer) => this.#dependencies.feed({ type: "verdict", exponent, ...answer }));
 	}
@@ -141,10 +137,7 @@ export class EngineAdapter {
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
 
-	/**
-	 * Before its first report, a long test spends a while measuring the speed of the machine. Null
-	 * for a short test.
-	 */
+	/** Before its first report, a long test spends a while measuring the speed of the machine. Null for a short test. */
 	#startingState({ exponent }: RunningTest): TestingState | null {
 		const secondsToGo = this.#dependencies.searchEngine.estimateSeconds(exponent);
 		if (secondsToGo < MIN_SLOW_START_TEST_SECONDS) return null;
@@ -160,8 +153,7 @@ export class EngineAdapter {
 		let result: TestResult;
 		let proof: Proof | undefined;
 		try {
-			// Assigned before the first await, so that a claim of the same exponent can wait for this
-			// result.
+			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
 			test.result = this.#compute(test, kind, isConfirmation);
 			result = await test.result;
 			const checksum = checksumOfResult(result);
@@ -172,11 +164,12 @@ export class EngineAdapter {
 					result.programLine !== undefined,
 				);
 			}
-			// A GPU result has no shift, so other nodes would assume that its proof had been verified.
+			// Never publish an external program's result without its proof: a GPU result has no random shift, so other nodes
+			// would assume that its proof had been verified.
 			if ("programLine" in result && proof === undefined) {
 				throw new Error(`the result of M${exponent} is withheld until its proof can be stored`);
 			}
-			// Storing a proof takes seconds at record size.
+			// Check for memory corruption again, because storing a record-size proof takes seconds.
 			if (checksumOfResult(result) !== checksum) throw new Error(`M${exponent}: its result has changed in memory`);
 		} catch (error) {
 			if (!(error instanceof Error)) throw error;
@@ -219,8 +212,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Confirming a prime takes as long as the original test. A proof is sufficient evidence, so a prime
-	 * that has one is returned without waiting for the confirmation run.
+	 * Confirming a prime takes as long as the original test. A proof is sufficient evidence, so a prime that has one is
+	 * returned without waiting for the confirmation run.
 	 */
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
 		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
@@ -250,9 +243,9 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A
-	 * probable-prime test (PRP) can produce a proof, which spares other nodes the repetition of a
-	 * long test. In order of precedence: the core's request, an interrupted test that we can resume,
+	 * Chooses between the two kinds of test. Lucas-Lehmer (LL) is faster for small exponents. A probable-prime test (PRP)
+	 * can produce a proof, which spares other nodes the repetition of a long test. In order of precedence: the core's
+	 * request, an interrupted test that we can resume,
 	 * --kind, the duration.
 	 */
 	async #chooseKindAndProof(
@@ -265,8 +258,8 @@ export class EngineAdapter {
 		if (requestedKind !== "LL" && searchEngine.programs?.accept(exponent) === true) {
 			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
 		}
-		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the
-		// estimate is only a guess, so a proof in progress is always continued.
+		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the estimate is only a
+		// guess, so a proof in progress is always continued.
 		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
 		const resumableKinds = searchEngine.resumableKinds(exponent);
@@ -277,8 +270,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * If the engine ran a new test for the claim, `outcome` is its result, which the node can publish
-	 * like a result of its search.
+	 * If the engine ran a new test for the claim, `outcome` is its result, which the node can publish like a result of
+	 * its search.
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
 		const { checkEngine, searchEngine, onFailure } = this.#dependencies;
@@ -286,8 +279,8 @@ export class EngineAdapter {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
-		// If the search is testing the same exponent, we use its result, unless that test is cancelled
-		// or fails, or is still waiting for a worker.
+		// If the search is testing the same exponent, we use its result, unless that test is cancelled or fails, or is
+		// still waiting for a worker.
 		const underWay = [...this.#searchTests.values()].slice(0, searchEngine.parallel);
 		const searchResult = await underWay.find((each) => each.exponent === exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };
@@ -313,8 +306,8 @@ export class EngineAdapter {
 }
 
 /**
- * Estimates the duration of check(). The special value 0 means "too long": the core then relies on
- * the list of known primes instead.
+ * Estimates the duration of check(). The special value 0 means "too long": the core then relies on the list of known
+ * primes instead.
  */
 export function secondsPerCheck(engine: Pick<Engine, "estimateSeconds">, exponent: number): number {
 	const seconds = exponent > LARGEST_EXPONENT ? Number.POSITIVE_INFINITY : engine.estimateSeconds(exponent);

@@ -1,5 +1,5 @@
-// Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into
-// known.sqlite, including lists that are imported later:
+// Makes a running node use the lists of GIMPS results that `gimps-node known` has imported into known.sqlite, including
+// lists that are imported later:
 // - If the search is shared, their factors are verified and then published in the node's journal,
 //   its signed log of results.
 // - The shared search can ask whether an exponent is listed as composite, and the engine how far
@@ -14,15 +14,15 @@ import { dividesMersenne } from "../../search/exponents.ts";
 import type { ResidueOutcome } from "../../search/shared/events.ts";
 
 const POLL_INTERVAL_MS = 10_000;
-/** About one signed batch of the journal, and ten milliseconds of work. */
+/** One step fills about one signed batch of the journal, and takes about 10 ms. */
 const FACTORS_PER_STEP = 2_500;
-/** Twenty milliseconds of work. */
+/** Reading this many composites takes about 20 ms. */
 const COMPOSITES_PER_STEP = 50_000;
 /** After each step we poll at this interval until its factors are in the stored journal. */
 const JOURNAL_POLL_INTERVAL_MS = 5;
 /**
- * The jobs of a cluster start together, each with its own copy of the lists. A job waits for a random
- * time of up to this long, so that it receives their factors instead of publishing them once more.
+ * The jobs of a cluster start together, each with its own copy of the lists. A job waits for a random time of up to
+ * this long, so that it receives their factors instead of publishing them once more.
  */
 const MAX_JOB_DELAY_MS = 3_600_000;
 
@@ -32,12 +32,12 @@ interface KnownListsOptions {
 	/** The node's public key. */
 	readonly key: string;
 	/**
-	 * The number of results that wait to be written to the journal; null if the node has no journal,
-	 * because it searches alone.
+	 * The number of results that wait to be written to the journal; null if the node has no journal, because it searches
+	 * alone.
 	 */
 	readonly unpublishedRecords: () => number | null;
 	readonly checkpoint: CoreDriver["checkpoint"];
-	/** Whether the journal takes further factors now. */
+	/** Whether the journal can accept more factors now. */
 	readonly hasRoom: () => boolean;
 	readonly isResolved: (exponent: number) => boolean;
 	readonly feed: (input: Input) => void;
@@ -72,8 +72,8 @@ export class KnownLists {
 	}
 
 	/**
-	 * Loads the composite exponents if there is a new list. Call it before the shared search begins.
-	 * Never rejects, whatever the file contains.
+	 * Loads the composite exponents if there is a new list. Call it before the shared search begins. Never rejects,
+	 * whatever the file contains.
 	 */
 	async read(): Promise<void> {
 		try {
@@ -131,8 +131,8 @@ export class KnownLists {
 	}
 
 	/**
-	 * How far others looked for factors, by trial division (up to `bits`) and by the P-1 method
-	 * (bound `b1`); undefined if no list reports any such work.
+	 * How far others looked for factors, by trial division (up to `bits`) and by the P-1 method (bound `b1`); undefined
+	 * if no list reports any such work.
 	 */
 	triedElsewhere(exponent: number): ReportedWork | undefined {
 		const work = this.#reported(exponent);
@@ -140,8 +140,8 @@ export class KnownLists {
 	}
 
 	/**
-	 * Whether the final residue of one of our tests equals the listed one; null if no list has a
-	 * residue for this kind of test.
+	 * Whether the final residue of one of our tests equals the listed one; null if no list has a residue for this kind of
+	 * test.
 	 */
 	agreesWith(exponent: number, { kind, res64 }: ResidueOutcome): boolean | null {
 		const { ll, prp } = this.#reported(exponent) ?? {};
@@ -159,7 +159,7 @@ export class KnownLists {
 		}
 	}
 
-	/** Reports an error unless it is the previous one again. */
+	/** Reports an error, unless it repeats the previous one. */
 	#onFailure({ message }: Error): void {
 		const remedy = "delete known.sqlite and import the lists again";
 		if (message !== this.#lastError) this.#options.onFailure(new Error(`${message}; if this persists, ${remedy}`));
@@ -167,16 +167,16 @@ export class KnownLists {
 	}
 
 	/**
-	 * Publishes the factors of all lists that this node has not published yet, from the beginning of
-	 * its own range up, and then those below.
+	 * Publishes the factors of all lists that this node has not published yet, from the beginning of its own range up,
+	 * and then those below.
 	 */
 	async #publish(): Promise<void> {
 		const { config, hasRoom, key } = this.#options;
 		const store = this.#store;
 		const newestList = this.#lastListId;
 		if (store === null || !hasRoom() || store.lastImportPublishedBy(key) === newestList) return;
-		// Nodes that share the lists take turns. The later ones skip the factors that they have
-		// received from the first one by then.
+		// Nodes that share the lists take turns. The later ones skip the factors that they have received from the first one
+		// by then.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
 		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1))) {
@@ -184,7 +184,7 @@ export class KnownLists {
 		}
 	}
 
-	/** Returns false if it had to stop early. */
+	/** Publishes the listed factors for a range of exponents. Returns false if it had to stop early. */
 	async #publishBetween(start: number, end: number): Promise<boolean> {
 		const { checkpoint, key, hasRoom, isResolved, feed, unpublishedRecords } = this.#options;
 		for (let above = start; !this.#isStopped && hasRoom();) {

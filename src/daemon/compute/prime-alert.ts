@@ -1,5 +1,5 @@
-// Alerts a node's owner to a prime: by a warning if the prime is new, and by running --on-prime.
-// Only what this node has computed or verified counts, never the claim of a peer.
+// Alerts a node's owner to a prime: by a warning if the prime is new, and by running --on-prime. Only what this node
+// has computed or verified counts, never the claim of a peer.
 import { spawn } from "node:child_process";
 import { isKnownMersenne } from "../../search/exponents.ts";
 import type { EventBus, EventName } from "../logging/events.ts";
@@ -24,7 +24,7 @@ export function runOnPrime(command: string | null, exponent: number, onFailure: 
 	if (command === null || command === "") return;
 	const env = { ...process.env, GIMPS_EXPONENT: String(exponent), GIMPS_IS_NEW: String(!isKnownMersenne(exponent)) };
 	try {
-		// The standard output belongs to the log, or to the results.
+		// The command's output goes to stderr, because stdout carries the log or the results.
 		const child = spawn(command, { shell: true, env, stdio: ["ignore", 2, 2], windowsHide: true });
 		child.on("error", ({ message }) => onFailure(message));
 		child.on("exit", (code, signal) => {

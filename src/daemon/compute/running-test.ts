@@ -5,10 +5,7 @@ import type { TestingState } from "../logging/observations.ts";
 
 export interface RunningTest {
 	readonly exponent: number;
-	/**
-	 * The engine's latest reports: on the current stage (such as factoring or squaring), and on all
-	 * stages together.
-	 */
+	/** The engine's latest reports: on the current stage (such as factoring or squaring), and on all stages together. */
 	stageProgress?: TestProgress;
 	overallProgress?: OverallProgress;
 	estimateCheck?: EstimateCheck;
@@ -38,16 +35,16 @@ export function testingState(
 	purpose: "search" | "claim",
 ): TestingState | null {
 	if (stageProgress === undefined && overallProgress === undefined) return null;
-	// The search for small factors has only an overall report. Clients divide by `iterations`, so we
-	// give the number of squarings that will follow.
+	// The search for small factors has only an overall report. Clients divide by `iterations`, so we give the number of
+	// squarings that will follow.
 	const { iteration, iterations, msPerIteration } = stageProgress ?? {
 		iteration: 0,
 		iterations: exponent,
 		msPerIteration: 0,
 	};
 	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : secondsLeftIn(stageProgress);
-	// A small exponent has only reports on its stage, which then stand for the whole test.
-	// "confirmation" is the second run that a prime needs.
+	// A small exponent has only reports on its stage, which then stand for the whole test. "confirmation" is the second
+	// run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
 	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
 		stage,

@@ -9,7 +9,7 @@ export interface SearchEngine extends Engine {
 		/** How many long tests keep all programs and workers busy at this moment. */
 		readonly testsWanted: () => number;
 		readonly warnings: () => string[];
-		/** Tries again at once what waits after a failure. Returns the names of the paused programs. */
+		/** Immediately retries everything that is backing off after a failure. Returns the names of the paused programs. */
 		readonly resume: () => string[];
 	};
 }

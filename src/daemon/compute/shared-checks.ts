@@ -1,7 +1,7 @@
-// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a
-// compute process of 20 MB for that at the same moment. So they send short tests to the cluster's
-// main process instead, which runs them in one shared process (cluster/shared-checks.ts). This
-// is the node's side. Outside a cluster it just passes each test to the node's own engine.
+// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a compute process of 20
+// MB for that at the same moment. So they send short tests to the cluster's main process instead, which runs them in
+// one shared process (cluster/shared-checks.ts). This is the node's side. Outside a cluster it just passes each test to
+// the node's own engine.
 import { once } from "node:events";
 import type { Engine, TestOptions, TestResult } from "../../engine/engine.ts";
 
@@ -46,10 +46,13 @@ export class SharedChecks {
 		this.#pending.delete(exponent);
 	}
 
-	/** The last save is deleted, since it would answer a later test even if its residue is wrong. */
+	/**
+	 * Runs a test on the node's own engine. Its final save is deleted, or a retest would resume from it and repeat a
+	 * wrong residue.
+	 */
 	async #testHere(exponent: number, options: TestOptions = {}): Promise<TestResult> {
 		const result = await this.#ownEngine.test(exponent, options);
-		// If that fails, the save is deleted later with other superseded ones.
+		// If deleting fails, the save is deleted later with other superseded ones.
 		await this.#ownEngine.forgetFinishedTests(exponent).catch(() => {});
 		return result;
 	}

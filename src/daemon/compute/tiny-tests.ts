@@ -1,6 +1,6 @@
-// Runs the tests of the smallest exponents in the daemon's own process. They take microseconds, while
-// a compute process needs a moment to start and to load its kernels, and at the lowest priority it may
-// wait for many seconds on a busy machine. So a new node has its first primes at once.
+// Runs the tests of the smallest exponents in the daemon's own process. They take microseconds, while a compute process
+// needs a moment to start and to load its kernels, and at the lowest priority it may wait for many seconds on a busy
+// machine. So a new node has its first primes at once.
 import { setImmediate as nextTurn } from "node:timers/promises";
 import type { ResidueResult, TestResult } from "../../engine/engine.ts";
 import { lucasLehmerResidue, MIN_ENGINE_EXPONENT } from "../../search/exponents.ts";
@@ -8,7 +8,7 @@ import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 export function withTinyTests(engine: SearchEngine): SearchEngine {
 	let squarings = 0;
-	/** Each test has a turn of the event loop of its own, so that peers are answered in between. */
+	/** Each test runs in its own turn of the event loop, so that peers are answered between tests. */
 	let latestTurn: Promise<unknown> = Promise.resolve();
 
 	async function testHere(exponent: number, signal: AbortSignal | undefined): Promise<ResidueResult> {

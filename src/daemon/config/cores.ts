@@ -1,5 +1,5 @@
-// The option --cores of the commands run and work. It stands in for --workers and --threads, which
-// engine/cores.ts then chooses.
+// The option --cores of the commands run and work. It stands in for --workers and --threads, which engine/cores.ts then
+// chooses.
 import { UsageError } from "./reading.ts";
 import { parser, workerCount } from "./values.ts";
 

@@ -18,7 +18,7 @@ export function parseHours(text: unknown): Hours {
 	return normalized.split(",").flatMap((item) => parseItem(item.trim()));
 }
 
-/** A period that crosses midnight starts on the given days. */
+/** Parses one comma-separated item. A period that crosses midnight starts on the given days. */
 function parseItem(item: string): Hours {
 	const [whole = "", firstDay, lastDay = firstDay, fromText = "0", toText = "24"] = ITEM.exec(item) ?? [];
 	const [first, last] = [dayOf(firstDay ?? "mon"), dayOf(lastDay ?? "sun")];
@@ -38,7 +38,7 @@ function dayOf(name: string): number {
 	return DAY_NAMES.findIndex((day) => name.length >= 3 && day.toLowerCase().startsWith(name));
 }
 
-/** Reads the start of a text such as "6", "06:30" or "06:30 CEST". */
+/** Converts a time such as "6", "06:30" or "06:30 CEST" to minutes since midnight. */
 function minutesOf(time: string): number {
 	const [hour = 0, minute = 0] = time.split(":").map((part) => Number.parseInt(part, 10));
 	return 60 * hour + minute;
@@ -54,7 +54,7 @@ export function nextStart(hours: Hours, weekday: number, time: string): string |
 	return wait < DAY_MINUTES ? clock : `${DAY_NAMES[Math.floor(at / DAY_MINUTES)]} ${clock}`;
 }
 
-/** The average over a week, to three digits. */
+/** The allowed hours per day, averaged over a week and rounded to three significant digits. */
 export function hoursPerDay(hours: Hours | null): number {
 	if (hours === null) return 24;
 	let minutes = 0;

@@ -1,7 +1,7 @@
-// The options of the commands run and cluster. For each option, a table gives the help text, any
-// default (`fallback`) and the parser (`read`); the types NodeConfig and ClusterConfig are derived
-// from these tables, and library/node-options.ts is generated from them. checkNode() and
-// checkCluster() reject combinations of options that cannot work.
+// The options of the commands run and cluster. For each option, a table gives the help text, any default (`fallback`)
+// and the parser (`read`); the types NodeConfig and ClusterConfig are derived from these tables, and
+// library/node-options.ts is generated from them. checkNode() and checkCluster() reject combinations of options that
+// cannot work.
 import { availableParallelism } from "node:os";
 import { checkCores, CORES_OPTION } from "./cores.ts";
 import { DATA_DIR_OPTION } from "./host-folder.ts";
@@ -33,8 +33,8 @@ const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as cons
 export const PUBLIC_NETWORK = "public";
 export const MAX_CLUSTER_NODES = 64;
 /**
- * With --searchers, the nodes that do not search start at least this far above --base-port. Any gap
- * is for users' own nodes.
+ * With --searchers, the nodes that do not search start at least this far above --base-port. Any gap is for users' own
+ * nodes.
  */
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */
@@ -56,7 +56,7 @@ const publicUrl = {
 const linkCount = parse.integer(0, reservedOutboundLinks);
 const nodeCount = parse.integer(0, MAX_CLUSTER_NODES);
 
-/** Who may reach a page. */
+/** The options that control access to the dashboard and the HTTP API. */
 export const HTTP_ACCESS_OPTIONS = {
 	"http-host": { help: "address on which the HTTP server listens", fallback: "127.0.0.1", read: parse.hostName },
 	"http-allow": {
@@ -292,10 +292,7 @@ export type NodeConfig = Config<typeof NODE_OPTIONS> & {
 };
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
 
-/**
- * Throws UsageError for options that contradict each other, or with which the node could never
- * work.
- */
+/** Throws UsageError for options that contradict each other, or with which the node could never work. */
 export function checkNode(config: NodeConfig): void {
 	checkCores(config);
 	if (config.program.length > 0 && (config.search === "alone" || config.kind === "ll" || config["proof-disk"] === 0)) {
@@ -379,7 +376,9 @@ function withHelpGroups<Table extends Options>(table: Table): Table {
 	) as Table;
 }
 
-/** The limit is part of the wire format, and lower than that of the engine. */
+/**
+ * Creates a parser for a bound of the search range. The wire format sets the maximum, which is lower than the engine's.
+ */
 function searchExponent(min: number): parse.Parser<number> {
 	const read = parse.integer(min, LARGEST_EXPONENT);
 	return parse.parser(read.type, (given) => {

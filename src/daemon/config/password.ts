@@ -1,5 +1,5 @@
-// The option for the password of the dashboard and the HTTP API. The password comes from a file or a
-// variable, and never from the command line, which all users of a machine can see.
+// The option for the password of the dashboard and the HTTP API. The password comes from a file or a variable, and
+// never from the command line, which all users of a machine can see.
 import { isLoopback } from "../../common/address.ts";
 import { Password } from "../../common/password.ts";
 import { explainFileError } from "../../platform/file-error.ts";

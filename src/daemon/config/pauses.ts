@@ -1,4 +1,4 @@
-// The options with which `run` and `work` pause by themselves.
+// The options that make `run` and `work` pause automatically.
 import { parseHours } from "./hours.ts";
 import { flagOption } from "./reading.ts";
 import { decimal, list, parser } from "./values.ts";

@@ -1,5 +1,5 @@
-// Reads the options of a table from a JavaScript object, as the library receives them. The values go
-// through the same parsers as the texts of a command line, and errors name them in camel case.
+// Reads the options of a table from a JavaScript object, as the library receives them. The values go through the same
+// parsers as the texts of a command line, and errors name them in camel case.
 import { didYouMean } from "../../common/closest-match.ts";
 import { describeValue } from "../../common/describe-value.ts";
 import { excerpt } from "../../common/printable-name.ts";
@@ -10,8 +10,8 @@ import { ContentError, type Parser } from "./values.ts";
 export type TypedOptions = Readonly<Record<string, Options[string] & { readonly read: Parser<unknown> }>>;
 
 /**
- * An option that is not among the properties comes from the config file, if there is one, or else has
- * its default. Null means "none", so it suits only an option without a default. Throws UsageError.
+ * An option that is not among the properties comes from the config file, if there is one, or else has its default. Null
+ * means "none", so it suits only an option without a default. Throws UsageError.
  */
 export function readProperties<Table extends TypedOptions>(table: Table, properties: object): Config<Table> {
 	const values: Record<string, unknown> = {};

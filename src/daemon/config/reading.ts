@@ -1,7 +1,6 @@
-// Reads the options of a command, as described by a table such as those in options.ts. Each option
-// is taken from the first source that has it: the command line, the environment, the config file,
-// or the table's default. A bad value causes a UsageError that says what is wrong and what to give
-// instead.
+// Reads the options of a command, as described by a table such as those in options.ts. Each option is taken from the
+// first source that has it: the command line, the environment, the config file, or the table's default. A bad value
+// causes a UsageError that says what is wrong and what to give instead.
 import { closestMatch, didYouMean } from "../../common/closest-match.ts";
 import { excerpt } from "../../common/printable-name.ts";
 import { explainFileError } from "../../platform/file-error.ts";
@@ -47,9 +46,7 @@ export function flagOption(help: string) {
 	return { help, fallback: "false", isFlag: true, read: parse.flag } as const;
 }
 
-/**
- * The values of all options in a table. An option without a default is null if it was not given.
- */
+/** The values of all options in a table. An option without a default is null if it was not given. */
 export type Config<Table extends Options> = {
 	readonly [Name in keyof Table]: Table[Name] extends { readonly fallback: string }
 		? ReturnType<Table[Name]["read"]>
@@ -91,8 +88,8 @@ export function gatherOptions(
 }
 
 /**
- * Parses the secrets that the environment holds, by the names of their options. A file that the
- * command line or the environment names takes precedence. No error shows a secret.
+ * Parses the secrets that the environment holds, by the names of their options. A file that the command line or the
+ * environment names takes precedence. No error shows a secret.
  */
 export function readSecrets(
 	table: Options,
@@ -113,7 +110,10 @@ export function readSecrets(
 	return secrets;
 }
 
-/** `overrides` holds values that need no parsing, and that take precedence over all sources. */
+/**
+ * Reads and parses all options in a table. `overrides` holds values that need no parsing, and that take precedence over
+ * all sources.
+ */
 export function readConfig<Table extends Options>(
 	table: Table,
 	commandLine: CommandLine,
@@ -129,8 +129,8 @@ export function readConfig<Table extends Options>(
 		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: localFallback?.() ?? fallback };
 		const parser = source === environmentName(name) ? readVariable : read;
 		values[name] = text === undefined ? null : parseOption(parser, { source, text });
-		// The values of a repeated option are joined with commas. That suits a list, but would silently
-		// change a name or a path.
+		// The values of a repeated option are joined with commas. That suits a list, but would silently change a name or a
+		// path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {
 			throw new UsageError(`--${name} was passed more than once: remove all but one`);
 		}
@@ -194,17 +194,17 @@ function readConfigFile(
 
 const PREFIX = environmentName("");
 /**
- * The variables that Kubernetes and Docker set for a service called gimps-node, such as
- * GIMPS_NODE_SERVICE_HOST and GIMPS_NODE_PORT_5001_TCP_ADDR.
+ * The variables that Kubernetes and Docker set for a service called gimps-node, such as GIMPS_NODE_SERVICE_HOST and
+ * GIMPS_NODE_PORT_5001_TCP_ADDR.
  */
 const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)$/;
 /**
- * Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets
- * GIMPS_NODE_1_PORT. Neither means --port.
+ * Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets GIMPS_NODE_1_PORT.
+ * Neither means --port.
  */
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 
-/** Whether there is a GIMPS_NODE_ variable that is none of these options. */
+/** Whether the environment has a GIMPS_NODE_ variable that matches none of `optionNames`. */
 export function hasOtherVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): boolean {
 	const variables = variablesOf(optionNames);
 	return Object.keys(environment).some((name) => name.startsWith(PREFIX) && !variables.has(name));
@@ -215,8 +215,9 @@ function variablesOf(optionNames: readonly string[]): Set<string> {
 }
 
 /**
- * Wrappers pass optional settings on as NAME=${NAME}, so an empty variable for a path counts as unset.
- * A data folder, a key and a password are not optional in that sense: their parsers refuse it.
+ * Reads an option's environment variable. Wrapper scripts pass optional settings on as NAME=${NAME}, so an empty
+ * variable for a path counts as unset. A data folder, a key and a password are not optional in that sense: their
+ * parsers refuse it.
  */
 function variableOf(environment: NodeJS.ProcessEnv, name: string, option: Option<unknown>): string | undefined {
 	const text = fromEnvironment(environment, name);
@@ -230,8 +231,8 @@ function fromEnvironment(environment: NodeJS.ProcessEnv, option: string): string
 }
 
 /**
- * Returns the GIMPS_NODE_ variables that are not options, such as those that Kubernetes sets.
- * Throws UsageError if one looks like a misspelt option.
+ * Returns the GIMPS_NODE_ variables that are not options, such as those that Kubernetes sets. Throws UsageError if one
+ * looks like a misspelt option.
  */
 export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: readonly string[]): string[] {
 	const variables = variablesOf(optionNames);

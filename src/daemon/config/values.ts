@@ -1,7 +1,6 @@
-// Parsers for the values of options, which the option tables refer to. A parser takes a text from the
-// command line, or any JavaScript value from a caller of the library. For a bad one it throws an Error
-// such as "must be a number from 0 to 1", to which its caller adds the name of the option. Functions
-// such as integer(min, max) create a parser.
+// Parsers for the values of options, which the option tables refer to. A parser takes a text from the command line, or
+// any JavaScript value from a caller of the library. For a bad one it throws an Error such as "must be a number from 0
+// to 1", to which its caller adds the name of the option. Functions such as integer(min, max) create a parser.
 import { existsSync } from "node:fs";
 import { homedir } from "node:os";
 import { fileURLToPath } from "node:url";
@@ -13,7 +12,7 @@ import { explainFileError } from "../../platform/file-error.ts";
 import { readLimitedSync } from "../../platform/retrying-files.ts";
 import { logicalCores } from "../../platform/resources.ts";
 
-/** The value names a file whose content is wrong. The message is complete, with that name. */
+/** Thrown if an option names a file with invalid content. The message is complete, and includes the file name. */
 export class ContentError extends Error {}
 
 /** The limit for config and key files, which have a few hundred bytes. */
@@ -21,7 +20,7 @@ const MAX_FILE_MIB = 1;
 
 export interface Parser<Value> {
 	(given: unknown): Value;
-	/** The TypeScript type of what it accepts, as src/library/node-options.ts declares it. */
+	/** The TypeScript type of the parser's input, as src/library/node-options.ts declares it. */
 	readonly type: string;
 }
 
@@ -29,7 +28,7 @@ export function parser<Value>(type: string, read: (given: unknown) => Value): Pa
 	return Object.assign(read, { type });
 }
 
-/** A number counts as its digits, so that a port can be an address, and 7 a name. */
+/** Converts a value to text. Numbers are accepted, so that 5001 can be an address and 7 a name. */
 function textOf(given: unknown, description: string): string {
 	if (typeof given === "string") return given;
 	if (typeof given === "bigint" || Number.isFinite(given)) return String(given);
@@ -71,7 +70,7 @@ const secondCount = decimal(0.05, 86_400, "a number of seconds from 0.05 to 8640
 export const seconds = parser(secondCount.type, (given) => secondCount(given) * 1_000);
 export const secondsOrZero = parser(seconds.type, (given) => (given === 0 || given === "0" ? 0 : seconds(given)));
 
-/** Accepts the words in either letter case. */
+/** Creates a case-insensitive parser that accepts one of `words`. */
 export function oneOf<T extends string>(words: readonly T[]): Parser<T> {
 	return parser(`EitherCase<"${words.join('" | "')}">`, (given) => {
 		const word = words.find((each) => typeof given === "string" && each.toLowerCase() === given.toLowerCase());
@@ -84,8 +83,8 @@ export function oneOf<T extends string>(words: readonly T[]): Parser<T> {
 const HOME_PREFIX = /^(~|\$HOME|\$\{HOME\}|%USERPROFILE%)(?=$|[/\\])/;
 
 /**
- * Parses a path. Quotes are removed and the home folder is expanded here, because no shell does
- * that for config files, services, or --dir=~/x.
+ * Parses a path. Quotes are removed and the home folder is expanded here, because no shell does that for config files,
+ * services, or --dir=~/x.
  */
 export const path = parser("string | URL", (given): string => {
 	if (given instanceof URL && given.protocol === "file:") return fileURLToPath(given);
@@ -101,12 +100,10 @@ export const path = parser("string | URL", (given): string => {
 });
 
 /**
- * Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them
- * part of the value.
+ * Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them part of the value.
  */
 export function withoutQuotes(text: string): string {
-	// Earlier releases created folders with the quotes in their names, and their data must still be
-	// found.
+	// Earlier releases created folders with the quotes in their names, and their data must still be found.
 	return existsSync(text) ? text : text.replace(/^(["'])(.*)\1$/s, "$2");
 }
 
@@ -115,10 +112,7 @@ export const list = parser("List<number | string>", (given): string[] => {
 	return parts.map((part) => part.trim()).filter((part) => part !== "");
 });
 
-/**
- * A list whose items cannot contain spaces, so that these separate them too. PowerShell hands
- * 5002,5003 to a program as "5002 5003".
- */
+/** Parses a list separated by commas or spaces, because PowerShell passes 5002,5003 to a program as "5002 5003". */
 export const wordList = parser(list.type, (given) => list(given).flatMap((item) => item.split(/\s+/)));
 
 export const address = parser("number | string", (given): string => {
@@ -129,13 +123,12 @@ export const address = parser("number | string", (given): string => {
 });
 
 /**
- * Suggests a correction for a host without a port, an IPv6 address without brackets, a name with
- * non-ASCII letters, or a URL.
+ * Suggests a correction for a host without a port, an IPv6 address without brackets, a name with non-ASCII letters, or
+ * a URL.
  */
 function suggestAddress(text: string): string | undefined {
 	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*/s, "");
-	// A number with fewer than four digits is more likely the last group of an IPv6 address than a
-	// port.
+	// A number with fewer than four digits is more likely the last group of an IPv6 address than a port.
 	const [, host = bare, portText = "PORT"] = /^(.*):(\d{4,5})$/.exec(bare) ?? [];
 	const isIpv6 = host.includes(":") && parseHost(host) !== undefined;
 	const corrected = isIpv6 ? `[${host}]:${portText}` : `${asciiName(host) ?? host}:${portText}`;
@@ -145,10 +138,7 @@ function suggestAddress(text: string): string | undefined {
 		: undefined;
 }
 
-/**
- * Converts a name with non-ASCII letters to Punycode, as DNS requires. Returns undefined for other
- * names.
- */
+/** Converts a name with non-ASCII letters to Punycode, as DNS requires. Returns undefined for other names. */
 function asciiName(name: string): string | undefined {
 	return /\P{ASCII}/u.test(name) ? URL.parse(`http://${name}/`)?.hostname : undefined;
 }
@@ -163,8 +153,8 @@ export const hostName = parser("string", (given): string => {
 });
 
 /**
- * Parses the HTTP address of a node: PORT on this machine, HOST:PORT, or a URL. Returns a URL
- * without a slash at the end.
+ * Parses the HTTP address of a node: PORT on this machine, HOST:PORT, or a URL. Returns a URL without a slash at the
+ * end.
  */
 export function httpRoot(text: string): string {
 	const parsed = parseAddress(text);
@@ -174,10 +164,7 @@ export function httpRoot(text: string): string {
 	throw new Error(`must be ${suggestion ?? "PORT, HOST:PORT or http://HOST:PORT"}`);
 }
 
-/**
- * Parses the URL of a page. Returns it with a slash at the end, so that the page's relative links
- * work.
- */
+/** Parses the URL of a page. Returns it with a slash at the end, so that the page's relative links work. */
 export const pageUrl = parser("string | URL", (given): string => {
 	const url = given instanceof URL ? given : URL.parse(textOf(given, "a URL"));
 	if (url === null || !/^https?:$/.test(url.protocol)) {
@@ -186,7 +173,7 @@ export const pageUrl = parser("string | URL", (given): string => {
 	return `${url.origin}${withoutFinalSlashes(url.pathname)}/`;
 });
 
-/** Without the lookbehind, the time would grow with the square of the number of slashes. */
+/** The lookbehind keeps the regular expression from taking quadratic time on many slashes. */
 function withoutFinalSlashes(text: string): string {
 	return text.replace(/(?<!\/)\/+$/, "");
 }
@@ -194,8 +181,8 @@ function withoutFinalSlashes(text: string): string {
 export const httpRoots = parser(list.type, (given) => wordList(given).map(httpRoot));
 
 /**
- * Parses the name of a network to join. Values such as "true" are refused, because they mean that
- * the user mistook --join for a flag.
+ * Parses the name of a network to join. Values such as "true" are refused, because they mean that the user mistook
+ * --join for a flag.
  */
 export const networkName = parser("number | string", (given): string => {
 	const text = textOf(given, "the name of a network");
@@ -218,7 +205,7 @@ export const nodeName = parser("number | string", (given) => printableName(textO
 
 export const shellCommand = parser("string", (given) => textOf(given, "a command"));
 
-/** One command on each line, since paths and arguments may contain commas. */
+/** Parses a list of commands, one per line, because paths and arguments may contain commas. */
 export const commands = parser("List<string>", (given): string[] => {
 	const lines = [given].flat().flatMap((item) => textOf(item, "a command or a list of commands").split("\n"));
 	return lines.map((line) => line.trim()).filter((line) => line !== "");
@@ -238,8 +225,8 @@ export const networkKey = parser("string | URL", (given): NetworkKey => {
 });
 
 /**
- * Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a
- * byte-order mark, or else Windows-1252.
+ * Reads a text file in an encoding that editors commonly use: UTF-8 or UTF-16, with or without a byte-order mark, or
+ * else Windows-1252.
  */
 export function readTextFile(file: string): string {
 	const bytes = readLimitedSync(file, MAX_FILE_MIB);
@@ -254,8 +241,8 @@ export function readTextFile(file: string): string {
 }
 
 /**
- * Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only
- * "true" as true: a mistyped value never turns anything on.
+ * Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only "true" as true: a
+ * mistyped value never turns anything on.
  */
 export const flag = parser("Flag", (given): boolean => {
 	if (typeof given === "boolean") return given;

@@ -1,6 +1,6 @@
-// How commands reach a running node. Its folder `control`, which only its owner can open, leads to
-// two ways: a socket for commands on the same host (local-socket.ts), which works on a full disk, and
-// files for all others (request-files.ts).
+// The control channel, through which CLI commands reach a running node. The node's `control` folder, which only its
+// owner can open, offers two transports: a socket for commands on the same host (local-socket.ts), which works even on
+// a full disk, and files for all other commands (request-files.ts).
 import { existsSync, mkdirSync } from "node:fs";
 import type { Socket } from "node:net";
 import { join } from "node:path";
@@ -37,7 +37,7 @@ export interface Answer {
 	/** Set with a refusal that the other nodes of the folder would repeat. */
 	readonly isFinal?: boolean;
 	readonly state?: NodeState;
-	/** What `gimps-node work` gives in place of a state. */
+	/** The status that `gimps-node work` returns instead of `state`. */
 	readonly work?: unknown;
 }
 
@@ -56,8 +56,8 @@ export function hasChannel(folder: string): boolean {
 }
 
 /**
- * Answers requests until the returned function is called. Those to an earlier run are discarded.
- * `onFailure` gets the reason if the channel cannot be created.
+ * Answers requests until the returned function is called. Requests left from an earlier run are discarded. `onFailure`
+ * gets the reason if the channel cannot be created.
  */
 export function serveChannel(
 	folder: string,
@@ -77,7 +77,7 @@ export function serveChannel(
 	const handle: Handler = async (value) => {
 		if (typeof value !== "object" || value === null) return undefined;
 		const request = value as SentRequest;
-		// A command that was interrupted has left its request, which a suspended node finds much later.
+		// Ignore expired requests: a suspended node may find one long after its command was interrupted.
 		if (Date.now() > request.expiresAt) return undefined;
 		return answer(request).catch((error: unknown) => refuse(describeFileError(error)));
 	};
@@ -88,12 +88,15 @@ export function serveChannel(
 	};
 }
 
-/** Null if the node does not answer in time, or `cancel` aborts first. Throws the system's errors. */
+/**
+ * Sends a request to a folder's node. Returns null if the node does not answer in time, or `cancel` aborts first.
+ * Throws the system's errors.
+ */
 export async function askNode(folder: string, request: Request, cancel?: AbortSignal): Promise<Answer | null> {
 	const channel = channelOf(folder);
 	const timeout = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
 	const signal = cancel === undefined ? timeout : AbortSignal.any([timeout, cancel]);
-	// The clock of another host may differ from ours, and its last heartbeat tells what it shows.
+	// Another host's clock may differ from ours, so its time is estimated from its last heartbeat.
 	const remote = remoteHolder(folder);
 	const now = remote === undefined ? Date.now() : remote.time + HEARTBEAT_MS;
 	const sent: SentRequest = { ...request, expiresAt: now + ANSWER_TIMEOUT_MS };
@@ -114,7 +117,7 @@ export function connectHttp(folder: string, signal: AbortSignal): Promise<Socket
 	return upgradeSocket(channelOf(folder), signal);
 }
 
-/** Any other error is a bug, and is rethrown. */
+/** Describes a storage or system error for the user. Any other error is a bug, and is rethrown. */
 function describeFileError(error: unknown): string {
 	if (error instanceof StorageError) return error.message;
 	if (isSystemError(error)) return explainFileError(error);

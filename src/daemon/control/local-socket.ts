@@ -1,8 +1,7 @@
-// Carries requests and answers through a socket of this host, which needs no space on any disk. The
-// socket is not in the data folder, whose path may be too long for one, and which users copy. So
-// every user can connect, and a request must contain a secret. That is the name of an empty file,
-// SECRET.socket, in a folder that only the owner can open. A request may also
-// upgrade its connection to HTTP, which is how `gimps-node dashboard` reads a node.
+// Carries requests and answers through a socket of this host, which needs no space on any disk. The socket is not in
+// the data folder, whose path may be too long for one, and which users copy. So every user can connect, and a request
+// must contain a secret. That is the name of an empty file, SECRET.socket, in a folder that only the owner can open. A
+// request may also upgrade its connection to HTTP, which is how `gimps-node dashboard` reads a node.
 import { hash, randomUUID } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
@@ -13,7 +12,7 @@ import type { Handler } from "./request-files.ts";
 
 const SUFFIX = ".socket";
 const UPGRADED = "upgraded";
-/** These three limit what other users of the host can cost a node. */
+/** The limits on request length, connections and idle time bound the load that other users of the host can cause. */
 const MAX_REQUEST_LENGTH = 4_096;
 const MAX_CONNECTIONS = 64;
 const IDLE_TIMEOUT_MS = 60_000;
@@ -21,14 +20,17 @@ const IDLE_TIMEOUT_MS = 60_000;
 /** Takes over a connection for HTTP requests. The client waits until the promise resolves. */
 export type HttpHandler = (socket: Socket) => Promise<void>;
 
-/** Other users can list the addresses, so an address must not reveal the secret. */
+/** Derives the socket's address from a hash of the secret, because other users can list socket addresses. */
 function addressOf(secret: string): string {
 	const name = `gimps-node-${hash("sha256", secret).slice(0, 32)}`;
 	if (process.platform === "linux") return `\0${name}`;
 	return process.platform === "win32" ? `\\\\.\\pipe\\${name}` : `/tmp/${name}`;
 }
 
-/** Answers requests until the returned function is called. If the system refuses, commands find no socket. */
+/**
+ * Answers requests until the returned function is called. Failure to create the socket is ignored, since commands fall
+ * back to files.
+ */
 export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHandler): () => void {
 	const secret = randomUUID();
 	const address = addressOf(secret);
@@ -40,7 +42,7 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 		const message: { secret?: unknown; request?: unknown; upgrade?: unknown } = Object(
 			await readLine(socket, MAX_REQUEST_LENGTH),
 		);
-		// Comparing hashes tells nothing about the secret, however long it takes.
+		// Comparing hashes instead of secrets prevents timing attacks.
 		const isOwner = typeof message.secret === "string" && addressOf(message.secret) === address;
 		if (isOwner && message.upgrade === "http" && serveHttp !== undefined) {
 			await serveHttp(socket);
@@ -64,8 +66,8 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 }
 
 /**
- * Undefined if there is no socket to connect to, and null if no answer comes before the signal aborts.
- * Throws the system's error if the folder cannot be read.
+ * Sends a request and returns the answer. Returns undefined if there is no socket to connect to, and null if no answer
+ * comes before the signal aborts. Throws the system's error if the folder cannot be read.
  */
 export async function askBySocket(channel: string, request: unknown, signal: AbortSignal): Promise<unknown> {
 	const connection = await openSocket(channel, signal);
@@ -90,7 +92,10 @@ export async function upgradeSocket(channel: string, signal: AbortSignal): Promi
 	throw new Error(answer === null ? "it closed the connection" : "it runs an older release: restart it with this one");
 }
 
-/** Undefined if nothing listens. Throws the system's error if the folder cannot be read. */
+/**
+ * Connects to the channel's socket; undefined if nothing is listening. Throws the system's error if the folder cannot
+ * be read.
+ */
 export async function openSocket(
 	channel: string,
 	signal: AbortSignal,

@@ -1,4 +1,4 @@
-// A wish of the user that must survive a restart is an empty file in the data folder.
+// Marker files: empty files in the data folder that make a user's `pause` or `leave` survive a restart.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { explainFileError, isSystemError } from "../../platform/file-error.ts";
@@ -14,7 +14,7 @@ export function hasMarker(folder: string, marker: Marker): boolean {
 	return existsSync(join(folder, marker));
 }
 
-/** Returns the reason if the disk refuses. */
+/** Creates or deletes a marker file. Returns the reason if that fails. */
 export function setMarker(folder: string, marker: Marker, isSet: boolean): string | undefined {
 	if (hasMarker(folder, marker) === isSet && !isOutOfReach(folder)) return undefined;
 	try {

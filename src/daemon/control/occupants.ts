@@ -1,6 +1,6 @@
-// Says what a folder holds (nodes, `gimps-node work`, and the jobs of either), and where each of them
-// runs. Every command and every piece of advice starts from this answer. It changes nothing on the
-// disk, so it can be used on a cluster's login host at any time.
+// Finds a folder's occupants (nodes and `gimps-node work` processes, including Slurm jobs), and where each of them
+// runs. All commands and hints rely on this lookup. It changes nothing on the disk, so it can be used on a cluster's
+// login host at any time.
 import { existsSync, readdirSync, realpathSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -13,17 +13,19 @@ import { DATA_DIR, STATUS_FILE } from "./work-files.ts";
 
 interface Found {
 	readonly kind: "node" | "work";
-	/** As in "node-5001" or "work-3". The work in `dir` itself is called "work". */
+	/** The occupant's name, such as "node-5001" or "work-3". The work in `dir` itself is called "work". */
 	readonly name: string;
-	/** The number in that name: a port, an --id, or the index of a job. */
+	/** The number in `name`: a port, an --id, or the index of a job. */
 	readonly number: number | null;
-	/** Has its lock, its channel, its markers and its saves. For work, worktodo.txt is in the parent. */
+	/**
+	 * The folder with the occupant's lock, control channel, markers and saves. For `work`, worktodo.txt is in its parent.
+	 */
 	readonly folder: string;
 }
 
 export interface Occupant extends Found {
 	readonly state: "here" | "elsewhere" | "queued" | "stopped";
-	/** The other host that runs it, or has left it locked. */
+	/** The remote host that runs the occupant, or has left its folder locked. */
 	readonly host: string | undefined;
 	/** The Slurm job that used the folder last. */
 	readonly job: Job | undefined;
@@ -40,15 +42,15 @@ export interface Place {
 
 interface Options {
 	/**
-	 * Whether to wait for a heartbeat of each other host, which takes seconds. Otherwise a process that
-	 * has crashed on another host counts as running there.
+	 * Whether to wait for a heartbeat of each other host, which takes seconds. Otherwise a process that has crashed on
+	 * another host counts as running there.
 	 */
 	readonly awaitsHeartbeats?: boolean;
-	/** Spares the others the look at their locks. */
+	/** A filter that is applied before any lock is inspected. */
 	readonly only?: (found: Found) => boolean;
 }
 
-/** Ordered by name. Empty if the folder is missing or cannot be read. */
+/** Lists a folder's occupants by name. The list is empty if the folder is missing or unreadable. */
 export async function findOccupants(place: Place, options: Options = {}): Promise<Occupant[]> {
 	const { "data-dir": dataDir, dir = dirname(dataDir) } = place;
 	const { awaitsHeartbeats = false, only = () => true } = options;
@@ -69,8 +71,8 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 }
 
 /**
- * The jobs of arrays that were submitted for this place, and have no folder of their own yet. `unplaced`
- * has those whose folder follows neither from another job of their array, nor from their command.
+ * Finds the Slurm array jobs that were submitted for this place but have no folder yet. `unplaced` lists jobs whose
+ * folder cannot be inferred from a sibling job or from their command.
  */
 export async function findUnstartedJobs(
 	{ "data-dir": dataDir }: Place,
@@ -114,7 +116,7 @@ export function isRunning({ state }: Occupant): boolean {
 	return state === "here" || state === "elsewhere";
 }
 
-/** As in "running on lab7", or "job 3 is in the queue". */
+/** Describes where an occupant is, such as "running on lab7", or "job 3 is in the queue". */
 export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant): string {
 	if (state === "here") return "running here";
 	if (state === "elsewhere") return `running on ${host}`;
@@ -123,7 +125,10 @@ export function describeWhereabouts({ state, host, job, mayBeQueued }: Occupant)
 	return `${silence}job ${job.index ?? job.id} ${state === "queued" ? "is in the queue" : "is not in the queue"}`;
 }
 
-/** A folder that a user has renamed, such as node-sophie, counts if it has a database. */
+/**
+ * Lists the node folders in a data folder. A folder that a user has renamed, such as node-sophie, counts if it has a
+ * database.
+ */
 export function nodesIn(dataDir: string): Found[] {
 	const hasDatabase = (folder: string): boolean => existsSync(databasePath(folder));
 	const nodes = pathsIn(dataDir, /^node-/)
@@ -144,7 +149,7 @@ function hasWork({ folder }: Found): boolean {
 	return existsSync(join(dirname(folder), "worktodo.txt")) || existsSync(join(folder, STATUS_FILE));
 }
 
-/** A job that has not begun to work may have only its note, or a request that waits for it. */
+/** Whether a job is expected in the folder. Before the job starts, there may be only job.json or a marker file. */
 function isExpected({ folder }: Found): boolean {
 	return lastJobIn(folder) !== undefined || hasMarker(folder, "paused") || hasMarker(folder, "leaving");
 }
@@ -159,7 +164,7 @@ function namedAfter(folder: string, kind: Found["kind"]): Found {
 	return { kind, name, number: digits === undefined ? null : Number(digits), folder };
 }
 
-/** Shorter names come first, which orders numbers by their value. */
+/** Lists a folder's matching entries. Shorter names come first, which orders numbers by their value. */
 function pathsIn(parent: string, pattern: RegExp): string[] {
 	const names = attempt(() => readdirSync(parent), []).filter((name) => pattern.test(name));
 	return names

@@ -1,5 +1,5 @@
-// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while
-// named programs run, on battery, and on request.
+// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while named programs run, on
+// battery, and on request.
 import { setTimeout as sleep } from "node:timers/promises";
 import { nextStart } from "../config/hours.ts";
 import type { Config } from "../config/reading.ts";
@@ -17,15 +17,14 @@ const SAVE_WAIT_MS = 5_000;
 
 interface PauseDependencies {
 	readonly dataDir: string;
-	/**
-	 * The number of our own computing threads, which are part of the system's load while the work is
-	 * not paused.
-	 */
+	/** The number of our own computing threads, which are part of the system's load while the work is not paused. */
 	readonly ownLoad: () => number;
-	/** Called when a pause begins. Saves the work, which can take minutes, and resolves with why that failed. */
+	/**
+	 * Called when a pause begins. Saves the work, which can take minutes, and resolves with the reason if saving failed.
+	 */
 	readonly onPause: () => Promise<string | undefined>;
 	readonly onResume?: () => void;
-	/** What ends a pause by the user. */
+	/** How the user can end a manual pause, as shown in messages. */
 	readonly resumedBy?: string;
 	readonly log: (line: string) => void;
 	readonly machine?: MachineProbes;
@@ -55,11 +54,11 @@ export function createPauses(
 	/** Resolves with the reason if the latest pause could not save the work. */
 	let saving = Promise.resolve<string | undefined>(undefined);
 	let stopWatching: (() => void) | undefined;
-	/** The user's wish, if the disk refuses to store it or it must end with this process. */
+	/** The pause state that the user requested, if it could not be stored or must end with this process. */
 	let unstoredWish: boolean | undefined;
 	const isPauseWanted = (): boolean =>
 		unstoredWish ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));
-	/** Returns the reason if the wish will not outlast this process. */
+	/** Stores the requested pause state. Returns the reason if that fails. */
 	const storeWish = (isPause: boolean): string | undefined => {
 		const refusal = setMarker(dataDir, "paused", isPause);
 		unstoredWish = refusal === undefined ? undefined : isPause;

@@ -1,6 +1,6 @@
-// Carries requests and answers as files in a folder: a command writes ID.request, and the node
-// replaces that with ID.answer. This reaches a node on another host or in another container, and it
-// is the only way that version 1.1.0 knows. It needs free space on the disk.
+// Carries requests and answers as files in a folder: a command writes ID.request, and the node replaces that with
+// ID.answer. This reaches a node on another host or in another container, and it is the only way that version 1.1.0
+// knows. It needs free space on the disk.
 import { randomUUID } from "node:crypto";
 import { closeSync, fchmodSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -10,7 +10,7 @@ import { openSync, renameSync, rmSync } from "../../platform/retrying-files.ts";
 import { watchFolder } from "../../platform/watch-folder.ts";
 
 const FIRST_POLL_MS = 25;
-/** A command may wait for a thousand nodes on a shared disk. */
+/** Polling slows to this interval, because a command may be waiting for a thousand nodes on a shared disk. */
 const MAX_POLL_MS = 1_000;
 
 /** Resolves with the answer, or with undefined if the request gets none. */
@@ -30,14 +30,17 @@ export function serveFiles(channel: string, handle: Handler): () => void {
 	});
 }
 
-/** Null if the channel is removed or the signal aborts first. The request is then withdrawn. */
+/**
+ * Sends a request as a file, and polls for the answer. If the channel is removed or the signal aborts first, it
+ * withdraws the request and returns null.
+ */
 export async function askByFile(channel: string, request: unknown, signal: AbortSignal): Promise<unknown> {
 	const id = randomUUID();
 	const path = join(channel, id);
 	put(`${path}.request`, request);
 	for (let waitMs = FIRST_POLL_MS; !signal.aborted; waitMs = Math.min(1.5 * waitMs, MAX_POLL_MS)) {
 		await sleep(waitMs);
-		// NFS would remember for a while that a file with a given name was missing.
+		// List the folder instead of opening the answer file, because NFS caches failed lookups.
 		const names = attempt(() => readdirSync(channel), undefined);
 		if (names === undefined) break;
 		if (names.includes(`${id}.answer`)) return take(`${path}.answer`);
@@ -51,7 +54,8 @@ function put(file: string, value: unknown): void {
 	const descriptor = openSync(part, "wx");
 	try {
 		try {
-			// The folder keeps others out. The node must be able to read a request of root, whatever its umask.
+			// The node must be able to read root's requests, whatever root's umask. The folder's permissions keep other users
+			// out.
 			attempt(() => fchmodSync(descriptor, 0o644), undefined);
 			writeFileSync(descriptor, JSON.stringify(value));
 		} finally {

@@ -1,5 +1,5 @@
-// Tells a folder whose Slurm job waits in the queue from one whose job is gone. A job notes in its
-// folder which job it is, and `status` looks for that note in the answer of squeue.
+// Determines whether a folder's Slurm job is still queued. Each job records its id in job.json, and `status` looks for
+// that job in the output of squeue.
 import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
@@ -12,7 +12,7 @@ const JOB_FILE = "job.json";
 const SQUEUE_TIMEOUT_MS = 10_000;
 
 export interface Job {
-	/** That of the whole array, if the job is part of one. */
+	/** The Slurm job id, or the array's id if the job is part of an array. */
 	readonly id: string;
 	/** The job's place in its array. */
 	readonly index: string | null;
@@ -20,11 +20,14 @@ export interface Job {
 }
 
 export interface QueuedJob extends Job {
-	/** Its script, followed by the arguments if this Slurm shows them. */
+	/** The job's script, followed by the arguments if this Slurm shows them. */
 	readonly command: string;
 }
 
-/** Call this with the folder locked. Without the note `status` says less, so a failure is ignored. */
+/**
+ * Records the current Slurm job in the folder, which must be locked. Failures are ignored, since they only make
+ * `status` less detailed.
+ */
 export function noteJob(folder: string): void {
 	const { SLURM_JOB_ID, SLURM_ARRAY_JOB_ID, SLURM_ARRAY_TASK_ID: index = null } = process.env;
 	const id = SLURM_ARRAY_JOB_ID ?? SLURM_JOB_ID;
@@ -46,7 +49,10 @@ export function lastJobIn(folder: string): Job | undefined {
 	return typeof job.id === "string" ? job : undefined;
 }
 
-/** This user's jobs that wait, run or are ending, as before a requeueing. Undefined if Slurm cannot be asked from here. */
+/**
+ * Lists this user's pending, running and completing jobs (which may be requeued). Undefined if Slurm cannot be queried
+ * from here.
+ */
 export async function queuedJobs(): Promise<QueuedJob[] | undefined> {
 	// Jobs would be missing without --all if their partition is hidden, and with filters like SQUEUE_ACCOUNT.
 	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("SQUEUE_")));
@@ -63,7 +69,10 @@ export async function queuedJobs(): Promise<QueuedJob[] | undefined> {
 		});
 }
 
-/** A requeued job keeps its id. An array that was submitted again has a new one, but the same directory. */
+/**
+ * Whether `queued` continues the work of `last`. A requeued job keeps its id. An array that was submitted again has a
+ * new one, but the same directory.
+ */
 export function continues(queued: Job, last: Job): boolean {
 	if (queued.index !== last.index) return false;
 	return queued.id === last.id || (last.index !== null && queued.workDir === last.workDir);

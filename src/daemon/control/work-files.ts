@@ -2,5 +2,5 @@
 
 /** The subfolder for save files, the lock and the status. */
 export const DATA_DIR = "gimps-data";
-/** Its name in that subfolder. */
+/** The name of the status file in DATA_DIR. */
 export const STATUS_FILE = "status.json";

@@ -1,5 +1,5 @@
-// Limits the open connections of an HTTP server, so that no client can lock out the others. A single
-// address may use all of them, as a proxy does, but only while nobody else needs one.
+// Limits the open connections of an HTTP server, so that no client can lock out the others. A single address may use
+// all of them, as a proxy does, but only while nobody else needs one.
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import { parseHost, sourceOf } from "../../common/address.ts";
@@ -14,8 +14,8 @@ export class ConnectionLimit {
 	}
 
 	/**
-	 * Counts a new connection. If that is one too many, it closes the newest connection of the address
-	 * that has the most, which may be this one, and returns false.
+	 * Counts a new connection. If that is one too many, it closes the newest connection of the address that has the most,
+	 * which may be this one, and returns false.
 	 */
 	add(socket: Socket): boolean {
 		const source = sourceOf(parseHost(socket.remoteAddress ?? "") ?? "");

@@ -1,30 +1,29 @@
-// The types that the HTTP server shares with the daemon and the cluster behind it, and with the
-// page in front of it: what can be done to a node (NodeControl) or a cluster (ClusterControl), and the
-// routes. The field names are part of the public API. Timestamps are Unix seconds.
+// The types shared by the HTTP server, the daemon, the cluster and the dashboard: what can be done to a node
+// (NodeControl) or a cluster (ClusterControl), and the routes. The field names are part of the public API. Timestamps
+// are Unix seconds.
 
 export interface NodeControl {
 	sleep(): void;
 	wakeUp(): void;
 	reset(): void;
 	/**
-	 * Starts a test broadcast that travels `hops` hops (null: as far as a prime). Returns its msg_id,
-	 * or null if it could not be sent.
+	 * Starts a test broadcast that travels `hops` hops (null: as far as a prime). Returns its msg_id, or null if it could
+	 * not be sent.
 	 */
 	rumour(hops: number | null): number | null;
 }
 
 export interface ClusterState {
 	readonly nodes: readonly ClusterNode[];
-	/** Added to the latency of each message. */
+	/** The delay that is added to every message. */
 	readonly delay_ms: number;
 	/**
-	 * A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs,
-	 * the timers keep running, and PINGs and PONGs pass.
+	 * A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs, the timers keep
+	 * running, and PINGs and PONGs pass.
 	 */
 	readonly is_paused: boolean;
 	/**
-	 * The number of messages that the pause holds back; null if the cluster is not paused, or no node
-	 * has reported yet.
+	 * The number of messages that the pause holds back; null if the cluster is not paused, or no node has reported yet.
 	 */
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
@@ -38,11 +37,11 @@ export interface ClusterState {
 /** The file that all nodes of a cluster run. */
 export interface AssignmentState {
 	readonly file: string;
-	/** What the exercise's checker says of the saved version; null while that is being checked. */
+	/** The checker's report on the saved file; null while the check is running. */
 	readonly report: {
-		/** The rules of the original exercise hold. */
+		/** Whether all rules of the original exercise pass. */
 		readonly finished: boolean;
-		/** For example "3 of 8 rules hold". */
+		/** A summary of how many rules pass. */
 		readonly verdict: string;
 		/** `status` is "holds", "fails", or "waits" for a rule that cannot be checked yet. */
 		readonly rules: readonly {
@@ -57,7 +56,7 @@ export interface AssignmentState {
 		readonly details: readonly { readonly label: string; readonly text: string }[];
 		readonly hints: readonly string[];
 	} | null;
-	/** What the nodes have met since they last read the file. `at` is FILE:LINE, or only FILE. */
+	/** The errors that the nodes have hit since they last read the file. `at` is FILE:LINE, or only FILE. */
 	readonly errors: readonly {
 		readonly at: string;
 		readonly reason: string;
@@ -76,24 +75,21 @@ export interface Student {
 	readonly id: number;
 	readonly name: string;
 	/**
-	 * The highest level up to which the student's node passes the judge, which tests conformance to
-	 * the protocol; 0: none yet.
+	 * The highest level up to which the student's node passes the judge, which tests conformance to the protocol; 0: none
+	 * yet.
 	 */
 	readonly level: number;
 	/**
-	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon.
-	 * judging: the judge is at work. judged: see `next`. flooding: the node sends far too many
-	 * messages and is slowed down. ended: the program ended, see `last_words`. away: the student
-	 * left.
+	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon. judging: the judge is
+	 * at work. judged: see `next`. flooding: the node sends far too many messages and is slowed down. ended: the program
+	 * ended, see `last_words`. away: the student left.
 	 */
 	readonly condition: "starting" | "listening" | "judging" | "judged" | "flooding" | "ended" | "away";
-	/** When `condition` began. */
+	/** When `condition` began, in Unix seconds. */
 	readonly since: number;
 	/** The first rule that the node breaks; "" if it breaks none, or was not judged yet. */
 	readonly next: string;
-	/**
-	 * For a student in a browser: whether each rule on the student's page holds. Empty for a program.
-	 */
+	/** For a student in a browser: whether each rule on the student's page holds. Empty for a program. */
 	readonly rules: readonly boolean[];
 	/** The student's best score in the challenge, in messages per prime; 0 for none. */
 	readonly score: number;
@@ -103,13 +99,13 @@ export interface Student {
 
 export interface ClusterNode {
 	readonly id: number;
-	/** null while its process does not run. */
+	/** The process id; null while the node is not running. */
 	readonly pid: number | null;
-	/** When the cluster will restart it; null if no restart is planned. */
+	/** When the cluster will restart the node; null if no restart is planned. */
 	readonly starts_at: number | null;
-	/** When it ended; null while it runs, and before its first start. */
+	/** When the node's process ended; null while it runs, and before its first start. */
 	readonly ended_at: number | null;
-	/** The last lines that it wrote to stderr. Absent while it runs, or if it wrote nothing. */
+	/** The last lines that the node wrote to stderr. Absent while it runs, or if it wrote nothing. */
 	readonly last_words?: string;
 }
 
@@ -117,18 +113,18 @@ export const MAX_DELAY_MS = 1_000;
 
 export interface ClusterControl {
 	state(): ClusterState;
-	/** Returns the function that unsubscribes. */
+	/** Calls the listener whenever the cluster's state changes. Returns the function that unsubscribes. */
 	onChange(listener: () => void): () => void;
 	/** Delays every message by this time, from 0 to MAX_DELAY_MS. */
 	delay(ms: number): void;
 	pause(): void;
 	resume(): void;
 	/**
-	 * While paused: delivers the messages that were sent, but not the answers to them. If there are
-	 * none, suspended timers that are due run.
+	 * While paused: delivers the messages that were sent, but not the answers to them. If there are none, suspended
+	 * timers that are due run.
 	 */
 	step(): void;
-	/** This command and those below return false if they had no effect. */
+	/** Kills a node. Like start(), add(), cut() and mend(), it returns false if it had no effect. */
 	kill(node: number): boolean;
 	start(node: number): boolean;
 	add(): boolean;
@@ -150,8 +146,8 @@ export const CLUSTER_COMMANDS = {
 } as const satisfies Partial<Record<keyof ClusterControl, readonly string[]>>;
 
 /**
- * The HTTP endpoints of a node, and the method of each. The node serves them at /ENDPOINT, and a
- * dashboard forwards requests for /PORT/ENDPOINT to it.
+ * The HTTP endpoints of a node, and the method of each. The node serves them at /ENDPOINT, and a dashboard forwards
+ * requests for /PORT/ENDPOINT to it.
  */
 export const NODE_ENDPOINTS = {
 	state: "GET",

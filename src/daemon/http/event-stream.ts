@@ -1,6 +1,5 @@
-// The sending side of server-sent events (HTML standard, section 9.2), used by GET /events and GET
-// /nodes/events. A client that stops reading is disconnected, so that it cannot fill our memory.
-// Browsers reconnect automatically.
+// The sending side of server-sent events (HTML standard, section 9.2), used by GET /events and GET /nodes/events. A
+// client that stops reading is disconnected, so that it cannot fill our memory. Browsers reconnect automatically.
 import type { ServerResponse } from "node:http";
 import type { Writable } from "node:stream";
 import { NO_STORE, type HttpResponse, text } from "./http.ts";
@@ -15,11 +14,11 @@ export const UNBUFFERED = { "x-accel-buffering": "no" } as const;
 
 interface EventStreamOptions {
 	/**
-	 * Events that come sooner after a write are queued and written together: many small chunks cost a
+	 * Events that arrive within this time of the last write are queued and written together: many small chunks cost a
 	 * browser far more than a few large ones.
 	 */
 	readonly minWriteIntervalMs: number;
-	/** The client is disconnected when more than this waits for it. */
+	/** The client is disconnected when it has more than this many unread bytes. */
 	readonly maxUnreadBytes: number;
 }
 
@@ -27,11 +26,11 @@ interface SendOptions {
 	/** A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
 	readonly id?: string | undefined;
 	/**
-	 * Any name. If an event that was sent with the same name is still queued, the new event replaces
+	 * A name for coalescing events. If an event that was sent with the same name is still queued, the new event replaces
 	 * it.
 	 */
 	readonly replaces?: string;
-	/** Write it immediately, because a user is waiting for it. */
+	/** Whether to write the event immediately, because a user is waiting for it. */
 	readonly isUrgent?: boolean;
 }
 
@@ -47,8 +46,8 @@ export class EventRoute {
 	}
 
 	/**
-	 * `subscribe` starts to send events to the new client. It returns the function that stops this,
-	 * which is called when the connection ends.
+	 * `subscribe` starts to send events to the new client. It returns the function that stops this, which is called when
+	 * the connection ends.
 	 */
 	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
 		if (this.#clients >= this.#maxClients) return text(`too many clients are reading ${this.#path}\n`, 503);
@@ -66,10 +65,7 @@ export class EventRoute {
 export class EventStream {
 	readonly #output: Writable;
 	readonly #options: EventStreamOptions;
-	/**
-	 * The text of the next write, by the `replaces` name of each event. Events without one get a
-	 * serial number.
-	 */
+	/** The text of the next write, by the `replaces` name of each event. Events without one get a serial number. */
 	readonly #queue = new Map<string | number, string>();
 	#nextSerial = 0;
 	#writeTimer: NodeJS.Timeout | undefined;
@@ -101,7 +97,7 @@ export class EventStream {
 	#write(): void {
 		this.#writeTimer = undefined;
 		this.#lastWriteAt = performance.now();
-		// Checked before writing, so that only data counts which the client has had time to read.
+		// Check the backlog before writing, so that it includes only data that the client has had time to read.
 		if (this.#output.writableLength > this.#options.maxUnreadBytes) return void this.#output.destroy();
 		this.#output.write([...this.#queue.values()].join(""));
 		this.#queue.clear();

@@ -1,7 +1,7 @@
-// What a dashboard remembers, so that a browser that connects later can show past events: how each
-// prime spread, and the speed of each node over time. It polls GET /finds of every node and
-// collects the answers (finds.ts); serve.ts sends each change to the browsers. The primes are also
-// written to a file, if one is given, so that they survive a restart of the dashboard.
+// What a dashboard remembers, so that a browser that connects later can show past events: how each prime spread, and
+// the speed of each node over time. It polls GET /finds of every node and collects the answers (finds.ts); serve.ts
+// sends each change to the browsers. The primes are also written to a file, if one is given, so that they survive a
+// restart of the dashboard.
 import { setTimeout as delay } from "node:timers/promises";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomically } from "../../platform/atomic-file.ts";
@@ -14,32 +14,26 @@ import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from
 import { fieldsOf, listOf } from "../../common/loose-json.ts";
 
 /**
- * Polling is needed because a node sends no message when it confirms a prime. It is faster while
- * somebody watches.
+ * How often nodes are polled. Polling is needed because a node sends no message when it confirms a prime. It is faster
+ * while somebody watches.
  */
 const POLL_INTERVAL_MS = 5_000;
 const WATCHED_POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const FIRST_SAMPLE_INTERVAL_MS = 15_000;
 /**
- * When there are this many samples, every second one is dropped and the interval doubles: to 30 s
- * after 2 hours, to 1 min after 4 hours.
+ * When there are this many samples, every second one is dropped and the interval doubles: to 30 s after 2 hours, to 1
+ * min after 4 hours.
  */
 const MAX_SAMPLES = 480;
-/**
- * Smaller differences between two clocks are ignored, because a request cannot measure them
- * reliably.
- */
+/** Smaller differences between two clocks are ignored, because a request cannot measure them reliably. */
 const CLOCK_TOLERANCE_SECONDS = 1;
 
 /** The speed of all nodes at one moment. */
 export interface PaceSample {
 	/** Unix seconds. */
 	readonly at: number;
-	/**
-	 * Squarings per second of each node, in the order of the list of nodes; null for a node that
-	 * reported no speed.
-	 */
+	/** Squarings per second of each node, in the order of the list of nodes; null for a node that reported no speed. */
 	readonly squarings: readonly (number | null)[];
 }
 
@@ -54,10 +48,7 @@ export class History {
 	readonly #file: string | undefined;
 	readonly #finds = new Finds();
 	readonly #listeners = new Set<(change: HistoryPart) => void>();
-	/**
-	 * The revision in each node's last answer. The next request asks only for what has changed since
-	 * then.
-	 */
+	/** The revision in each node's last answer. The next request asks only for what has changed since then. */
 	readonly #revisions = new Map<WatchedNode, number>();
 	/** Each node's last reset and its key. A change of either means that it has started over. */
 	readonly #runs = new Map<WatchedNode, { readonly reset: number | undefined; readonly key: string | undefined }>();
@@ -78,7 +69,7 @@ export class History {
 		return { finds: this.#finds.list(), pace: this.#samples };
 	}
 
-	/** Returns the function that unsubscribes. */
+	/** Calls the listener with each change to the history. Returns the function that unsubscribes. */
 	onChange(listener: (change: HistoryPart) => void): () => void {
 		this.#listeners.add(listener);
 		return () => this.#listeners.delete(listener);
@@ -106,10 +97,7 @@ export class History {
 		await this.#save();
 	}
 
-	/**
-	 * Does not wait for the next poll if a node has sent or received a PRIME, or has become
-	 * reachable.
-	 */
+	/** Polls a node immediately if it has sent or received a PRIME, or has become reachable. */
 	#onNodeEvent({ node, event, value }: MergedEvent): void {
 		const hasPrime =
 			event === "message" && listOf(value["entries"]).some((message) => fieldsOf(message)["msg_type"] === "PRIME");
@@ -117,8 +105,7 @@ export class History {
 	}
 
 	/**
-	 * Asks a node what it has seen of primes and test broadcasts since the last request, and adds
-	 * that to the history.
+	 * Asks a node what it has seen of primes and test broadcasts since the last request, and adds that to the history.
 	 */
 	async update(node: WatchedNode): Promise<void> {
 		if (node.name === null) this.#nodes.identify(node, await this.#fetchState(node));
@@ -138,8 +125,8 @@ export class History {
 
 		const changedKeys = new Set(hasStartedOver ? this.#finds.forget(node.id) : []);
 		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
-			// A time that the offset would move into the future was recorded before the node's clock fell
-			// behind, so it needs no correction.
+			// A time that the offset would move into the future was recorded before the node's clock fell behind, so it needs
+			// no correction.
 			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
 			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
 			const key = seen && this.#finds.add(node.id, seen);
@@ -150,7 +137,10 @@ export class History {
 		this.#notify({ finds: [...changedKeys].flatMap((key) => this.#finds.get(key) ?? []), pace: [] });
 	}
 
-	/** A restart does not count, unless the node has a new key, for example because its folder was deleted. */
+	/**
+	 * Whether a node was reset or has a new key, for example because its folder was deleted. A plain restart does not
+	 * count.
+	 */
 	#hasStartedOver(node: WatchedNode, reset: number | undefined): boolean {
 		const previous = this.#runs.get(node);
 		this.#runs.set(node, { reset, key: node.key });
@@ -190,8 +180,8 @@ export class History {
 		for (const line of text.split("\n")) {
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
-				// A cluster with other ids may have used this folder. Its primes are left out, so that the
-				// page shows when our nodes find them.
+				// A cluster with other ids may have used this folder. Its primes are omitted, so that the page shows when our
+				// nodes find them.
 				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) {
 					this.#finds.restore(find);
 				}
@@ -212,13 +202,13 @@ export class History {
 }
 
 /**
- * The node read `nodeTime` between our request and its answer. If it lies outside that interval,
- * the distance to it is the error of the node's clock.
+ * Estimates a node's clock offset. The node read `nodeTime` between our request and its answer, so any distance from
+ * that interval is clock error.
  */
 function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
 	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
-	// A small change is ignored: with a slightly different timestamp, a message that we already have
-	// would look like a new one.
+	// A small change is ignored: with a slightly different timestamp, a message that we already have would look like a
+	// new one.
 	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
 	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
 }

@@ -1,8 +1,7 @@
-// The HTTP server underneath the routes (serve.ts) and the page for visitors (visitors.ts): limits,
-// security checks, and simple types for requests and responses. It uses node:http directly, because
-// the Request and Response classes of the fetch standard would cost each node 7 MB. Other websites
-// can neither read nor change anything: the Host header is checked against DNS rebinding, the
-// Origin header against request forgery.
+// The HTTP server underneath the routes (serve.ts) and the page for visitors (visitors.ts): limits, security checks,
+// and simple types for requests and responses. It uses node:http directly, because the Request and Response classes of
+// the fetch standard would cost each node 7 MB. Other websites can neither read nor change anything: the Host header is
+// checked against DNS rebinding, the Origin header against request forgery.
 import { once } from "node:events";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
@@ -13,25 +12,24 @@ import { ConnectionLimit } from "./connection-limit.ts";
 import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
 import { refuseSharedPort, urlOf } from "./server-url.ts";
 
-/** An import would read every export, and `WebSocket` among them loads all of fetch(). */
+/**
+ * node:http is loaded without `import`, which would read every export, and `WebSocket` among them loads all of fetch().
+ */
 const http = process.getBuiltinModule("node:http");
 
 /**
- * Far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open
+ * The connection limit is far more than a few browsers and a monitor need, and far below the usual limit of 1,024 open
  * files. WebSockets do not count.
  */
 const MAX_CONNECTIONS = 128;
 /** A connection without a request within this time is closed. */
 const HEADERS_TIMEOUT_MS = 10_000;
 const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
-/**
- * A connection on which no data moves for this long is closed, for example because the client has
- * stopped reading.
- */
+/** A connection on which no data moves for this long is closed, for example because the client has stopped reading. */
 const IDLE_TIMEOUT_MS = 15_000;
 /**
- * Pipelined requests that may wait for their turn, on all connections together. A connection that
- * sends another is closed.
+ * Pipelined requests that may wait for their turn, on all connections together. A connection that sends another is
+ * closed.
  */
 const MAX_WAITING_REQUESTS = 2_048;
 
@@ -39,7 +37,7 @@ export interface HttpRequest {
 	readonly method: string;
 	/** The parts between the slashes, such as ["5001", "state"]. */
 	readonly path: readonly string[];
-	/** Includes the question mark. Empty if there is none. */
+	/** The query string, including the question mark; empty if there is none. */
 	readonly query: string;
 	readonly headers: IncomingMessage["headers"];
 }
@@ -47,10 +45,7 @@ export interface HttpRequest {
 export interface HttpResponse {
 	readonly status?: number;
 	readonly headers: Readonly<Record<string, string>>;
-	/**
-	 * A function writes the body piece by piece, and ends the response. The client may have
-	 * disconnected before.
-	 */
+	/** A function writes the body piece by piece, and ends the response. The client may have disconnected before. */
 	readonly body: string | Uint8Array | ((response: ServerResponse) => void);
 }
 
@@ -76,32 +71,26 @@ const PASSWORD_RESPONSES = {
 export interface ServerOptions {
 	/** Address to listen on, such as 127.0.0.1. */
 	readonly host: string;
-	/** 0 means any free port. */
+	/** The port to listen on; 0 means any free port. */
 	readonly port: number;
 	/** Further host names, without ports, that this server answers to, and whose pages may send commands. */
 	readonly allowedHosts?: readonly string[];
 	/**
-	 * Only for the page for visitors: the value of --public-url. Requests for it are accepted, even
-	 * if a proxy has replaced their Host header.
+	 * Only for the page for visitors: the value of --public-url. Requests for it are accepted, even if a proxy has
+	 * replaced their Host header.
 	 */
 	readonly publicUrl?: string | null;
-	/** Required for all but /healthz. A dashboard also sends it to its nodes. */
+	/** The password for every route except /healthz. A dashboard also sends it to its nodes. */
 	readonly password?: Password | null;
 	/** Called at a limited rate, with the address from which a wrong password came. */
 	readonly onWrongPassword?: (address: string) => void;
 	/** Replaces MAX_CONNECTIONS. */
 	readonly maxConnections?: number;
-	/**
-	 * Called with the reason for each WebSocket that is refused. A browser does not show that to its
-	 * user.
-	 */
+	/** Called with the reason for each WebSocket that is refused. A browser does not show that to its user. */
 	readonly onUpgradeRefused?: (reason: string) => void;
 	/** Called for each connection that is refused because there are too many. */
 	readonly onRefused?: () => void;
-	/**
-	 * Takes over a request for a WebSocket from a page of this server. Without it such requests are
-	 * refused.
-	 */
+	/** Takes over a request for a WebSocket from a page of this server. Without it such requests are refused. */
 	readonly upgrade?:
 		| ((request: HttpRequest, incoming: IncomingMessage, socket: Duplex, head: Buffer) => void)
 		| undefined;
@@ -114,8 +103,7 @@ export interface HttpServer {
 }
 
 /**
- * Starts a server that passes each permitted request to `answer`. Rejects with the system's error,
- * such as EADDRINUSE.
+ * Starts a server that passes each permitted request to `answer`. Rejects with the system's error, such as EADDRINUSE.
  */
 export async function listen(
 	options: ServerOptions,
@@ -166,8 +154,8 @@ export function createServer(
 		try {
 			writeResponse(response, await answerIfPermitted(incoming));
 		} catch (error) {
-			// For example, a build or a virus scanner may have locked a file of the page. The node keeps
-			// running.
+			// An error in one request must not stop the node. A build or a virus scanner may have locked a static file, for
+			// example.
 			process.stderr.write(`${error instanceof Error ? error.stack : String(error)}\n`);
 			if (response.headersSent) response.destroy();
 			else response.writeHead(500).end("internal server error\n");
@@ -175,20 +163,18 @@ export function createServer(
 	};
 	onRequestInTurn(server, handle);
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
-		// From here on node:http no longer handles errors of this socket, and an unhandled one would
-		// end the process.
+		// From here on node:http no longer handles errors of this socket, and an unhandled one would end the process.
 		socket.on("error", () => {});
 		// Node before 24.9 ignores shouldUpgradeCallback.
 		if (!wantsWebSocket(incoming)) return void handle(incoming, lastResponseTo(incoming));
 		const request = parseRequest(incoming);
-		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a
-		// POST request.
+		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
 		const reason = refusal({ ...request, method: "POST" }, options);
 		if (reason !== null) options.onUpgradeRefused?.(reason);
 		if (upgrade === undefined || reason !== null) return refuseUpgrade(socket, "403 Forbidden");
 		if (checkPassword(incoming) !== "right") return refuseUpgrade(socket, "401 Unauthorized");
-		// WebSockets must not use up the connection limit, or they would lock out other clients.
-		// `upgrade` limits their number.
+		// WebSockets must not use up the connection limit, or they would lock out other clients. `upgrade` limits their
+		// number.
 		connections.release(socket);
 		upgrade(request, incoming, socket, head);
 	});
@@ -201,7 +187,9 @@ function wantsWebSocket({ headers }: IncomingMessage): boolean {
 	return headers.upgrade?.toLowerCase() === "websocket";
 }
 
-/** A response on a connection that node:http has handed over. The connection ends with it. */
+/**
+ * Creates a final response on a socket that node:http has released for an upgrade. The connection closes afterwards.
+ */
 function lastResponseTo(incoming: IncomingMessage): ServerResponse {
 	const { socket } = incoming;
 	const response = new http.ServerResponse(incoming);
@@ -216,8 +204,8 @@ function lastResponseTo(incoming: IncomingMessage): ServerResponse {
 }
 
 /**
- * Handles a request only once the answers before it on its connection have been sent, so that a
- * client which does not read has at most one answer in memory.
+ * Handles a request only once the answers before it on its connection have been sent, so that a client which does not
+ * read has at most one answer in memory.
  */
 function onRequestInTurn(
 	server: Server,
@@ -239,8 +227,8 @@ function onRequestInTurn(
 
 function writeResponse(response: ServerResponse, { status = 200, headers, body }: HttpResponse): void {
 	response.statusCode = status;
-	// HTTP/1.1 keeps connections open without this header, and some simple proxies wrongly forward it
-	// to their own clients.
+	// HTTP/1.1 keeps connections open without this header, and some simple proxies wrongly forward it to their own
+	// clients.
 	response.removeHeader("connection");
 	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
 	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
@@ -286,8 +274,8 @@ export function refusal(
 }
 
 /**
- * A proxy replaces the Host header, or removes its port. So a page at an allowed name counts as this
- * server's own, unless the header shows that it is on another port of that name.
+ * Whether an Origin header belongs to this server. A proxy replaces the Host header, or removes its port. So a page at
+ * an allowed name counts as this server's own, unless the header shows that it is on another port of that name.
  */
 function isOwnOrigin(origin: string, host = "", { allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
 	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase();
@@ -297,18 +285,15 @@ function isOwnOrigin(origin: string, host = "", { allowedHosts = [] }: Omit<Serv
 	return !isOtherPort && allowedHosts.some((allowed) => allowed.toLowerCase() === name);
 }
 
-/**
- * DNS rebinding always uses a name, so a server that other machines can reach also accepts any IP
- * address.
- */
+/** DNS rebinding always uses a name, so a server that other machines can reach also accepts any IP address. */
 function isAllowedHost(name: string, { host, allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
 	if (isLoopback(name) || allowedHosts.some((allowed) => allowed.toLowerCase() === name)) return true;
 	return !isLoopback(host.toLowerCase()) && (name === host.toLowerCase() || isIP(name) !== 0);
 }
 
 /**
- * Returns the host of a Host header in lower case, without port and brackets, or null if the header
- * is missing or malformed.
+ * Returns the host of a Host header in lower case, without port and brackets, or null if the header is missing or
+ * malformed.
  */
 function hostName(host: string | undefined): string | null {
 	const match = /^(?:\[([0-9a-f:.]+)\]|([a-z0-9._-]+))(?::\d{1,5})?$/i.exec(host ?? "");

@@ -1,6 +1,6 @@
 // The Prometheus metrics of a node, for GET /metrics. The gauges are listed here, the counters in
-// daemon/logging/counters.ts. No values are stored in the metrics: each scrape reads them from the node's state
-// and counters.
+// daemon/logging/counters.ts. No values are stored in the metrics: each scrape reads them from the node's state and
+// counters.
 import { collectDefaultMetrics, Counter, Gauge, Registry } from "@prometheus-io/client";
 import { COUNTERS, type NodeCounters } from "../logging/counters.ts";
 import type { TestingState } from "../logging/observations.ts";
@@ -9,10 +9,7 @@ import type { NodeView } from "../state/node-view.ts";
 
 type ValuesByLabel = Readonly<Record<string, number>>;
 
-/**
- * Limits the time series of one metric. Label values beyond this number are counted together as
- * "other".
- */
+/** Limits the time series of one metric. Label values beyond this number are counted together as "other". */
 const MAX_LABEL_VALUES = 64;
 
 export const GAUGES: readonly [
@@ -88,8 +85,8 @@ function countLinksByTransport({ links }: NodeState): ValuesByLabel {
 }
 
 /**
- * The label "place" is the test's index in the list. With the exponent as the label, every test
- * would create a new time series.
+ * The label "place" is the test's index in the list. With the exponent as the label, every test would create a new time
+ * series.
  */
 function perTest(value: (test: TestingState) => number): (state: NodeState) => ValuesByLabel {
 	return ({ search }) =>
@@ -97,14 +94,14 @@ function perTest(value: (test: TestingState) => number): (state: NodeState) => V
 }
 
 /**
- * Before the first sample of the event loop's lag, the library prints NaN or the largest value of
- * its counter. These lines are removed.
+ * Before the first sample of the event loop's lag, the library prints NaN or the largest value of its counter. These
+ * lines are removed.
  */
 const UNMEASURED = /^nodejs_eventloop_lag_\w+\{.*\} (?:NaN|Nan|9223372036(?:\.\d+)?)\n/gm;
 
 /**
- * The metrics of the process, such as its memory. All nodes in it share them, because their observers
- * cannot be stopped, and would keep a node's own registry, and with it the node, alive forever.
+ * The metrics of the process, such as its memory. All nodes in it share them, because their observers cannot be
+ * stopped, and would keep a node's own registry, and with it the node, alive forever.
  */
 const processMetrics = new Registry();
 collectDefaultMetrics({ register: processMetrics });

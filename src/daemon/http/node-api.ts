@@ -1,6 +1,6 @@
-// The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that
-// change it. serve.ts routes requests here. The endpoints use only the interfaces NodeView and
-// NodeControl, so they can serve our own daemon as well as a user's program that we observe.
+// The HTTP endpoints of one node: its state, message log, events and metrics, and the commands that change it. serve.ts
+// routes requests here. The endpoints use only the interfaces NodeView and NodeControl, so they can serve our own
+// daemon as well as a user's program that we observe.
 import type { Server } from "node:http";
 import type { Password } from "../../common/password.ts";
 import { isNodeEndpoint, NODE_ENDPOINTS, type NodeControl, type NodeEndpoint } from "./contract.ts";
@@ -12,7 +12,8 @@ import type { createNodeMetrics } from "./metrics.ts";
 
 const MAX_EVENT_CLIENTS = 64;
 /**
- * Far more than the state and the message log of a node, which a new client receives all at once.
+ * A client's backlog limit, which is far larger than the state and the message log of a node, which a new client
+ * receives all at once.
  */
 const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const STATE_POLL_INTERVAL_MS = 1_000;
@@ -22,8 +23,8 @@ const ENTRY_DELAY_MS = 100;
 const MAX_HOPS = 4;
 
 /**
- * An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id
- * of the last one (NodeView.lastEntryId).
+ * An event of GET /events: "state" with a NodeState, or "message" with new log entries and the id of the last one
+ * (NodeView.lastEntryId).
  */
 export interface NodeEvent {
 	readonly event: string;
@@ -42,7 +43,10 @@ export class NodeApi {
 		this.#control = control;
 	}
 
-	/** The caller has checked the request's HTTP method, with wrongMethodResponse(). */
+	/**
+	 * Answers a request for an endpoint. The caller must have checked the request's HTTP method, with
+	 * wrongMethodResponse().
+	 */
 	async answer(request: HttpRequest, endpoint: NodeEndpoint): Promise<HttpResponse> {
 		const parameters = new URLSearchParams(request.query);
 		switch (endpoint) {
@@ -67,8 +71,8 @@ export class NodeApi {
 					),
 				);
 			case "metrics": {
-				// Loaded at the first scrape: the library takes a while to load, and from then on it
-				// monitors the event loop, which costs a little.
+				// Loaded at the first scrape: the library takes a while to load, and from then on it monitors the event loop,
+				// which costs a little.
 				this.#metrics ??= import("./metrics.ts").then((module) => module.createNodeMetrics(this.view));
 				const metrics = await this.#metrics;
 				return { headers: { "content-type": metrics.contentType }, body: await metrics.text() };
@@ -86,9 +90,9 @@ export class NodeApi {
 	}
 
 	/**
-	 * Sends the node's state and message log to the listener, and from then on new log entries and,
-	 * at most once a second, a changed state. A client that reconnects passes `lastEventId`, and then
-	 * receives at most as many old entries as it has missed. Returns the function that unsubscribes.
+	 * Sends the node's state and message log to the listener, and from then on new log entries and, at most once a
+	 * second, a changed state. A client that reconnects passes `lastEventId`, and then receives at most as many old
+	 * entries as it has missed. Returns the function that unsubscribes.
 	 */
 	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
 		let lastStateJson = "";
@@ -118,7 +122,7 @@ export class NodeApi {
 		};
 	}
 
-	/** Returns the whole log if the id is empty, or stems from an earlier run of the node. */
+	/** Returns the log entries after `id`, or the whole log if `id` is empty or from an earlier run of the node. */
 	#entriesAfter(id: string): LogEntry[] {
 		const [boot, sequence] = id.split("-");
 		const [currentBoot, currentSequence] = this.view.lastEntryId().split("-");
@@ -151,10 +155,7 @@ export function createApiServer(view: NodeView, control: NodeControl, password: 
 	});
 }
 
-/**
- * Returns the error response if the request does not use the endpoint's HTTP method, otherwise
- * null.
- */
+/** Returns the error response if the request does not use the endpoint's HTTP method, otherwise null. */
 export function wrongMethodResponse({ method }: HttpRequest, endpoint: NodeEndpoint): HttpResponse | null {
 	const allowed = NODE_ENDPOINTS[endpoint];
 	return method.replace("HEAD", "GET") === allowed

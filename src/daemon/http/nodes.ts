@@ -1,7 +1,6 @@
-// The nodes that a dashboard shows. While anybody watches (in a browser, or in the terminal), this
-// file subscribes to the events of each node, and merges them into one stream for all watchers. A
-// node in another process is read through its GET /events; if it does not answer, we keep
-// reconnecting, and it stays in the list.
+// The nodes that a dashboard shows. While anybody watches (in a browser, or in the terminal), this file subscribes to
+// the events of each node, and merges them into one stream for all watchers. A node in another process is read through
+// its GET /events; if it does not answer, we keep reconnecting, and it stays in the list.
 import type { IncomingMessage, OutgoingHttpHeaders } from "node:http";
 import type { Socket } from "node:net";
 import { json } from "node:stream/consumers";
@@ -15,9 +14,7 @@ import type { Password } from "../../common/password.ts";
 export interface NodeAddress {
 	/** URL of the node's HTTP server, such as http://127.0.0.1:9001. */
 	readonly url: string;
-	/**
-	 * The node's id, which is usually its port. If it is not given, it is read from the node's state.
-	 */
+	/** The node's id, which is usually its port. If it is not given, it is read from the node's state. */
 	readonly port?: number;
 	/** Present if the node runs in this process, so that it can be read without HTTP. */
 	readonly api?: NodeApi;
@@ -33,18 +30,15 @@ export interface WatchedNode {
 	readonly api: NodeApi | undefined;
 	readonly connect: NodeAddress["connect"];
 	id: number | null;
-	/** Its public key, once it has reported one. */
+	/** The node's public key, once it has reported one. */
 	key?: string;
-	/** Null before the node's first answer. */
+	/** The node's name; null before its first answer. */
 	name: string | null;
-	/**
-	 * Seconds to add to the node's timestamps, because its clock differs from ours. history.ts
-	 * measures this.
-	 */
+	/** Seconds to add to the node's timestamps, because its clock differs from ours. history.ts measures this. */
 	clockOffset: number;
 	/**
-	 * What a new subscriber receives first: the latest "reach" and "state" events, and the latest log
-	 * entries. Empty while nobody subscribes.
+	 * What a new subscriber receives first: the latest "reach" and "state" events, and the latest log entries. Empty
+	 * while nobody subscribes.
 	 */
 	latest: { reach?: Fields; state?: Fields; message?: Fields };
 }
@@ -65,26 +59,27 @@ export interface MergedEvent {
 
 const ID_REQUEST_TIMEOUT_MS = 2_000;
 /**
- * The delay doubles after each failure to connect. It starts low because a cluster's dashboard
- * starts before its nodes, and should show them soon.
+ * The delay doubles after each failure to connect. It starts low because a cluster's dashboard starts before its nodes,
+ * and should show them soon.
  */
 const MIN_RECONNECT_DELAY_MS = 100;
 const MAX_RECONNECT_DELAY_MS = 1_000;
 /** A node sends a heartbeat every 5 s, so a longer silence means that it hangs. */
 const MAX_SILENCE_MS = 12_000;
-/** The time for each address of a name. Node's default is shorter than a round trip on a slow line. */
+/**
+ * The connection timeout for each address of a host name. Node's default is shorter than a round trip on a slow link.
+ */
 const ADDRESS_TIMEOUT_MS = 1_500;
 const MAX_ERROR_BODY_BYTES = 300;
 const MAX_EVENT_CHARACTERS = 4 * 1024 * 1024;
-/** As in a node's own log, some PRIMEs stay after newer entries have displaced them. */
+/** The log entries kept per node. As in a node's own log, up to MAX_OLDER_PRIMES older PRIMEs are kept as well. */
 const MAX_LOG_ENTRIES = 250;
 const MAX_OLDER_PRIMES = 50;
 
 export class WatchedNodes {
 	readonly list: WatchedNode[] = [];
 	/**
-	 * Receives every event, like a subscriber, but does not keep the streams from the nodes open.
-	 * history.ts sets this.
+	 * Receives every event, like a subscriber, but does not keep the streams from the nodes open. history.ts sets this.
 	 */
 	onEvent: (event: MergedEvent) => void = () => {};
 	readonly #subscribers = new Set<(event: MergedEvent) => void>();
@@ -128,8 +123,8 @@ export class WatchedNodes {
 	}
 
 	/**
-	 * Takes a node's name from its state. Also takes its id, unless we have one already or another
-	 * node of the list has the same.
+	 * Takes a node's name from its state. Also takes its id, unless we have one already or another node of the list has
+	 * the same.
 	 */
 	identify(node: WatchedNode, state: unknown): void {
 		const { name, key, port, id = port } = fieldsOf(state);
@@ -142,8 +137,8 @@ export class WatchedNodes {
 	}
 
 	/**
-	 * Sends the latest events of all nodes to the subscriber, and then each new one. Returns the
-	 * function that unsubscribes.
+	 * Sends the latest events of all nodes to the subscriber, and then each new one. Returns the function that
+	 * unsubscribes.
 	 */
 	subscribe(subscriber: (event: MergedEvent) => void): () => void {
 		for (const node of this.list) {
@@ -162,10 +157,7 @@ export class WatchedNodes {
 		};
 	}
 
-	/**
-	 * Receives the events of one node until `stop` is aborted. Reconnects whenever the node's stream
-	 * ends.
-	 */
+	/** Receives the events of one node until `stop` is aborted. Reconnects whenever the node's stream ends. */
 	async #follow(node: WatchedNode, stop: AbortSignal): Promise<void> {
 		if (node.api !== undefined) {
 			this.#publish(node, "reach", { reachable: true, reason: null });
@@ -242,7 +234,7 @@ export class WatchedNodes {
 	}
 }
 
-/** Resolves when the headers of the answer arrive. The signal also aborts the body. */
+/** Sends an HTTP request to a node. Resolves when the headers of the answer arrive. The signal also aborts the body. */
 export async function sendRequest(
 	{ url, password, connect }: WatchedNode,
 	path: string,
@@ -263,7 +255,8 @@ export async function sendRequest(
 }
 
 /**
- * Returns null if the request fails in any way. A user's own node may not even have the endpoint.
+ * Fetches JSON from a node. Returns null if the request fails in any way. A user's own node may not even have the
+ * endpoint.
  */
 export async function fetchJson<Answer>(node: WatchedNode, path: string, signal: AbortSignal): Promise<Answer | null> {
 	try {
@@ -275,10 +268,7 @@ export async function fetchJson<Answer>(node: WatchedNode, path: string, signal:
 	}
 }
 
-/**
- * If a host has several addresses, a failed request has one error for each. This describes the
- * first.
- */
+/** If a host has several addresses, a failed request has one error for each. This describes the first. */
 export function describeError(error: unknown): string {
 	const [first = error] = error instanceof AggregateError ? error.errors : [];
 	return first instanceof Error ? first.message : String(first);

@@ -1,7 +1,7 @@
-// Serves the static files of the web pages, which the build puts into dist/. Each file gets a
-// Content-Security-Policy, which prevents the page from loading anything from other servers or
-// connecting to them. A file is compressed only once, and a browser that has it need not load it
-// again, so that a whole class can load the Python interpreter from a laptop.
+// Serves the static files of the web pages, which the build puts into dist/. Each file gets a Content-Security-Policy,
+// which prevents the page from loading anything from other servers or connecting to them. A file is compressed only
+// once, and a browser that has it need not load it again, so that a whole class can load the Python interpreter from a
+// laptop.
 import { readFile, stat } from "node:fs/promises";
 import { fileURLToPath } from "node:url";
 import { promisify } from "node:util";
@@ -10,7 +10,7 @@ import { waitForBuiltFile } from "../../platform/built-files.ts";
 import { type HttpResponse, text } from "./http.ts";
 import { howToBuild } from "../../platform/install-advice.ts";
 
-/** The path works from both src/daemon/http and dist/cli. */
+/** The folder of the built pages. The relative path works from both src/daemon/http and dist/cli. */
 const BUILT_PAGE = new URL("../../../dist/page/", import.meta.url);
 
 const CONTENT_TYPES: Readonly<Record<string, string>> = {
@@ -22,8 +22,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a Content-Security-Policy. Each of these five kinds of content may come from this server
- * only, unless `allowed` gives its sources.
+ * Returns a Content-Security-Policy. Each of these five kinds of content may come from this server only, unless
+ * `allowed` gives its sources.
  */
 export function contentPolicy(allowed: {
 	readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string;
@@ -35,8 +35,8 @@ export function contentPolicy(allowed: {
 
 const POLICY = contentPolicy({});
 /**
- * gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to
- * servers, so the code cannot control our nodes.
+ * gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to servers, so the code
+ * cannot control our nodes.
  */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
@@ -57,8 +57,8 @@ const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 const sharedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
 
 /**
- * path: relative to the folder of the page; "" is the page itself. A missing file gives null,
- * except that a missing page gives a 503.
+ * Serves a static file. `path` is relative to BUILT_PAGE, and "" means index.html. A missing file gives null, except
+ * that a missing page gives a 503.
  */
 export async function readPageFile(path: string, acceptsGzip: boolean): Promise<HttpResponse | null> {
 	const name = path === "" ? "index.html" : path;

@@ -1,6 +1,5 @@
-// Checks the password of a request by HTTP Basic authentication (RFC 7617), with any user name.
-// An address that has used up its guesses learns nothing until it has waited, not even from the right
-// password.
+// Checks the password of a request by HTTP Basic authentication (RFC 7617), with any user name. Guesses are
+// rate-limited per address. While an address is over its limit, even the right password is refused.
 import { createHash, timingSafeEqual } from "node:crypto";
 import { isLoopback, parseHost, sourceOf } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
@@ -17,8 +16,8 @@ const REPORTS = { burst: 20, perSecond: 1 / 10 };
 interface Client {
 	readonly guesses: TokenBucket;
 	/**
-	 * The hashes of its latest wrong passwords. Repeating one is free, so that a monitor with an
-	 * outdated password does not lock out the browser on the same machine.
+	 * The hashes of the client's latest wrong passwords. Repeating one is free, so that a monitor with an outdated
+	 * password does not lock out the browser on the same machine.
 	 */
 	wrong: readonly string[];
 	reportedAt?: number;
@@ -35,14 +34,16 @@ export class PasswordCheck {
 		this.#hash = hashOf(password.text);
 	}
 
-	/** `address` is that of the socket, since a client could forge X-Forwarded-For. */
+	/**
+	 * Checks an Authorization header. `address` must be the socket's address, since a client could forge X-Forwarded-For.
+	 */
 	check(nowMs: number, address: string, authorization = ""): "right" | "wrong" | "must-wait" {
 		const encoded = /^Basic +(\S+)$/i.exec(authorization)?.[1];
 		if (encoded === undefined) return "wrong";
 		const [, ...afterUser] = Buffer.from(encoded, "base64").toString().split(":");
 		const hash = hashOf(afterUser.join(":").normalize());
 		const host = parseHost(address) ?? address;
-		// A local program can choose among millions of loopback addresses.
+		// All loopback addresses share one limit, because a local program can choose among millions of them.
 		const source = isLoopback(host) ? "loopback" : sourceOf(host);
 		const client: Client = this.#clients.get(source) ?? { guesses: new TokenBucket(nowMs, GUESSES), wrong: [] };
 		if (client.wrong.includes(hash.toString("hex"))) return this.#refuse(nowMs, client, host);

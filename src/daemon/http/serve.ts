@@ -35,25 +35,20 @@ const PROXY_TIMEOUT_MS = 5_000;
 const MAX_EVENT_CLIENTS = 32;
 const MIN_WRITE_INTERVAL_MS = 500;
 /**
- * What may wait for a client of /nodes/events. The limit grows with the nodes, because a new client
- * receives the state and log of each at once.
+ * The backlog limit for a client of /nodes/events. The limit grows with the nodes, because a new client receives the
+ * state and log of each at once.
  */
 const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const MAX_UNREAD_BYTES_PER_NODE = 128 * 1024;
 
 interface HttpOptions extends ServerOptions {
-	/**
-	 * The file that stores how the latest primes spread. Without it, that is lost when the process
-	 * ends.
-	 */
+	/** The file that stores how the latest primes spread. Without it, that is lost when the process ends. */
 	readonly findsFile?: string;
-	/**
-	 * Controls the cluster that these nodes belong to. Absent if the nodes were started separately.
-	 */
+	/** Controls the cluster that these nodes belong to. Absent if the nodes were started separately. */
 	readonly cluster?: ClusterControl;
 	/**
-	 * The port of the page for visitors, or null if that page is turned off. Without this option
-	 * there is no route /visitors.
+	 * The port of the page for visitors, or null if that page is turned off. Without this option there is no route
+	 * /visitors.
 	 */
 	readonly visitors?: number | null;
 	/** The value of --public-url. */
@@ -84,7 +79,7 @@ export function startClusterHttp(
 	return start(options, () => options.nodes);
 }
 
-/** Rejects with the system's error, such as EADDRINUSE. */
+/** Starts a dashboard's server. Rejects with the system's error, such as EADDRINUSE. */
 async function start(options: HttpOptions, listNodes: (ownUrl: string) => readonly NodeAddress[]): Promise<Dashboard> {
 	const { promise: dashboard, resolve } = Promise.withResolvers<Dashboard>();
 	const server = await listen(
@@ -180,8 +175,8 @@ export class Dashboard {
 	/** Answers /PORT/ENDPOINT. Only known endpoints are forwarded, and only to known nodes. */
 	async #answerForNode(request: HttpRequest, id: number, endpoint: string): Promise<HttpResponse> {
 		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
-		// Checked before forwarding: any website can send GET requests, and a user's own node might
-		// accept a command by GET.
+		// Checked before forwarding: any website can send GET requests, and a user's own node might accept a command by
+		// GET.
 		const wrongMethod = wrongMethodResponse(request, endpoint);
 		if (wrongMethod !== null) return wrongMethod;
 		const node = await this.nodes.find(id);
@@ -193,9 +188,8 @@ export class Dashboard {
 	}
 
 	/**
-	 * Sends everything that the dashboard needs in one stream, because a browser opens only six
-	 * connections to a host. Each kind of event is sent at the start, and again when something
-	 * changes. Returns the function that stops sending.
+	 * Sends everything that the dashboard needs in one stream, because a browser opens only six connections to a host.
+	 * Each kind of event is sent at the start, and again when something changes. Returns the function that stops sending.
 	 * - nodes: the same list as GET /nodes
 	 * - cluster: the state of the cluster, if there is one
 	 * - find, rumour: how one prime or one test broadcast spread
@@ -235,8 +229,8 @@ export class Dashboard {
 }
 
 /**
- * Forwards a request to a node in another process, and streams its answer back. The timeout ends
- * with the headers, since /events never ends.
+ * Forwards a request to a node in another process, and streams its answer back. The timeout ends with the headers,
+ * since /events never ends.
  */
 async function proxy(
 	{ method, query, headers }: HttpRequest,
@@ -249,7 +243,7 @@ async function proxy(
 	try {
 		const resume = headers["last-event-id"] === undefined ? {} : { "last-event-id": String(headers["last-event-id"]) };
 		const answer = await sendRequest(node, `${endpoint}${query}`, { method, headers: resume, signal: timeout.signal });
-		// On a 401, a browser would forget the password of this dashboard.
+		// A 401 is not forwarded, because it would make the browser forget this dashboard's password.
 		if (answer.statusCode === 401) {
 			answer.destroy();
 			throw new Error("it needs its password, from --http-password-file");

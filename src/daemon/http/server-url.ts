@@ -1,11 +1,14 @@
-// Chooses the URLs that are printed for a server, so that they do not lead to another program. One
-// port can have several owners: one for IPv4 and one for IPv6, and on macOS and Windows also one for
-// all addresses and one for a single address.
+// Chooses the URLs that are printed for a server, so that they do not lead to another program. One port can have
+// several owners: one for IPv4 and one for IPv6, and on macOS and Windows also one for all addresses and one for a
+// single address.
 import { once } from "node:events";
 import { type AddressInfo, connect } from "node:net";
 import { formatAddress, isLoopback, isName } from "../../common/address.ts";
 
-/** Loopback connects at once, but Windows takes two seconds to report that nobody listens. */
+/**
+ * A loopback connection succeeds immediately, so a short timeout is enough. Windows takes two seconds to report a
+ * closed port.
+ */
 const CONNECT_TIMEOUT_MS = 300;
 const LOCALHOST = ["127.0.0.1", "::1"];
 /** A server that listens on all addresses has the loopback address in its URL. */
@@ -15,7 +18,10 @@ const LOOPBACK_OF_WILDCARD = new Map([
 	["::", "::1"],
 ]);
 
-/** Rejects with EADDRINUSE, as listening does on Linux, if another program would keep the URL. */
+/**
+ * Rejects with EADDRINUSE if another program listens on this port's loopback address, and so would receive our
+ * requests. Linux refuses such a port by itself.
+ */
 export async function refuseSharedPort(host: string, port: number): Promise<void> {
 	const loopback = LOOPBACK_OF_WILDCARD.get(host);
 	if (loopback === undefined || port === 0 || !(await isListening(loopback, port))) return;
@@ -23,7 +29,7 @@ export async function refuseSharedPort(host: string, port: number): Promise<void
 	throw Object.assign(error, { code: "EADDRINUSE", syscall: "listen", port });
 }
 
-/** `host` is what the user gave. The URL has no slash at the end. */
+/** Returns a server's URL, without a trailing slash. `host` is the host that the user passed. */
 export async function urlOf(host: string, { address, port }: Omit<AddressInfo, "family">): Promise<string> {
 	const rivals = isName(host) && isLoopback(host) ? LOCALHOST.filter((each) => each !== address) : [];
 	const answers = await Promise.all(rivals.map((rival) => isListening(rival, port)));

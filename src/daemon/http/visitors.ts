@@ -1,6 +1,6 @@
-// The server of the page for visitors (--visitors): a browser that opens this page becomes a node
-// of the network. The server is open to other machines, so it has a port of its own and offers
-// neither logs nor control over nodes. Its routes, apart from the files of the page:
+// The server of the page for visitors (--visitors): a browser that opens this page becomes a node of the network. The
+// server is open to other machines, so it has a port of its own and offers neither logs nor control over nodes. Its
+// routes, apart from the files of the page:
 //   /network      the nodes that a visitor can connect to, the other visitors, and the settings of the search
 //   /connect/ID   a WebSocket to the node with this id
 //   /class        the WebSocket of a student, if this is a class: there each visitor writes the function with which their node answers messages
@@ -22,16 +22,13 @@ import type { WatchedNode } from "./nodes.ts";
 /** Files of the built page that visitors get. */
 const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets\/[\w.-]+)$/;
 /**
- * The squaring code for primality tests in the browser, in the variant for all processors. The path
- * works from both src/daemon/http and dist/cli.
+ * The squaring code for primality tests in the browser, in the variant for all processors. The path works from both
+ * src/daemon/http and dist/cli.
  */
 const KERNEL = new URL("../../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";
 const POLICY = contentPolicy({ script: WEBASSEMBLY, img: "'self' data:" });
-/**
- * In a class the page loads the student's own code from a blob. That code can still connect to this
- * server only.
- */
+/** In a class the page loads the student's own code from a blob. That code can still connect to this server only. */
 const CLASS_POLICY = contentPolicy({
 	script: `${WEBASSEMBLY} blob:`,
 	img: "'self' data:",
@@ -79,19 +76,16 @@ export interface VisitorsOptions {
 	readonly classNetwork?: (() => unknown) | undefined;
 }
 
-/**
- * How many visitors' names are remembered, so that their finds can be credited after they have
- * left.
- */
+/** How many visitors' names are remembered, so that their finds can be credited after they have left. */
 const MAX_VISITORS = 200;
-/** A whole room scans the code at the same moment, and each browser opens up to six connections. */
+/** The limit is high because a whole room scans the QR code together, and each browser opens up to six connections. */
 const MAX_CONNECTIONS = 1_024;
 const REFUSED_HINT =
 	"a browser was refused because it came from a page with another URL; if that is your proxy or DNS name, pass it with --public-url";
 const NO_CLIENT_ADDRESS_HINT =
 	"the proxy does not send X-Forwarded-For, so no limits or bans apply to visitors; make it set that header";
 
-/** Rejects with the system's error, such as EADDRINUSE. */
+/** Starts the server for visitors. Rejects with the system's error, such as EADDRINUSE. */
 export async function startVisitors(options: VisitorsOptions) {
 	const { port, publicUrl, allowedHosts = [], network, attend } = options;
 	const publicPath = publicUrl === null ? [] : new URL(publicUrl).pathname.split("/").slice(1, -1);
@@ -168,8 +162,7 @@ export async function startVisitors(options: VisitorsOptions) {
 }
 
 /**
- * Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address
- * in x-forwarded-for.
+ * Forwards a WebSocket request to the HTTP server of a cluster's node, with the browser's address in x-forwarded-for.
  */
 export function forwardUpgrade(
 	{ url, password }: WatchedNode,

@@ -1,8 +1,8 @@
 // What a daemon counts. /metrics has a counter for each row of the table.
 
 /**
- * The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text,
- * and the label if the counter is broken down by one.
+ * The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text, and the label if
+ * the counter is broken down by one.
  */
 export const COUNTERS = {
 	duplicates: ["duplicate_messages_total", "Duplicate messages received."],

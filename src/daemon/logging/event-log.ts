@@ -1,14 +1,17 @@
-// Subscribes a logger to the events of a node: one line for each event, with the level and the text
-// from log-lines.ts. Lines that peers can cause at will are rate-limited, so that no peer can fill
-// the disk. Other subscribers still get every event.
+// Subscribes a logger to the events of a node: one line for each event, with the level and the text from log-lines.ts.
+// Lines that peers can cause at will are rate-limited, so that no peer can fill the disk. Other subscribers still get
+// every event.
 import type { BaseLogger } from "pino";
 import type { EventBus, EventName } from "./events.ts";
 import { LOG_LINES } from "./log-lines.ts";
 import { labelFields, LogNames } from "./log-names.ts";
 
-/** For each kind of line that is marked isRateLimited. Further lines are only counted. */
+/** The limit for each kind of line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
-/** While a large network forms, a healthy node meets each of its peers a few times. */
+/**
+ * Connection events have a higher limit, because a healthy node reconnects to each peer a few times while a large
+ * network forms.
+ */
 const MEETING_LINES = {
 	names: new Set<EventName>(["link-opened", "link-closed", "peer-joined", "peer-evicted"]),
 	perMinute: 400,
@@ -50,7 +53,7 @@ export function logEvents(
 		const { level, text, isRateLimited } = LOG_LINES[name];
 		const nameFields = names.fieldsFor(name, fields);
 		const lines = isRateLimited ? countLine(name) : 0;
-		// A quiet node may have no further event for minutes, at which it would report what it left out.
+		// A timer reports the suppressed lines, because a quiet node may have no further event for minutes.
 		if (lines === limitOf(name) + 1) setTimeout(closeExpiredWindows, 61_000).unref();
 		if (lines > limitOf(name)) linesWithheld++;
 		else logger[level]<object>({ node: events.nodeId, ...fields, ...nameFields, ...labelFields(events, fields) }, text);

@@ -1,6 +1,6 @@
 // The events of a running node, with their fields, and the bus that delivers them. The log
-// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of
-// the protocol and the search are declared there; this file adds those of the daemon around them.
+// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of the protocol and
+// the search are declared there; this file adds those of the daemon around them.
 import type { KernelReport, WarningKind } from "../../engine/engine.ts";
 import type { MessageEntry } from "./observations.ts";
 import type { Output } from "../../search/core/events.ts";
@@ -48,7 +48,7 @@ interface DaemonEvents {
 	readonly resumed: NoFields;
 	readonly "test-dropped": { readonly exponent: number };
 	readonly "test-taken-over": { readonly exponent: number; readonly member: string };
-	/** After `gimps-node leave`, the begun tests are finished. The node stops next. */
+	/** The node has finished its tests in progress after `gimps-node leave`, and is about to stop. */
 	readonly left: NoFields;
 	/** The node exits, and no peer is known to have these results and proofs. `what` names them. */
 	readonly "only-copy": Hint & { readonly results: number; readonly proofs: number; readonly what: string };
@@ -60,19 +60,19 @@ interface DaemonEvents {
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
 	/** Another host has taken the node's folder over. The node stops next. */
 	readonly "folder-lost": { readonly reason: string };
-	/** The folder cannot be read. The node writes nothing meanwhile, and stops after this time. */
+	/** The folder cannot be read. The node writes nothing meanwhile, and stops after `seconds_to_go`. */
 	readonly "folder-away": { readonly folder: string; readonly seconds_to_go: number };
 	readonly "folder-back": { readonly folder: string };
 	/** This machine has a new address, which the node advertises from now on. */
 	readonly "address-changed": { readonly address: string };
 	readonly "tests-left-behind": Hint & { readonly folder: string };
-	/** `peer` is the id of the key's node, if it is known. */
+	/** A member's name has become known. `peer` is the id of the key's node, if it is known. */
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };
-	/** `others` is an exponent at which another node works. */
+	/** The other nodes work far from this node's range. `others` is an exponent at which another node works. */
 	readonly "range-apart": Hint & { readonly from: number; readonly others: number };
-	/** This node's range is done, and the member searches another one, as in "from 21000 to 22000". */
+	/** This node's range is done, and `member` is searching another `range`, such as "from 21000 to 22000". */
 	readonly "club-moved-on": Hint & { readonly member: string; readonly range: string };
-	/** This node's range has work left, which these members do not take. */
+	/** This node's range has work left, but `members` are not taking any of it. */
 	readonly "members-idle": Hint & { readonly members: string };
 	readonly "new-prime": Hint & { readonly exponent: number };
 	readonly "on-prime-failed": { readonly exponent: number; readonly reason: string };
@@ -105,12 +105,12 @@ interface DaemonEvents {
 	readonly "test-progress": StageProgress & { readonly exponent: number };
 	readonly "proof-planned": Readonly<Record<"exponent" | "power" | "wanted" | "disk_mb", number>>;
 	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
-	/** An own proof that had not been exported. `checked`: whether another node had confirmed its result. */
+	/** A proof was deleted before it was exported. `checked`: whether another node had confirmed its result. */
 	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean; readonly foreign?: true };
 	/** Proofs of programs that nobody has checked or exported are kept beyond --proof-disk. */
 	readonly "proofs-over-limit": Hint & { readonly proofs: number };
 	readonly "program-self-test": ProgramTest;
-	/** `from` is the lowest exponent that the program gets. */
+	/** An external program is ready for work. `from` is the lowest exponent that the program gets. */
 	readonly "program-ready": { readonly program: string; readonly path: string; readonly from: number };
 	readonly "program-started": ProgramTest & { readonly folder: string };
 	readonly "program-verified": ProgramTest & Residue;
@@ -121,14 +121,14 @@ interface DaemonEvents {
 	readonly "residue-contradicted": Residue;
 	readonly "search-failed": { readonly err: Error };
 	readonly "check-failed": { readonly err: Error };
-	/** `kind` is set where a program may want to act. */
+	/** A message from the engine. `kind` is set for warnings that a program may want to handle. */
 	readonly engine: { readonly engine: string; readonly kind?: WarningKind };
 	readonly ledger: { readonly ledger: string };
 	readonly "keeping-failed": { readonly reason: string };
 	readonly "keeping-recovered": { readonly lost: number };
 
 	readonly "respond-reloaded": NoFields;
-	/** Whose routines run: those of the file of --respond, or the node's own. */
+	/** For each routine, whether the node runs the version in the --respond file or its own. */
 	readonly "routines-chosen": {
 		readonly send_pings_to_everyone: "file" | "node";
 		readonly evict_stale_peers: "file" | "node";
@@ -138,7 +138,7 @@ interface DaemonEvents {
 	readonly "respond-failed": { readonly reason: string; readonly at: string };
 
 	readonly "log-lost": { readonly lines: number };
-	/** `of` is the text of the lines that the log has left out. */
+	/** The rate limit has suppressed some log lines. `of` is their `msg` text. */
 	readonly "log-withheld": { readonly of: string; readonly lines: number };
 }
 
@@ -153,7 +153,7 @@ export interface LabelSource {
 }
 
 export class EventBus {
-	/** With --join the id comes from the node's key, so it changes when a key is read or replaced. */
+	/** The node's id. With --join it comes from the node's key, so it changes when a key is read or replaced. */
 	nodeId: number;
 	/** Labels nodes for the log. It is set when the node starts. */
 	labels: LabelSource | undefined;

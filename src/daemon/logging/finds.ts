@@ -1,44 +1,37 @@
-// Collects reports of how each prime spread through the network, so that the dashboard can replay it.
-// Has no I/O. A node's report (SeenFind) lists the PRIME messages that it sent and received, and
-// when it accepted the prime. A daemon collects only its own reports, for GET /finds. A dashboard
-// collects those of all its nodes, and merges the reports about one prime into a Find
-// (merge-finds.ts). Test broadcasts ("rumours"), which users start to watch a message spread, are
-// recorded in the same way.
+// Collects reports of how each prime spread through the network, so that the dashboard can replay it. Has no I/O. A
+// node's report (SeenFind) lists the PRIME messages that it sent and received, and when it accepted the prime. A daemon
+// collects only its own reports, for GET /finds. A dashboard collects those of all its nodes, and merges the reports
+// about one prime into a Find (merge-finds.ts). Test broadcasts ("rumours"), which users start to watch a message
+// spread, are recorded in the same way.
 import type { MessageEntry, SeenFind } from "./observations.ts";
 import { announcementKey, type Find, type FindRecord, mergePrime, mergeRumour } from "./merge-finds.ts";
 import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../../common/loose-json.ts";
 
 /**
- * A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since
- * every node knows 2^2 - 1 from the start.
+ * A test broadcast is a PRIME message with this exponent. It changes no node's largest prime, since every node knows
+ * 2^2 - 1 from the start.
  */
 export const TEST_BROADCAST_EXPONENT = 2;
 
 /**
- * Applies separately to each result of kindOf(), so that a flood of one kind cannot displace
- * another kind.
+ * The limit applies separately to each result of kindOf(), so that a flood of one kind cannot displace another kind.
  */
 const MAX_RECORDS_PER_KIND = 50;
 /**
- * For each prime and node; later messages are ignored. In a full mesh of n nodes, each node sees
+ * The most messages stored per prime and node; later messages are ignored. In a full mesh of n nodes, each node sees
  * about 2n.
  */
 const MAX_MESSAGES = 256;
 
-/**
- * Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID.
- */
+/** Identifies a find on all nodes: a prime by its exponent, a test broadcast by ORIGINATOR:MSG_ID. */
 export function findKey({ exponent, finder, msg_id }: Pick<Find, "exponent" | "finder" | "msg_id">): string {
 	return exponent === TEST_BROADCAST_EXPONENT ? `${finder}:${msg_id}` : String(exponent);
 }
 
 export class Finds {
-	/** By findKey(), oldest first. */
+	/** The records by findKey(), oldest first. */
 	readonly #records = new Map<string, FindRecord>();
-	/**
-	 * Increases with each change, so that a client can ask for only the changes since its last
-	 * request.
-	 */
+	/** Increases with each change, so that a client can ask for only the changes since its last request. */
 	revision: number;
 
 	constructor(firstRevision = 0) {
@@ -46,8 +39,8 @@ export class Finds {
 	}
 
 	/**
-	 * Adds a node's report to its earlier ones. Returns the key of the record, or null if the report
-	 * contained nothing new.
+	 * Adds a node's report to its earlier ones. Returns the key of the record, or null if the report contained nothing
+	 * new.
 	 */
 	add(node: number, report: Partial<SeenFind> & { readonly exponent: number }): string | null {
 		const { exponent, finder = null, agreed = null, tested = false, messages = [] } = report;
@@ -80,7 +73,9 @@ export class Finds {
 		return key;
 	}
 
-	/** Discards a node's reports, and the records that only it contributed to. Returns the keys of all affected records. */
+	/**
+	 * Discards a node's reports, and the records that only it contributed to. Returns the keys of all affected records.
+	 */
 	forget(node: number): string[] {
 		const keys: string[] = [];
 		for (const [key, { reports }] of this.#records) {
@@ -100,8 +95,8 @@ export class Finds {
 	}
 
 	/**
-	 * The inverse of get(), for a Find from a file: recreates the log entries at both ends of each
-	 * hop, and each node's acceptance.
+	 * The inverse of get(), for a Find from a file: recreates the log entries at both ends of each hop, and each node's
+	 * acceptance.
 	 */
 	restore({ exponent, finder, msg_id, hops, agreed, tested }: Find): void {
 		for (const { from, to, ttl, sent, received, news } of hops) {
@@ -148,8 +143,8 @@ function isSameEntry(a: MessageEntry, b: MessageEntry): boolean {
 }
 
 /**
- * Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields, so only
- * three are required. Returns null if one is missing.
+ * Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields, so only three are required.
+ * Returns null if one is missing.
  */
 export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found")
@@ -158,8 +153,8 @@ export function readFind(raw: unknown): Find | null {
 }
 
 /**
- * Parses one item of a node's answer to GET /finds, and adds `clockOffset` seconds to its times.
- * Invalid messages are left out.
+ * Parses one item of a node's answer to GET /finds, and adds `clockOffset` seconds to its times. Invalid messages are
+ * omitted.
  */
 export function readSeenFind(raw: unknown, clockOffset = 0): SeenFind | null {
 	if (!hasNumbers(raw, "exponent")) return null;

@@ -1,7 +1,7 @@
-// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on
-// which programs rely, and a sentence for the terminal. The fixed texts use some older words: page
-// (a signed batch of results), ledger (the database), fault (a protocol violation), rumour (a test
-// broadcast), settled (resolved), keep (store), table (the DHT), known (trusted).
+// The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on which programs rely,
+// and a sentence for the terminal. The fixed texts use some older words: page (a signed batch of results), ledger (the
+// database), fault (a protocol violation), rumour (a test broadcast), settled (resolved), keep (store), table (the
+// DHT), known (trusted).
 import type { EventName } from "./events.ts";
 import type { PlainCounter } from "./message-log.ts";
 import { NAME_OF_THIS_NODE } from "../../common/connection.ts";
@@ -12,14 +12,14 @@ export type Tone = "find" | "news" | "peer" | "gone" | "warn" | "error" | "quiet
 interface LogLine {
 	readonly level: "debug" | "info" | "warn" | "error";
 	/**
-	 * The field `msg`: stable, and documented in docs/reference/logs.md. By default it is the event's name with
-	 * spaces for hyphens.
+	 * The field `msg`: stable, and documented in docs/reference/logs.md. By default it is the event's name with spaces
+	 * for hyphens.
 	 */
 	readonly text: string;
 	/**
-	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s".
-	 * {peer} is replaced by the field of that name; a part in [brackets] is left out if its field is
-	 * missing. A function builds such a template, and can read the line's fields with `fact`.
+	 * The sentence for the terminal, which follows the node's name: "evicted 5003: silent for 10 s". {peer} is replaced
+	 * by the field of that name; a part in [brackets] is omitted if its field is missing. A function builds such a
+	 * template, and can read the line's fields with `fact`.
 	 */
 	readonly sentence: string | ((fact: (field: string) => string) => string);
 	/** By default the colour follows from the level. */

@@ -1,6 +1,6 @@
-// Adds the names of members to log lines, beside the keys and node ids that the lines have: `member`
-// for `key`, and `peer_name`, `originator_name` and `finder_name`. It learns them from the events.
-// Labels, which `status` and the dashboard show too, are added as `peer_label`, `sent_to_labels` and so on.
+// Adds the names of members to log lines, next to the keys and node ids that the lines have: `member` for `key`, and
+// `peer_name`, `originator_name` and `finder_name`. It learns them from the events. Labels, which `status` and the
+// dashboard show too, are added as `peer_label`, `sent_to_labels` and so on.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { MAX_READABLE_ID, memberNames } from "../../common/member-names.ts";
 import type { EventBus, EventName, NodeEvents } from "./events.ts";
@@ -13,7 +13,7 @@ export class LogNames {
 	readonly #keysById = new Map<unknown, string>();
 	readonly #unnamed = memberNames();
 
-	/** Call this with every event. Returns the fields to add to its line. */
+	/** Returns the name fields to add to an event's log line. Call it for every event, so that it can learn the names. */
 	fieldsFor(event: EventName, fields: object): Record<string, string> {
 		const values = fields as Readonly<Record<string, unknown>>;
 		if (event !== "member-named" && event !== "key-proved") return this.#namesIn(values);
@@ -21,7 +21,7 @@ export class LogNames {
 		if (peer !== null) this.#keysById.set(peer, key);
 		if (event === "member-named") this.#namesByKey.set(key, member);
 		for (const map of [this.#namesByKey, this.#keysById]) dropOldest(map, MAX_REMEMBERED);
-		// These two lines say which id and key belong together.
+		// "member-named" and "key-proved" lines need no names, since they themselves link an id to a key.
 		return {};
 	}
 

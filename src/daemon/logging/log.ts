@@ -1,7 +1,6 @@
-// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal.
-// Levels: debug for details such as single messages, info for changes of the node's state, warn for
-// violations by peers and what the operator should know, error for failures of this node, and
-// fatal for a crash.
+// The daemon's log: pino JSON lines on stdout, each with the node's id, or sentences on a terminal. Levels: debug for
+// details such as single messages, info for changes of the node's state, warn for violations by peers and what the
+// operator should know, error for failures of this node, and fatal for a crash.
 import pino from "pino";
 import { ignoreOutputErrors } from "../../platform/output.ts";
 import type { EventBus } from "./events.ts";
@@ -9,7 +8,7 @@ import { logEvents } from "./event-log.ts";
 
 interface LogOptions {
 	readonly level: string;
-	/** Whether the level and the time are numbers, beside `pid` and `hostname`, as pino's tools expect. */
+	/** Whether the level and the time are numbers, along with `pid` and `hostname`, as pino's tools expect. */
 	readonly hasPinoFields: boolean;
 	/** Converts a JSON line into the sentence for a terminal, both without the line break. */
 	readonly show?: ((line: string) => string) | undefined;

@@ -1,27 +1,23 @@
-// Merges the nodes' reports about one prime (finds.ts) into one account of how it spread. The
-// finder announces a prime in a PRIME message, of which the nodes forward copies. Sender and
-// receiver each log a copy: "sent to 2 at 10.0 s" from node 1 and "received from 1 at 10.1 s" from
-// node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
-// Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends
-// stored PRIMEs, such as its largest, as greetings.
+// Merges the nodes' reports about one prime (finds.ts) into one account of how it spread. The finder announces a prime
+// in a PRIME message, of which the nodes forward copies. Sender and receiver each log a copy: "sent to 2 at 10.0 s"
+// from node 1 and "received from 1 at 10.1 s" from node 2 become the hop {from: 1, to: 2, sent: 10.0, received: 10.1}.
+// Not every copy is part of the broadcast. On each new link, perhaps hours later, a node sends stored PRIMEs, such as
+// its largest, as greetings.
 import type { MessageEntry, SeenFind } from "./observations.ts";
 
 /**
- * How one prime or test broadcast spread. Sent to the dashboard and stored in finds.jsonl, so the field
- * names are fixed. Times are Unix seconds.
+ * How one prime or test broadcast spread. Sent to the dashboard and stored in finds.jsonl, so the field names are
+ * fixed. Times are Unix seconds.
  */
 export interface Find {
-	/** TEST_BROADCAST_EXPONENT for a test broadcast. */
+	/** The prime's exponent, or TEST_BROADCAST_EXPONENT for a test broadcast. */
 	readonly exponent: number;
 	/** The finder, or the node that started the test broadcast. */
 	readonly finder: number;
 	readonly msg_id: number;
-	/**
-	 * When it was found. If the finder has not reported that, the earliest time that another node
-	 * reported.
-	 */
+	/** When the prime was found. If the finder has not reported that, the earliest time that another node reported. */
 	readonly found: number;
-	/** In the order in which they arrived. */
+	/** The copies of the announcement, in order of arrival. */
 	readonly hops: readonly Hop[];
 	/** When each node accepted the prime, by the node's id. Empty for a test broadcast. */
 	readonly agreed: Readonly<Record<string, number>>;
@@ -34,20 +30,17 @@ export interface Hop {
 	readonly from: number;
 	readonly to: number;
 	readonly ttl: number;
-	/** Each of the two times is null if the node concerned has not reported it. */
+	/** `sent` is null if the sender has not reported the hop, and `received` is null if the receiver has not. */
 	readonly sent: number | null;
 	readonly received: number | null;
-	/**
-	 * True for the first copy that the receiver got, false for a duplicate or while the receiver has
-	 * not reported it.
-	 */
+	/** True for the first copy that the receiver got, false for a duplicate or while the receiver has not reported it. */
 	readonly news: boolean;
 }
 
 /** All reports about one prime or test broadcast. */
 export interface FindRecord {
 	readonly exponent: number;
-	/** By the id of the reporting node. */
+	/** Each node's report, by node id. */
 	readonly reports: Map<number, SeenFind>;
 	/** The value of Finds.revision at the record's last change. */
 	revision: number;
@@ -61,13 +54,13 @@ export function announcementKey({ msg_originator, msg_id }: MessageEntry): strin
 	return `${msg_originator}:${msg_id}`;
 }
 
-/** Returns null while no node has accepted the prime and named its finder. */
+/** Merges the reports about a prime. Returns null while no node has accepted the prime and named its finder. */
 export function mergePrime(record: FindRecord): Find | null {
 	const accepted = [...record.reports].flatMap(([node, report]) =>
 		report.agreed === null ? [] : { node, ...report, at: report.agreed },
 	);
-	// Two nodes may have found the prime at the same time. We credit the one that most nodes name; in
-	// a tie the lower id, as the protocol does.
+	// Two nodes may have found the prime at the same time. We credit the one that most nodes name; in a tie the lower id,
+	// as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
 	// A faulty node may credit a forwarder, and repeat that with ttl 0. So nodes that really announced it come first.
@@ -102,8 +95,8 @@ export function mergePrime(record: FindRecord): Find | null {
 }
 
 /**
- * A rumour is a test broadcast, which announces 2^2 - 1. Returns null for the greetings with which
- * nodes introduce themselves, which look alike.
+ * Merges the reports about a rumour: a test broadcast, which announces 2^2 - 1. Returns null for the greetings with
+ * which nodes introduce themselves, which look alike.
  */
 export function mergeRumour(record: FindRecord, announcement: string): Find | null {
 	const [finder = 0, msg_id = 0] = announcement.split(":").map(Number);
@@ -121,17 +114,15 @@ export function mergeRumour(record: FindRecord, announcement: string): Find | nu
 	};
 }
 
-/**
- * Returns the hops of one announcement in the order in which they arrived, without the greetings.
- */
+/** Returns the hops of one announcement in the order in which they arrived, without the greetings. */
 function hopsOf(record: FindRecord, announcement: string): Hop[] {
 	const hops = pairSendsWithReceipts(record, announcement);
 	const startedAt = Math.min(...hops.map(sentAt));
 	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
 	const isPartOfBroadcast = (hop: Hop): boolean => {
 		if (hop.ttl > 0) return true;
-		// Greetings have ttl 0. So does the last hop of a broadcast, but it is sent right after the
-		// start, or right after a copy with ttl 1 arrived.
+		// Greetings have ttl 0. So does the last hop of a broadcast, but it is sent right after the start, or right after a
+		// copy with ttl 1 arrived.
 		const previous = firstHopTo.get(hop.from);
 		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
 		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;
@@ -140,8 +131,8 @@ function hopsOf(record: FindRecord, announcement: string): Hop[] {
 }
 
 /**
- * Joins the sender's and the receiver's log entry of each copy. A broadcast crosses a link only
- * once in each direction, so repetitions are ignored.
+ * Joins the sender's and the receiver's log entry of each copy. A broadcast crosses a link only once in each direction,
+ * so repetitions are ignored.
  */
 function pairSendsWithReceipts({ reports }: FindRecord, announcement: string): Hop[] {
 	const hops = new Map<string, Hop>();

@@ -1,7 +1,6 @@
-// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET
-// /message_log and /events), the primes that it accepted and the nodes that it met (GET /state),
-// the messages that announced each prime (GET /finds), and its counters (GET /metrics).
-// event-recorder.ts fills it.
+// A node's short-term memory for the HTTP API, all of bounded size: its latest messages (GET /message_log and /events),
+// the primes that it accepted and the nodes that it met (GET /state), the messages that announced each prime (GET
+// /finds), and its counters (GET /metrics). event-recorder.ts fills it.
 import type { NodeCounters } from "./counters.ts";
 import type { Confirmation, Discovery, LogEntry, MessageEntry, SeenFinds } from "./observations.ts";
 import { countersAtStart } from "./counters.ts";
@@ -9,10 +8,7 @@ import { Finds, TEST_BROADCAST_EXPONENT } from "./finds.ts";
 import { PeerHistory } from "./peer-history.ts";
 
 const MAX_ENTRIES = 200;
-/**
- * PRIME messages are rare and interesting, so this many stay in the log after newer entries have
- * displaced them.
- */
+/** PRIME messages are rare and interesting, so this many stay in the log after newer entries have displaced them. */
 const MAX_OLDER_PRIMES = 50;
 const MAX_LISTED_PRIMES = 64;
 /** A test broadcast needs to be remembered only until its copies are sent. */
@@ -26,13 +22,13 @@ export type PlainCounter = {
 }[keyof NodeCounters];
 
 export class MessageLog {
-	/** Oldest first. */
+	/** The latest log entries, oldest first. */
 	readonly #latest: LogEntry[] = [];
 	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
 	/**
-	 * The two parts of lastEntryId: a text that differs with each start of the node, and the number
-	 * of entries since then.
+	 * The two parts of lastEntryId: a text that differs with each start of the node, and the number of entries since
+	 * then.
 	 */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
@@ -44,20 +40,20 @@ export class MessageLog {
 	/** Those primes of other nodes that a test of this node confirmed. */
 	readonly confirmedPrimes: Confirmation[] = [];
 	/**
-	 * For GET /finds. Its revisions start at the current time, so that they are higher than those of
+	 * The reports for GET /finds. Their revisions start at the current time, so that they are higher than those of
 	 * earlier runs.
 	 */
 	readonly #finds = new Finds(Date.now());
-	/** The same reports, without those from before the last reset; null until the first reset. */
+	/** The reports in #finds, without those from before the last reset; null until the first reset. */
 	#findsSinceReset: Finds | null = null;
 	/**
-	 * The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has
-	 * started to watch them spread.
+	 * The msg_ids of this node's latest test broadcasts ("rumours"): PRIME messages that a user has started to watch them
+	 * spread.
 	 */
 	readonly #ownBroadcastIds: number[] = [];
 	/**
-	 * Some things are counted by other components, such as bytes by the transport. Those stay 0 here,
-	 * and node-state.ts fills them in.
+	 * Some things are counted by other components, such as bytes by the transport. Those stay 0 here, and node-state.ts
+	 * fills them in.
 	 */
 	readonly counts = countersAtStart();
 
@@ -75,7 +71,7 @@ export class MessageLog {
 		for (const listener of this.#listeners) listener(entry);
 	}
 
-	/** These two count a message without keeping it. */
+	/** Counts a received message without adding it to the log. */
 	countReceived(peer: number, type: string, isDuplicate: boolean, timestamp: number): void {
 		this.peers.countReceived(peer, timestamp);
 		increment(this.counts.messages_received, type);
@@ -88,8 +84,8 @@ export class MessageLog {
 	}
 
 	/**
-	 * Lists the primes that were accepted before a restart. Their times are not stored, so they get
-	 * that of the start.
+	 * Lists the primes that were accepted before a restart. Their times are not stored, so they get the node's start
+	 * time.
 	 */
 	restore(primes: readonly Omit<Discovery, "timestamp">[], timestamp: number): void {
 		for (const { exponent, finder } of primes) {
@@ -153,8 +149,8 @@ export class MessageLog {
 
 	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
-		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent,
-		// which test broadcasts use.
+		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent, which test broadcasts
+		// use.
 		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
 		// For a test broadcast that this node started, `agreed` is the time of its start.
 		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);

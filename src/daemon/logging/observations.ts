@@ -1,38 +1,33 @@
-// What a node records about its tests, primes, peers and messages. The node's state
-// (daemon/state/node-state.ts) and the HTTP routes pass these on as they are, so the field names are part of
-// the public API. Timestamps are Unix seconds.
+// What a node records about its tests, primes, peers and messages. The node's state (daemon/state/node-state.ts) and
+// the HTTP routes pass these on as they are, so the field names are part of the public API. Timestamps are Unix
+// seconds.
 import * as s from "../../common/lenient.ts";
 
 /** A running test. */
 export const TESTING_STATE = s.object({
 	exponent: s.number(),
-	/** This field and the next three describe the current stage only. */
+	/** `iteration`, `iterations`, `ms_per_iteration` and `eta` describe only the current stage. */
 	iteration: s.number(),
 	iterations: s.number(),
 	ms_per_iteration: s.number(),
 	/** Remaining seconds. */
 	eta: s.number(),
-	/**
-	 * "check": repeats a test of another node. "claim": verifies a prime that a peer has announced.
-	 */
+	/** "check": repeats a test of another node. "claim": verifies a prime that a peer has announced. */
 	purpose: s.oneOf(["search", "check", "claim"], "search"),
 	/**
-	 * TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second
-	 * run that a prime needs.
+	 * TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second run that a prime
+	 * needs.
 	 */
 	stage: s.oneOf(["TF", "P-1", "P-1 stage 2", "LL", "PRP", "confirmation"], "LL"),
 	/**
-	 * step: what the node does before or after the squarings of that stage, if anything. stage_done:
-	 * the progress of that step, or else of the stage, from 0 to 1. Older nodes report neither.
+	 * step: what the node does before or after the squarings of `stage`, if anything. stage_done: the progress of that
+	 * step, or else of the stage, from 0 to 1. Older nodes report neither.
 	 */
 	step: s.optional(s.oneOf(["tuning", "gcd", "proof", "waiting"], null)),
 	stage_done: s.optional(s.number(Number.NaN)),
 	/** The outside program that is running the test, such as "PRPLL". The step "waiting" precedes it. */
 	program: s.optional(s.text()),
-	/**
-	 * The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes
-	 * report neither.
-	 */
+	/** The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes report neither. */
 	done: s.number(Number.NaN),
 	to_go: s.number(Number.NaN),
 	/** Present while the measured speed varies too much for `eta` and `to_go` to be shown. */
@@ -46,28 +41,25 @@ export const CONFIRMATION = s.object({ exponent: s.number(), finder: s.numberOrN
 
 /** A present or former peer. */
 export const ACQUAINTANCE = s.object({
-	/** Null in the one entry for all connections whose node was not identified. */
+	/** The peer's id; null in the one entry for all connections whose node was not identified. */
 	peer: s.numberOrNull(),
-	/** When its last message arrived; null before the first. */
+	/** When the peer's last message arrived; null before the first. */
 	heard: s.timeOrNull(),
-	/**
-	 * When it was evicted because it had been silent for too long; null if it was not evicted, or
-	 * has returned.
-	 */
+	/** When the peer was evicted because it had been silent for too long; null if it was not evicted, or has returned. */
 	evicted: s.timeOrNull(),
 	/** Set with `evicted`: false if the node was on the peer list only because a PRIME or --peers had named it. */
 	was_connected: s.optional(s.boolean()),
 	messages_received: s.number(),
 	messages_sent: s.number(),
-	/** Its protocol violations: the latest 16 kinds, newest last. */
+	/** The peer's protocol violations: the latest 16 kinds, newest last. */
 	faults: s.list(s.object({ error: s.text(), count: s.number(1), last: s.time() })),
 });
 
 /** What a user's respond function has stored, printed and thrown, as text. */
 export const RESPOND_STATE = s.object({
-	/** The fields that it has added to STATE in Python, or to `state.memory` in JavaScript; at most 16. */
+	/** The fields that the function has added to STATE in Python, or to `state.memory` in JavaScript; at most 16. */
 	fields: s.list(s.object({ name: s.text(), value: s.text() })),
-	/** Its latest lines, oldest first. */
+	/** The latest lines of output, oldest first. */
 	output: s.list(
 		s.object({
 			sequence: s.number(),
@@ -127,17 +119,14 @@ export interface SeenFind {
 	readonly exponent: number;
 	/** The finder according to this node; null until this node has accepted the prime. */
 	readonly finder: number | null;
-	/**
-	 * When this node accepted the prime, found it itself, or started the test broadcast; null if it
-	 * has not.
-	 */
+	/** When this node accepted the prime, found it itself, or started the test broadcast; null if it has not. */
 	readonly agreed: number | null;
 	/**
-	 * Whether this node confirmed another node's prime by a test. If a test would take too long, it
-	 * relies on the list of known primes.
+	 * Whether this node confirmed another node's prime by a test. If a test would take too long, it relies on the list of
+	 * known primes.
 	 */
 	readonly tested: boolean;
-	/** The PRIME messages about it that this node sent and received, oldest first. */
+	/** The PRIME messages about this prime that this node sent and received, oldest first. */
 	readonly messages: readonly MessageEntry[];
 	/** Only for test broadcasts: "ORIGINATOR:MSG_ID". */
 	readonly rumour?: string;
@@ -146,16 +135,16 @@ export interface SeenFind {
 /** The answer of GET /finds. */
 export interface SeenFinds {
 	/**
-	 * Increases with each change. It starts at the current time in milliseconds, so that it also
-	 * increases across restarts.
+	 * Increases with each change. It starts at the current time in milliseconds, so that it also increases across
+	 * restarts.
 	 */
 	readonly revision: number;
 	/** When the node was last reset, if ever. */
 	readonly reset?: number;
 	readonly finds: readonly SeenFind[];
 	/**
-	 * Test broadcasts, which are PRIME messages about 2^2 - 1. Also the PRIMEs about it with which
-	 * nodes introduce themselves on new links.
+	 * Test broadcasts, which are PRIME messages about 2^2 - 1. The list includes the similar PRIMEs with which nodes
+	 * introduce themselves on new links.
 	 */
 	readonly rumours?: readonly SeenFind[];
 	/** The time on the node's clock, from which a dashboard can tell whether that clock is wrong. */

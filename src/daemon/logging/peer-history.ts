@@ -1,6 +1,6 @@
-// Statistics for the nodes that this node has talked to. For each: messages exchanged, when it
-// was last seen, and its protocol violations ("faults"). message-log.ts counts each message here,
-// and GET /state reports the result as "acquaintances".
+// Statistics for the nodes that this node has talked to. For each: messages exchanged, when it was last seen, and its
+// protocol violations ("faults"). message-log.ts counts each message here, and GET /state reports the result as
+// "acquaintances".
 import { MAX_PEERS } from "../../protocol/base/limits.ts";
 import type { Acquaintance } from "./observations.ts";
 
@@ -11,9 +11,7 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 type PeerRecord = Mutable<Acquaintance> & { readonly faults: Violation[] };
 
 export class PeerHistory {
-	/**
-	 * By peer id. The key null collects the violations on connections whose node was not identified.
-	 */
+	/** By peer id. The key null collects the violations on connections whose node was not identified. */
 	readonly #peers = new Map<number | null, PeerRecord>();
 
 	countReceived(peer: number, timestamp: number): void {
@@ -30,7 +28,7 @@ export class PeerHistory {
 		addViolation(this.#recordOf(peer).faults, error, timestamp);
 	}
 
-	/** `at` is null if the peer has returned. Ignored for nodes of which there is no record. */
+	/** Records when a peer was evicted; `at` is null if it has returned. Unknown peers are ignored. */
 	setEvicted(peer: number, at: number | null, wasConnected?: boolean): void {
 		const record = this.#peers.get(peer);
 		if (record === undefined) return;
@@ -52,15 +50,16 @@ export class PeerHistory {
 		const added = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
 		this.#peers.set(peer, added);
 		if (this.#peers.size <= MAX_PEERS) return added;
-		// Forgets the peer that has been silent the longest, so that many short visits do not displace
-		// the active ones.
+		// Forgets the peer that has been silent the longest, so that many short visits do not displace the active ones.
 		const others = [...this.#peers.values()].slice(0, -1);
 		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
 		return added;
 	}
 }
 
-/** The list has one item for each of the latest error texts, with the most recent one last. */
+/**
+ * Counts a protocol violation. The list has one item for each of the latest error texts, with the most recent one last.
+ */
 function addViolation(violations: Violation[], error: string, timestamp: number): void {
 	const index = violations.findIndex((violation) => violation.error === error);
 	const earlierCount = index < 0 ? 0 : violations.splice(index, 1)[0]!.count;

@@ -1,22 +1,20 @@
-// Writes the progress of a node's search to the log, because finds are rare and a test may take
-// months. Two lines look the same only if the node is stuck, and then they say for how long.
+// Writes the progress of a node's search to the log, because finds are rare and a test may take months. Two lines look
+// the same only if the node is stuck, and then they say for how long.
 import type { TestingState } from "./observations.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
-/**
- * Each line names one test. The others get lines of their own this often, if they last that long.
- */
+/** A "searching" line describes only one test. Other long tests get their own lines at this interval. */
 const OTHER_TESTS_INTERVAL_MS = 600_000;
 
 interface SearchProgress {
-	/** In milliseconds. */
+	/** The current time in milliseconds. */
 	readonly now: number;
-	/** See searchedAbove() in node-state.ts. */
+	/** The exponent above which the node is searching; null while no search is running. */
 	readonly above: number | null;
 	readonly testing: readonly TestingState[];
 	readonly testsDone: number;
 	readonly squarings: number;
-	/** The processor time of the compute processes, which also grows while they factor. */
+	/** The CPU time of the compute processes, which also grows while they factor. */
 	readonly cpuSeconds: number;
 }
 
@@ -28,7 +26,8 @@ export function createProgressLog(
 	let lastWork = { at: startedAt, testsDone: 0, cpuSeconds: 0 };
 	let otherTestsAt = Number.NEGATIVE_INFINITY;
 	return ({ now, above, testing, testsDone, squarings, cpuSeconds }) => {
-		// Another program may report only every few minutes, and is stopped if it hangs.
+		// External programs are exempt from idle detection: they may report only every few minutes, and have their own
+		// timeout.
 		const isWatched = above !== null && testing.every(({ program }) => program === undefined);
 		const isIdle = isWatched && testsDone === lastWork.testsDone && cpuSeconds === lastWork.cpuSeconds;
 		if (!isIdle) lastWork = { at: now, testsDone, cpuSeconds };
@@ -46,7 +45,9 @@ export function createProgressLog(
 	};
 }
 
-/** A test of three months advances by about 0.001 % a minute. */
+/**
+ * Returns a test's log fields. `percent` has four decimals, because a three-month test advances about 0.001 % a minute.
+ */
 function describe({ exponent, stage, step, done, stage_done = done, to_go, is_estimate_early, program }: TestingState) {
 	return {
 		exponent,

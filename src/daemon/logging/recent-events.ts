@@ -1,5 +1,5 @@
-// Remembers the latest event of each kind on which the warnings of `status` and the answers to
-// commands depend. It subscribes to the same bus as the log, so it sees whatever the log shows.
+// Remembers the latest event of each kind on which the warnings of `status` and the answers to commands depend. It
+// subscribes to the same bus as the log, so it sees whatever the log shows.
 import type { WarningKind } from "../../engine/engine.ts";
 import type { EventBus, EventName, NodeEvents } from "./events.ts";
 
@@ -23,7 +23,7 @@ const REMEMBERED_NAMES: ReadonlySet<EventName> = new Set(REMEMBERED);
 
 type RememberedName = (typeof REMEMBERED)[number];
 
-/** `at` is a time of performance.now(). */
+/** A remembered event. `at` is its time from performance.now(). */
 export type PastEvent<Name extends RememberedName> = {
 	[Each in Name]: { readonly name: Each; readonly fields: NodeEvents[Each]; readonly at: number };
 }[Name];

@@ -1,6 +1,5 @@
-// Measures the speed of the search for GET /state, over sliding windows. This node's speed comes
-// from samples of its own counters. The speed of other nodes is estimated from the signed batches
-// of results that arrive from them.
+// Measures the speed of the search for GET /state, over sliding windows. This node's speed comes from samples of its
+// own counters. The speed of other nodes is estimated from the signed batches of results that arrive from them.
 
 export type Work = Readonly<Record<"tests" | "squarings", number>>;
 
@@ -11,15 +10,16 @@ type BatchWork = TimedWork & { readonly key: string };
 /** How often sample() has to be called. */
 export const SAMPLE_INTERVAL_MS = 5_000;
 const OWN_WINDOW_MS = 60_000;
-/** Longer than the time between two batches of any node that is fast enough to matter. */
-const MAX_OTHERS_WINDOW_MS = 300_000;
 /**
- * The window starts at the oldest batch that is still counted, but it is never shorter than this.
+ * The window for other nodes' speed. It is longer than the time between two batches of any node that is fast enough to
+ * matter.
  */
+const MAX_OTHERS_WINDOW_MS = 300_000;
+/** The window starts at the oldest batch that is still counted, but it is never shorter than this. */
 const MIN_OTHERS_WINDOW_MS = 60_000;
 /**
- * Enough for one batch a second from about thirty nodes. Beyond it, the older half of the batches
- * is dropped.
+ * The batch limit is enough for one batch a second from about thirty nodes. Beyond it, the older half of the batches is
+ * dropped.
  */
 const MAX_BATCHES = 10_000;
 
@@ -27,15 +27,12 @@ export class SearchRate {
 	#samples: TimedWork[] = [];
 	#batches: BatchWork[] = [];
 
-	/** `total` is this node's work since its start. */
+	/** Records a speed sample. `total` is this node's work since its start. */
 	sample(now: number, total: Work): void {
 		this.#samples = [...this.#samples, { ...total, at: now }].filter(({ at }) => now - at <= OWN_WINDOW_MS);
 	}
 
-	/**
-	 * Adds a batch from another node, unless it is too old to say anything about that node's current
-	 * speed.
-	 */
+	/** Adds a batch from another node, unless it is too old to say anything about that node's current speed. */
 	addBatch(now: number, batch: BatchWork): void {
 		if (now - batch.at <= MAX_OTHERS_WINDOW_MS) this.#batches.push({ ...batch, at: Math.min(now, batch.at) });
 		if (this.#batches.length > MAX_BATCHES) this.#batches.splice(0, MAX_BATCHES / 2);

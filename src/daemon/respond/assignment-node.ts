@@ -1,8 +1,7 @@
-// A node's side of `gimps-node cluster --respond` (teaching/assignment.ts). There the student's
-// function is in charge of the peers, a file that does not load is no reason to exit, and the
-// cluster is told of each load and each error.
+// A node's side of `gimps-node cluster --respond` (teaching/assignment.ts). There the student's function is in charge
+// of the peers, a file that does not load is no reason to exit, and the cluster is told of each load and each error.
 
-/** An environment variable that such a cluster sets for its nodes. */
+/** The environment variable that `gimps-node cluster --respond` sets for its nodes. */
 export const ASSIGNMENT_VARIABLE = "GIMPS_ASSIGNMENT";
 
 /** What a node sends to its cluster. `at` is FILE:LINE, or only FILE if the line is unknown. */

@@ -7,8 +7,8 @@ let canImportBlobs: Promise<boolean> | undefined;
 export async function importText(code: string, file: string): Promise<Readonly<Record<string, unknown>>> {
 	// The count makes each data: URL unique, since a browser runs a module only once for each URL.
 	const text = `${code}\n// ${++importCount}\n//# sourceURL=${file}`;
-	// In WebKit, a worker of a page that was opened from disk cannot import a blob: URL. A data: URL
-	// is only the fallback, because it takes more memory and served pages forbid it.
+	// In WebKit, a worker of a page that was opened from disk cannot import a blob: URL. A data: URL is only the
+	// fallback, because it takes more memory and served pages forbid it.
 	canImportBlobs ??= importBlob("").then(
 		() => true,
 		() => false,

@@ -1,6 +1,5 @@
-// Turns the files of a solution in JavaScript or TypeScript into functions, in a browser as in Node.
-// The checker and the real nodes of an assignment both load them here, so that neither refuses a
-// file that the other accepts.
+// Turns the files of a solution in JavaScript or TypeScript into functions, in a browser as in Node. The checker and
+// the real nodes of an assignment both load them here, so that neither refuses a file that the other accepts.
 import { transform } from "sucrase";
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import { functionsOf } from "../../protocol/user-functions.ts";
@@ -32,8 +31,8 @@ function pathsOfImport(name: string, importer: string): string[] {
 }
 
 /**
- * Returns the file as the body of a CommonJS module, without types and with the same line numbers.
- * Throws a SyntaxError whose stack is `file` and the line.
+ * Returns the file as the body of a CommonJS module, without types and with the same line numbers. Throws a SyntaxError
+ * whose stack is `file` and the line.
  */
 export function toCommonJs(code: string, file: string): string {
 	try {
@@ -47,9 +46,9 @@ export function toCommonJs(code: string, file: string): string {
 }
 
 /**
- * An ES module runs only once, and importing it for each of a thousand nodes would take seconds. So
- * each file becomes a function. The result runs them, and returns the main file's exports.
- * `nameOf` gives a file's name in stack traces; the path of the main file is "".
+ * An ES module runs only once, and importing it for each of a thousand nodes would take seconds. So each file becomes a
+ * function. The result runs them, and returns the main file's exports. `nameOf` gives a file's name in stack traces;
+ * the path of the main file is "".
  */
 export async function link(
 	code: string,
@@ -86,7 +85,7 @@ export async function link(
 }
 
 async function compile(code: string, file: string): Promise<ModuleBody> {
-	// The inner function lets the file declare these three names itself.
+	// The inner function lets the file declare `module`, `exports` or `require` itself.
 	const body = toCommonJs(code, file);
 	const importAs = (kind: "" | "async") =>
 		importText(`export default (module, exports, require) => (${kind} () => {${body}\n})()`, file);

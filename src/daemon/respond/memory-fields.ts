@@ -8,7 +8,7 @@ const MAX_ITEMS = 8;
 /** The depth limit also ends cycles. */
 const MAX_DEPTH = 3;
 const MAX_STRING_LENGTH = 300;
-/** Converting a Mersenne number to decimal could take minutes. */
+/** Larger BigInts are not printed, because converting a Mersenne number to decimal could take minutes. */
 const MAX_BIGINT = 10n ** 300n;
 
 export function memoryFields(memory: object): UserField[] {

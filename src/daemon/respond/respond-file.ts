@@ -1,6 +1,6 @@
-// With --respond FILE, users replace the node's routines with functions of their own. This file
-// reloads them whenever their file is saved, and protects the node from them: a call that throws,
-// hangs or returns nonsense has no effect, and the problem is logged, but not its repetitions.
+// With --respond FILE, users replace the node's routines with functions of their own. This file reloads them whenever
+// their file is saved, and protects the node from them: a call that throws, hangs or returns nonsense has no effect,
+// and the problem is logged, but not its repetitions.
 import { statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -15,7 +15,7 @@ import { callWithin, type LoadedRespond, loadRespond } from "./respond-loading.t
 import { SourceFiles } from "./respond-sources.ts";
 import { UserOutput } from "./user-output.ts";
 
-/** `at` is FILE:LINE, or only FILE if the line is unknown. */
+/** An error in the user's file. `at` is FILE:LINE, or only FILE if the line is unknown. */
 type RespondProblem = Readonly<Record<"reason" | "at", string>>;
 type ProblemListener = (problem: RespondProblem) => void;
 
@@ -35,21 +35,15 @@ export class RespondFileError extends Error {
 const MAX_FILE_MIB = 32;
 const MAX_LOGGED_PROBLEMS = 64;
 /**
- * While the function runs, the node does nothing else and does not even react to Ctrl-C. After this
- * time its peers normally evict it anyway.
+ * The time limit for one call. While the user's function runs, the node does nothing else and does not even react to
+ * Ctrl-C. After this time its peers normally evict it anyway.
  */
 const RESPOND_TIMEOUT_MS = 10_000;
-/**
- * The limit for a version that has timed out before. With the full one, every message would stall
- * the node again.
- */
+/** The limit for a version that has timed out before. With the full limit, every message would stall the node again. */
 const REPEATED_TIMEOUT_MS = 200;
 const WATCH_INTERVAL_MS = 500;
 
-/**
- * For the first version of a file, the latest one. A node that restarts with a new key continues
- * with that.
- */
+/** Maps the first loaded version of a file to its latest version, which a node uses when it restarts with a new key. */
 const latestVersions = new WeakMap<UserRespond, LoadedRespond>();
 
 /** What all versions of a file share. */
@@ -60,8 +54,8 @@ interface FileContext {
 const contextOf = new WeakMap<UserRespond, FileContext>();
 
 /**
- * The function that the file exports as its default or as "respond", with its routines. Throws
- * RespondFileError. A node of an assignment instead starts with a function that does nothing.
+ * The function that the file exports as its default or as "respond", with its routines. Throws RespondFileError. A node
+ * of an assignment instead starts with a function that does nothing.
  */
 export async function readRespond(file: string): Promise<LoadedRespond> {
 	const context = { sources: new SourceFiles(), output: new UserOutput() };
@@ -79,8 +73,7 @@ export async function readRespond(file: string): Promise<LoadedRespond> {
 async function readVersion(file: string, context: FileContext): Promise<LoadedRespond> {
 	const { sources, output } = context;
 	const path = resolve(file);
-	// Checked here because the error of import() would name one of our own files, which confuses
-	// users.
+	// Checked here because the error of import() would name one of our own files, which confuses users.
 	sources.add(path);
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
@@ -104,8 +97,8 @@ async function readVersion(file: string, context: FileContext): Promise<LoadedRe
 }
 
 /**
- * Returns functions that call the latest version of the user's. If a saved version cannot be
- * loaded, the previous one stays in use. `givenOptions` has the names of the options that the user set.
+ * Returns functions that call the latest version of the user's file. If a saved version cannot be loaded, the previous
+ * one stays in use. `givenOptions` has the names of the options that the user set.
  */
 export function withReloading(
 	first: UserRespond,
@@ -158,7 +151,7 @@ export function withReloading(
 	return Object.assign(respond, { isInCharge: isAssignmentNode(), output: context.output });
 }
 
-/** The routines of the file that are empty or would overrule an option, each with that reason. */
+/** Maps each unused routine of the file to the reason: it is empty, or it would override an option. */
 function unusedRoutines(
 	{ routines = {}, emptyFunctions = [] }: LoadedRespond,
 	givenOptions: ReadonlySet<string>,
@@ -174,8 +167,8 @@ function unusedRoutines(
 }
 
 /**
- * Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and
- * is reported to `onProblem`.
+ * Wraps the user's functions so that an error, a timeout or an invalid result gives no actions, and is reported to
+ * `onProblem`.
  */
 export function guarded(
 	respond: LoadedRespond,
@@ -194,8 +187,7 @@ export function guarded(
 			if (isTimeout(error)) timeoutMs = Math.min(timeout, REPEATED_TIMEOUT_MS);
 			const { reason, at } = describeError(error, file, sources);
 			output.add(outputLine({ reason, at }), true, message);
-			// Numbers and quoted messages are removed, so that repetitions of the same mistake are
-			// recognized.
+			// Numbers and quoted messages are removed, so that repetitions of the same mistake are recognized.
 			const text = `${name} ${at} ${reason.replaceAll(/\{.*\}|\d+/gs, "")}`;
 			if (!logged.has(text) && logged.size < MAX_LOGGED_PROBLEMS) {
 				logged.add(text);

@@ -1,6 +1,6 @@
-// Imports the current version of a user's file in JavaScript or TypeScript, and of the user's files
-// that it imports. Node caches ES modules by their URL, so each load adds its own query to the URLs.
-// CommonJS modules are removed from their cache instead.
+// Imports the current version of a user's file in JavaScript or TypeScript, and of the user's files that it imports.
+// Node caches ES modules by their URL, so each load adds its own query to the URLs. CommonJS modules are removed from
+// their cache instead.
 import { readFileSync } from "node:fs";
 import module, { type ResolveHookSync } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
@@ -11,8 +11,8 @@ import { requireCache, type SourceFiles } from "./respond-sources.ts";
 import { startWorkClock } from "./work-clock.ts";
 
 /**
- * `import { type Respond } from "gimps-node/respond"` still imports a module, also in a folder that
- * does not have this package.
+ * Resolves "gimps-node/respond" to an empty module. `import { type Respond }` still imports it at run time, even where
+ * the package is not installed.
  */
 const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:text/javascript," };
 /** The name of a file in an import, as opposed to that of a package. */
@@ -29,9 +29,11 @@ const POLL_INTERVAL_MS = 100;
 
 let loadCount = 0;
 
-/** Adds the files to `sources`. Throws whatever they throw. */
+/**
+ * Imports the current version of a file, and adds every loaded file to `sources`. Errors in the user's code propagate.
+ */
 export async function importAfresh(path: string, sources: SourceFiles): Promise<Readonly<Record<string, unknown>>> {
-	// Node cannot load such a module again, nor those that it imports.
+	// Once require() has loaded an ES module, Node cannot reload that module or its imports.
 	const stuck = sources.paths.find((file) => types.isModuleNamespaceObject(requireCache[file]?.exports));
 	if (stuck !== undefined) {
 		throw new Error(`restart the node to use the new version, because require() has loaded the ES module ${stuck}`);
@@ -47,7 +49,9 @@ export async function importAfresh(path: string, sources: SourceFiles): Promise<
 	return import(url).finally(() => hooks.deregister());
 }
 
-/** Empties the cache of require(). The hook sees the imports of the whole process, and changes only those of this load. */
+/**
+ * Empties the cache of require(). The hook sees the imports of the whole process, and changes only those of this load.
+ */
 function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 	/** The URLs of the files so far, without the query, which is how require() names its caller. */
 	const loaded = new Set<string>();
@@ -65,16 +69,19 @@ function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 		loaded.add(url);
 		sources.addImport(path);
 		if ([...conditions].includes("require")) return resolved;
-		// If import() loads `module.exports = require("./other")` a second time, Node takes the other
-		// file for a circular dependency, and does not run it. require() gets it right.
+		// If import() loads `module.exports = require("./other")` a second time, Node takes the other file for a circular
+		// dependency, and does not run it. require() gets it right.
 		if (requiring.delete(path)) module.createRequire(path)(path);
 		return { ...resolved, url: url + query };
 	};
 }
 
-/** An import cannot be interrupted, so it is first tried in a thread, which can. */
+/**
+ * Whether importing `url` finishes in time. An import cannot be interrupted, so it is tried in a worker thread that can
+ * be terminated.
+ */
 function importEnds(url: string): Promise<boolean> {
-	// With the last two options, the thread's output is not passed on.
+	// `stdout: true` and `stderr: true` keep the thread's output off the terminal.
 	const thread = new Worker(new URL(`data:text/javascript,${encodeURIComponent(TRIAL_IMPORT)}`), {
 		workerData: { url, aliases: ALIASES, argv: process.argv },
 		stdout: true,

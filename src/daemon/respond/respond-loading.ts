@@ -1,5 +1,5 @@
-// Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish
-// loading is given up after LOAD_TIMEOUT_MS of work. respond-file.ts explains the errors to the user.
+// Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish loading is given up
+// after LOAD_TIMEOUT_MS of work. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -26,8 +26,8 @@ export interface LoadedRespond extends UserRespond {
 type Interpreter = Python & { readonly mounts: Mounts };
 
 /**
- * Python stops its own code in time, and tells the line. Only a loop in C needs to be terminated,
- * this much later.
+ * Python enforces its own time limit, and reports the line. A loop in C code escapes that limit, and is terminated this
+ * much later.
  */
 const PYTHON_GRACE_MS = 5_000;
 
@@ -35,7 +35,10 @@ let starting: Promise<Interpreter> | undefined;
 let python: Interpreter | undefined;
 let context: Context | undefined;
 
-/** `path` is absolute. Adds the files that it imports to `sources`. Throws whatever they throw. */
+/**
+ * Loads the user's functions from an absolute path, and adds imported files to `sources`. Errors in the user's code
+ * propagate.
+ */
 export async function loadRespond(path: string, sources: SourceFiles): Promise<LoadedRespond> {
 	if (!isPython(path) && isAssignmentNode()) return loadLikeChecker(path, sources);
 	if (!isPython(path)) {
@@ -54,8 +57,9 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 }
 
 /**
- * Node's own loader refuses much that the checker accepts: an enum, UTF-16, an import without its
- * extension, or the kind of module that the nearest package.json does not name.
+ * Loads a JavaScript or TypeScript file as the exercise's checker does. Node's own loader refuses much that the checker
+ * accepts: an enum, UTF-16, an import without its extension, or the kind of module that the nearest package.json does
+ * not name.
  */
 async function loadLikeChecker(path: string, sources: SourceFiles): Promise<UserRespond> {
 	const { link, pathsImportedBy } = await import("./link.ts");
@@ -86,10 +90,7 @@ function isPython(file: string): boolean {
 	return extname(file).toLowerCase() === ".py";
 }
 
-/**
- * Node can put a timeout on a script but not on a function call, so the function is called from a
- * one-line script.
- */
+/** Node can put a timeout on a script but not on a function call, so the function is called from a one-line script. */
 function terminateAfter<Result>(timeout: number, call: () => Result): Result {
 	context ??= createContext({});
 	context["call"] = call;
@@ -111,7 +112,7 @@ async function createPython(): Promise<Interpreter> {
 		recordPrinted(line, line.startsWith("error:"));
 	};
 	const interpreter = await startInterpreter(print);
-	// During a call the node's peers wait, and they do so in real time.
+	// Calls are limited by real time, because the node's peers are kept waiting.
 	const timing = { now: Date.now, readUsage: () => process.threadCpuUsage(), callClock: "real" } as const;
 	return Object.assign(new Python(interpreter, { ...timing, print }), { mounts: new Mounts(interpreter.FS) });
 }

@@ -1,10 +1,10 @@
-// Pyodide has a file system of its own, in memory. This mounts the machine's folders into it, so that
-// a user's Python code reads and writes the same files as it would with python3.
+// Pyodide has a file system of its own, in memory. This mounts the machine's folders into it, so that a user's Python
+// code reads and writes the same files as it would with python3.
 import { readdirSync, realpathSync, statSync } from "node:fs";
 import { parse, sep } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 
-/** What is used of Emscripten's file system. */
+/** The subset of Emscripten's file system API that we use. */
 export interface PyodideFiles {
 	readonly filesystems: { readonly NODEFS: unknown };
 	mkdirTree(path: string): void;
@@ -12,7 +12,7 @@ export interface PyodideFiles {
 	chdir(path: string): void;
 }
 
-/** The interpreter needs its own versions of these. */
+/** Folders that are not mounted, because the interpreter needs its own versions. */
 const PYODIDE_FOLDERS = new Set(["/dev", "/lib", "/proc"]);
 
 export class Mounts {
@@ -28,7 +28,10 @@ export class Mounts {
 		attempt(() => files.chdir(this.pathInPython(process.cwd())), undefined);
 	}
 
-	/** Most folders keep their absolute path. Others, such as those of Windows, are below /host. */
+	/**
+	 * Translates a host folder to its path in Python. Most folders keep their absolute path; others, as on Windows, are
+	 * under /host.
+	 */
 	pathInPython(folder: string): string {
 		const { root } = parse(folder);
 		const names = folder.slice(root.length).split(sep);

@@ -1,5 +1,5 @@
-// The files that make up the code of --respond: the given one, and those of the user's that it
-// imports. Their changes are found by polling, which also notices editors that replace a file.
+// Tracks the --respond file and the user's files that it imports. Changes are detected by polling, which also works
+// with editors that replace a file.
 import { statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { sep } from "node:path";
@@ -15,7 +15,10 @@ export class SourceFiles {
 		return [...this.#stamps.keys()];
 	}
 
-	/** Call it before the file is read, so that no change is missed. Installed packages are ignored. */
+	/**
+	 * Watches an imported file. Call this before the file is read, so that no change is missed. Installed packages are
+	 * ignored.
+	 */
 	addImport(path: string): void {
 		if (!path.includes(`${sep}node_modules${sep}`)) this.add(path);
 	}
@@ -38,7 +41,7 @@ export class SourceFiles {
 	}
 }
 
-/** Changes whenever the file does. Undefined if it is missing. */
+/** Returns a string that changes whenever the file does; undefined if the file is missing. */
 function stampOf(path: string): string | undefined {
 	const stats = attempt(() => statSync(path), undefined);
 	return stats && `${stats.ino} ${stats.size} ${stats.mtimeMs}`;

@@ -1,5 +1,5 @@
-// Collects what a user's functions print and throw, and the fields that they store, for the `respond` field of
-// GET /state. Everything is text of bounded size, and the protocol core never sees it, so it cannot reach a peer.
+// Collects what a user's functions print and throw, and the fields that they store, for the `respond` field of GET
+// /state. Everything is text of bounded size, and the protocol core never sees it, so it cannot reach a peer.
 import { AsyncLocalStorage } from "node:async_hooks";
 import console from "node:console";
 import { format } from "node:util";
@@ -8,7 +8,9 @@ import { TokenBucket } from "../../common/token-bucket.ts";
 import type { Message } from "../../protocol/respond.ts";
 import type { RespondState } from "../logging/observations.ts";
 
-/** These two limits apply to each group of lines, so that printing on every PING cannot hide an error or a PRIME. */
+/**
+ * MAX_LINES and LINE_RATE apply to each group of lines, so that printing on every PING cannot hide an error or a PRIME.
+ */
 const MAX_LINES = 40;
 const LINE_RATE = { burst: 30, perSecond: 10 };
 const MAX_TEXT_LENGTH = 300;
@@ -105,7 +107,7 @@ function wrapConsole(): void {
 	}
 }
 
-/** The result is a copy, because V8 would keep a huge string alive for the sake of a slice. */
+/** Truncates a text. The result is a copy, because V8 would keep a huge string alive for the sake of a slice. */
 function shorten(text: string, maxLength: number): string {
 	return text.length > maxLength ? Buffer.from(`${text.slice(0, maxLength - 1)}\u2026`).toString() : text;
 }

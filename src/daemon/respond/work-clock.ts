@@ -1,7 +1,7 @@
-// Measures the time that counts against the limits of a user's code. That is processor time, so
-// that a busy machine does not make a function look endless.
+// Measures the time that counts against the limits of a user's code. That is CPU time, so that a busy machine does not
+// make a function look endless.
 
-/** Code that waits uses no processor time. It is stopped after this many times its limit. */
+/** Code that waits uses no CPU time. It is stopped after this many times its limit. */
 export const MAX_SLOWDOWN = 10;
 /** A longer gap between two readings suggests that the machine was suspended. */
 const MAX_GAP_MS = 1_000;
@@ -9,7 +9,7 @@ const MAX_GAP_MS = 1_000;
 /** What process.cpuUsage() returns, in microseconds. */
 export type ReadUsage = () => { readonly user: number; readonly system: number };
 
-/** Returns a function that tells how many milliseconds count since it was last called. */
+/** Returns a function that reports the milliseconds to charge against a time limit since its last call. */
 export function startWorkClock(readUsage: ReadUsage, now = (): number => performance.now()): () => number {
 	const read = () => {
 		const { user, system } = readUsage();

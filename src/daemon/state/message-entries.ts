@@ -1,5 +1,5 @@
-// Parses the entries of a node's message log for the dashboard. The node may be a user's own program,
-// so any input is accepted: missing fields get defaults, and nothing throws.
+// Parses the entries of a node's message log for the dashboard. The node may be a user's own program, so any input is
+// accepted: missing fields get defaults, and nothing throws.
 import { fieldsOf, numberOf, textOf } from "../../common/loose-json.ts";
 
 export type Message = ReturnType<typeof readMessage>;
@@ -14,8 +14,7 @@ export function readLine(raw: unknown, node: number): LogLine {
 }
 
 /**
- * Reads each field separately instead of using a schema, which would be too slow for thousands
- * of messages per second.
+ * Reads each field separately instead of using a schema, which would be too slow for thousands of messages per second.
  */
 function readMessage(raw: unknown, type: string, node: number) {
 	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } =

@@ -1,20 +1,20 @@
-// The one model of a node's state. collect/ computes it, and describe/ puts it into words. `status`,
-// GET /state, the dashboard, the metrics and the log's summary only render it. The field names are
-// part of the public API. Timestamps are Unix seconds.
+// The one model of a node's state. collect/ computes it, and describe/ puts it into words. `status`, GET /state, the
+// dashboard, the metrics and the log's summary only render it. The field names are part of the public API. Timestamps
+// are Unix seconds.
 import * as s from "../../common/lenient.ts";
 import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } from "../logging/observations.ts";
 
 /**
- * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted.
- * "stranger": not trusted yet. "wrong": rejected because of a false result. "forked": rejected
- * because the key signed two different versions of its journal (its append-only log of results).
+ * How far a node trusts the results that a key has signed. "own": its own key. "known": trusted. "stranger": not
+ * trusted yet. "wrong": rejected because of a false result. "forked": rejected because the key signed two different
+ * versions of its journal (its append-only log of results).
  */
 const STANDINGS = ["own", "known", "stranger", "wrong", "forked"] as const;
 export type Standing = (typeof STANDINGS)[number];
 
 /**
- * How many exponents have each kind of result. `count` is one number, or a list with a number for
- * each column of STRIP_STATE.
+ * How many exponents have each kind of result. `count` is one number, or a list with a number for each column of
+ * STRIP_STATE.
  */
 const countsByResult = <Count>(count: Count) => ({
 	factored: count,
@@ -27,16 +27,13 @@ const countsByResult = <Count>(count: Count) => ({
 
 /** The strip: the search range divided into columns, which the dashboard draws as a bar chart. */
 const STRIP_STATE = s.objectOrNull({
-	/**
-	 * linear: all columns are equally wide; log: each is wider than the one before by the same
-	 * factor, from 1,024 up.
-	 */
+	/** linear: all columns are equally wide; log: each is wider than the one before by the same factor, from 1,024 up. */
 	scale: s.oneOf(["linear", "log"], "linear"),
 	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: s.list(s.number()),
 	/**
-	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has
-	 * not looked for small factors yet.
+	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has not looked for small
+	 * factors yet.
 	 */
 	open: s.list(s.number()),
 	...countsByResult(s.list(s.number())),
@@ -44,14 +41,14 @@ const STRIP_STATE = s.objectOrNull({
 	holders: s.list(s.list(s.number())),
 });
 
-/** What to show people for a node, as in "5001 Cole" (common/member-names.ts). Absent for older nodes. */
+/** A node's display label, as in "5001 Cole" (common/member-names.ts). Absent for older nodes. */
 const LABEL = { label: s.optional(s.text()) };
 const FINDER_LABEL = { finder_label: s.optional(s.textOrNull()) };
 
 const ADDRESS_STATE = s.object({
 	/** HOST:PORT, or dht:KEY. */
 	address: s.text(),
-	/** The id of the node there; null if it is unknown. */
+	/** The id of the node at this address; null if it is unknown. */
 	peer: s.numberOrNull(),
 	/** configured: from --peers. remembered: from an earlier run. learned: from a peer or the DHT in this run. */
 	source: s.oneOf(["configured", "remembered", "learned"], "learned"),
@@ -65,32 +62,32 @@ const ADDRESS_STATE = s.object({
 
 /** A key that takes part in the shared search. */
 const MEMBER_STATE = s.object({
-	/** The first eight characters, as in `standing`, `leases` and `reservations`. */
+	/** The first eight characters of the public key, as in `standing`, `leases` and `reservations`. */
 	key: s.text(),
 	/** The name that the key has signed; empty if none. Two members may choose the same. */
 	name: s.text(),
 	...LABEL,
-	/** The id of its node; null if that is unknown. Absent for older nodes. */
+	/** The id of the member's node; null if that is unknown. Absent for older nodes. */
 	id: s.optional(s.numberOrNull()),
 	state: s.oneOf(STANDINGS, "stranger"),
 	/**
-	 * What the key has published. tests: first tests. factors: without those from imported lists.
-	 * checks: the tests that it has repeated, and the proofs that it has verified.
+	 * What the key has published. tests: first tests. factors: without those from imported lists. checks: the tests that
+	 * it has repeated, and the proofs that it has verified.
 	 */
 	tests: s.number(),
 	factors: s.number(),
 	checks: s.number(),
-	/** Whether this node has a connection to it. */
+	/** Whether this node has a connection to the member. */
 	is_connected: s.boolean(),
-	/** Its latest message or signed batch; null if none is known. */
+	/** The time of the member's latest message or signed batch; null if none is known. */
 	last_contact: s.timeOrNull(),
 });
 
 /**
- * What a machine of a club is doing. working: it holds a lease or a reservation, or searches without
- * one, as among the smallest exponents. idle: none of that was seen, although its range is not done.
- * relaying: it has no workers. silent: it is neither connected nor renews a lease, and has not said
- * that it leaves. rejected: its key is "wrong" or "forked".
+ * What a machine of a club is doing. working: it holds a lease or a reservation, or searches without one, as among the
+ * smallest exponents. idle: none of that was seen, although its range is not done. relaying: it has no workers. silent:
+ * it is neither connected nor renews a lease, and has not said that it leaves. rejected: its key is "wrong" or
+ * "forked".
  */
 export const ACTIVITIES = [
 	"working",
@@ -111,19 +108,21 @@ const CLUB_STATE = s.objectOrNull({
 	is_private: s.boolean(),
 	/** When the range will be done at the present pace; null if that is unknown, or it is done. */
 	ends: s.timeOrNull(),
-	/** Whether that pace is only that of the running tests, since there are too few results. */
+	/** Whether `ends` is based only on the running tests, because there are too few results yet. */
 	is_first_guess: s.boolean(),
-	/** The machines of one name and range have one entry. At most 64, this node's first. */
+	/** One entry for each group of machines with the same name and range. At most 64, this node's first. */
 	members: s.list(
 		s.object({
-			/** Followed by the start of a key if it could be taken for another name. */
+			/** The member's name, followed by a key prefix if it could be confused with another name. */
 			name: s.text(),
 			...LABEL,
 			is_own: s.boolean(),
 			machines: s.list(s.object({ activity: s.oneOf(ACTIVITIES, "silent"), count: s.number(1) })),
-			/** Null if they have this node's range, have not published theirs, or have gone. */
+			/**
+			 * The range of this entry's machines; null if it equals this node's, is unpublished, or the machines have gone.
+			 */
 			other_range: s.objectOrNull({ from: s.number(2), to: s.numberOrNull() }),
-			/** The rest is as in `members`, for all of these machines together. */
+			/** The remaining fields are as in MEMBER_STATE, combined for all machines of this entry. */
 			tests: s.number(),
 			factors: s.number(),
 			checks: s.number(),
@@ -150,20 +149,14 @@ const SEARCH_STATE = s.object({
 	/** Compute processes; 0: this node does not search. */
 	workers: s.number(),
 	testing: s.list(TESTING_STATE),
-	/**
-	 * The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its
-	 * remaining seconds.
-	 */
+	/** The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its remaining seconds. */
 	proof_checks: s.list(s.object({ exponent: s.number(), done: s.number(), to_go: s.number() })),
 	/**
-	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as
-	 * in a pause or after its end.
+	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as in a pause or after
+	 * its end.
 	 */
 	above: s.numberOrNull(),
-	/**
-	 * When the current pause ends and the search continues; null if the node is not pausing between
-	 * two searches.
-	 */
+	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
 	next_look: s.timeOrNull(),
 	tests_done: s.number(),
 	squarings_done: s.number(),
@@ -171,10 +164,7 @@ const SEARCH_STATE = s.object({
 	checks_done: s.number(),
 	/** checks_done / tests_done. */
 	share_done_twice: s.number(),
-	/**
-	 * "shared": the nodes divide the work and publish signed results. "alone": each node searches on
-	 * its own.
-	 */
+	/** "shared": the nodes divide the work and publish signed results. "alone": each node searches on its own. */
 	mode: s.oneOf(["shared", "alone"], "alone"),
 	/** Bounds of the search range, inclusive; to: null if it has no end. */
 	from: s.number(2),
@@ -182,111 +172,104 @@ const SEARCH_STATE = s.object({
 	/** The lowest exponent that is not known to be resolved; null when all are. */
 	frontier: s.numberOrNull(),
 	/**
-	 * How many exponents of a shared search still need a result; null if it has no end. A large number
-	 * is an estimate, since some of them have a small factor.
+	 * How many exponents of a shared search still need a result; null if it has no end. A large number is an estimate,
+	 * since some of them have a small factor.
 	 */
 	left: s.numberOrNull(),
 	is_left_exact: s.boolean(),
-	/** Over the last minute. */
+	/** This node's speed over the last minute. */
 	tests_per_second: s.number(),
 	squarings_per_second: s.number(),
 	/**
-	 * This node's speed plus that of all trusted keys, which is estimated from the results that they
-	 * signed in the last five minutes.
+	 * This node's speed plus that of all trusted keys, which is estimated from the results that they signed in the last
+	 * five minutes.
 	 */
 	network_tests_per_second: s.number(),
 	network_squarings_per_second: s.number(),
-	/**
-	 * At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the
-	 * trusted ones.
-	 */
+	/** At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the trusted ones. */
 	standing: s.list(
 		s.object({
-			/** The first eight characters. */
+			/** The first eight characters of the public key. */
 			key: s.text(),
 			/** The signed batches in the key's journal, and the results in them. */
 			pages: s.number(),
 			records: s.number(),
 			state: s.oneOf(STANDINGS, "stranger"),
 			/**
-			 * Only for state "stranger": how many of its results were confirmed, and how many must be
-			 * before the key is trusted.
+			 * Only for state "stranger": how many of its results were confirmed, and how many must be before the key is
+			 * trusted.
 			 */
 			confirmed: s.optional(s.number()),
 			confirmed_needed: s.optional(s.number()),
 		}),
 	),
 	/**
-	 * The first intervals that may still need tests, below the highest exponent with a result: from
-	 * <= p < below. is_held: a node has a lease or a reservation there.
+	 * The first intervals that may still need tests, below the highest exponent with a result: from <= p < below.
+	 * is_held: a node has a lease or a reservation there.
 	 */
 	gaps: s.list(s.object({ from: s.number(), below: s.number(), is_held: s.boolean() })),
 	/**
-	 * The exponents of the search range with trusted results; all 0 in mode "alone". Those with a
-	 * small factor need no test, and are not counted.
+	 * The exponents of the search range with trusted results; all 0 in mode "alone". Those with a small factor need no
+	 * test, and are not counted.
 	 */
 	settled: s.object(countsByResult(s.number())),
 	/**
-	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof
-	 * or by dividing by a factor; and how many rest on what other keys say, double-checked or not.
+	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof or by dividing by
+	 * a factor; and how many rest on what other keys say, double-checked or not.
 	 */
 	verified_here: s.number(),
 	on_others_word: s.number(),
 	/** The journals that this node stores, and the results in all of them. */
 	journals: s.number(),
 	records: s.number(),
-	/** Null in mode "alone". */
+	/** The data for the dashboard's bar chart of the range; null in mode "alone". */
 	strip: STRIP_STATE,
 	/**
-	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64
-	 * leases are listed, this node's first. cells: the number of blocks. from: the lowest exponent.
-	 * until: when the lease expires, unless it is renewed.
+	 * With a lease a node reserves blocks of neighbouring exponents, here called cells. At most 64 leases are listed,
+	 * this node's first. cells: the number of blocks. from: the lowest exponent. until: when the lease expires, unless it
+	 * is renewed.
 	 */
 	leases: s.list(s.object({ key: s.text(), cells: s.number(), from: s.number(), until: s.time() })),
 	/**
-	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by
-	 * ascending exponent. done: the share of the test, as its holder last published it. last_seen:
-	 * the holder's latest sign of life. expires: when others take the exponent, unless the holder
-	 * repeats the reservation; null for older nodes.
+	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by ascending exponent.
+	 * done: the share of the test, as its holder last published it. last_seen: the holder's latest sign of life. expires:
+	 * when others take the exponent, unless the holder repeats the reservation; null for older nodes.
 	 */
 	reservations: s.list(
 		s.object({ exponent: s.number(), key: s.text(), done: s.number(), last_seen: s.time(), expires: s.timeOrNull() }),
 	),
-	/** How many there are, listed or not. */
+	/** The total number of reservations, including those omitted from `reservations`. */
 	reservation_count: s.number(),
-	/**
-	 * The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's
-	 * lease.
-	 */
+	/** The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's lease. */
 	keys_at_work: s.number(),
 	cells_leased: s.number(),
 	cells_held: s.number(),
 	/** The number of other keys in each standing. */
 	keys: s.object({ known: s.number(), stranger: s.number(), wrong: s.number(), forked: s.number() }),
 	/**
-	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the
-	 * bounds of earlier factoring; null without lists.
+	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the bounds of earlier
+	 * factoring; null without lists.
 	 */
 	listed: s.objectOrNull({ factors: s.number(), tests: s.number(), bounds: s.number() }),
 });
 
 export const LATEST_RESULTS = 10;
 
-/** What the owner of a node wants to know first. */
+/** The summary for a node's owner: pauses, long tests, results, primes and warnings. */
 const HUNT_STATE = s.object({
 	/** Whether the search is shared, and a test of this node takes over ten minutes. */
 	has_long_tests: s.boolean(),
 	/** Why the node does not compute; null unless it is paused. */
 	paused: s.textOrNull(),
-	/** Less than 24 with --hours. */
+	/** The average working hours per day; less than 24 with --hours. */
 	hours_per_day: s.number(24),
-	/** The long tests that it is going to finish, running or not. done: from 0 to 1. */
+	/** The long tests that the node is going to finish, running or not. done: from 0 to 1. */
 	begun: s.list(s.object({ exponent: s.number(), is_check: s.boolean(), done: s.number() })),
-	/** Whether it exits after its begun tests. */
+	/** Whether the node will exit after its tests in progress. */
 	is_leaving: s.boolean(),
 	/**
-	 * The latest ten results that it has computed and stored under its present key, newest first.
-	 * value: the factor, or the residue.
+	 * The latest ten results that the node has computed and stored under its present key, newest first. value: the
+	 * factor, or the residue.
 	 */
 	results: s.list(
 		s.object({
@@ -296,12 +279,12 @@ const HUNT_STATE = s.object({
 			timestamp: s.time(),
 		}),
 	),
-	/** The recent primes of its range that it has verified itself, by a test or by a proof. */
+	/** The recent primes in the node's range that it has verified itself, by a test or by a proof. */
 	primes: s.list(s.number()),
 	/**
-	 * The primes that members claim and that this node has not refuted: at most 16, new ones first.
-	 * Known primes are listed only in its range. finder: null if that journal has not arrived.
-	 * is_verified: by a test or a proof check of this node, whatever others say.
+	 * The primes that members claim and that this node has not refuted: at most 16, new ones first. Known primes are
+	 * listed only in its range. finder: null if that journal has not arrived. is_verified: by a test or a proof check of
+	 * this node, whatever others say.
 	 */
 	claims: s.list(
 		s.object({
@@ -317,7 +300,7 @@ const HUNT_STATE = s.object({
 	claims_omitted: s.number(),
 	/** How many exponents have a result of a member that `results --export` has not written on this node. */
 	unreported: s.number(),
-	/** The problems that it has now, each with its cause. */
+	/** The node's current problems, each with its cause. */
 	warnings: s.list(s.text()),
 });
 
@@ -326,7 +309,7 @@ export const NODE_FIELDS = {
 	id: s.number(Number.NaN),
 	port: s.number(Number.NaN),
 	...LABEL,
-	/** The labels of its peers and of the finders. Absent for older nodes. */
+	/** The labels of the node's peers and of the finders. Absent for older nodes. */
 	labels: s.optional(s.list(s.object({ id: s.number(Number.NaN), label: s.text() }))),
 	/** The node's public key: Ed25519, 43 characters of base64url. */
 	key: s.text(),
@@ -335,9 +318,9 @@ export const NODE_FIELDS = {
 	peers: s.timesByKey(),
 	/** Exponent of the largest Mersenne prime that this node knows. */
 	biggest_prime: s.number(),
-	/** The node that found it. */
+	/** The id of the node that found `biggest_prime`. */
 	biggest_prime_sender: s.number(Number.NaN),
-	/** Its label; null for 2^2 - 1, which nobody has found. */
+	/** The label of `biggest_prime_sender`; null for 2^2 - 1, which nobody has found. */
 	...FINDER_LABEL,
 	msg_id: s.number(),
 	awake: s.boolean(true),
@@ -351,15 +334,15 @@ export const NODE_FIELDS = {
 			peer: s.number(Number.NaN),
 			direction: s.oneOf(["dialled", "accepted"], "accepted"),
 			/**
-			 * punched: UDP with hole punching through the routers of both ends. relayed: through a third
-			 * node that both can reach.
+			 * punched: UDP with hole punching through the routers of both ends. relayed: through a third node that both can
+			 * reach.
 			 */
 			way: s.oneOf(["tcp", "punched", "relayed"], "tcp"),
 			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */
 			address: s.text(),
 			/** The key that the other end has proved to own. */
 			key: s.textOrNull(),
-			/** Milliseconds of its fastest answer to a PING; null before the first. */
+			/** Milliseconds of the peer's fastest answer to a PING; null before the first. */
 			round_trip: s.numberOrNull(),
 			since: s.time(),
 			/** The name of the user if the peer is a browser, otherwise empty. */
@@ -369,31 +352,25 @@ export const NODE_FIELDS = {
 	/** Every address that the node may dial, those of --peers first. Absent for older nodes. */
 	addresses: s.optional(s.list(ADDRESS_STATE)),
 	search: SEARCH_STATE,
-	/** Absent for older nodes and for other programs. */
+	/** The summary for the node's owner. Absent for older nodes and for other programs. */
 	hunt: s.optional(HUNT_STATE),
-	/** At most 64, this node first. Absent for older nodes and for other programs. */
+	/** The members of the shared search: at most 64, this node first. Absent for older nodes and for other programs. */
 	members: s.optional(s.list(MEMBER_STATE)),
-	/** Null unless the search is shared. Absent for older nodes and for other programs. */
+	/** The state of the club; null unless the search is shared. Absent for older nodes and for other programs. */
 	club: s.optional(CLUB_STATE),
-	/** Only with --respond. */
+	/** The output and stored fields of the user's function; present only with --respond. */
 	respond: s.optional(RESPOND_STATE),
 	/** The latest claims of larger primes that could be neither confirmed nor refuted here. */
 	unverified: s.list(s.object({ exponent: s.number(), originator: s.number() })),
-	/**
-	 * The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted
-	 * it.
-	 */
+	/** The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted it. */
 	discoveries: s.list(DISCOVERY),
-	/**
-	 * The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder:
-	 * null if unknown.
-	 */
+	/** The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder: null if unknown. */
 	confirmations: s.list(CONFIRMATION),
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: s.number(10),
 	/**
-	 * Up to 1,024 nodes with which this node has exchanged messages since it started. The one that has
-	 * been silent the longest is forgotten first.
+	 * Up to 1,024 nodes with which this node has exchanged messages since it started. The one that has been silent the
+	 * longest is forgotten first.
 	 */
 	acquaintances: s.list(ACQUAINTANCE),
 };

@@ -6,16 +6,16 @@ import type { NodeState } from "./node-state.ts";
 export interface NodeView {
 	state(): NodeState;
 	/**
-	 * Returns the latest primes and test broadcasts whose records have changed after the given
-	 * revision; with 0 all of them. With `sinceReset`, what happened before the last reset is omitted.
+	 * Returns the latest primes and test broadcasts whose records have changed after the given revision; with 0 all of
+	 * them. With `sinceReset`, what happened before the last reset is omitted.
 	 */
 	finds(after: number, sinceReset?: boolean): SeenFinds;
 	/** Returns the latest 200 entries, preceded by up to 50 older PRIME messages. Oldest first. */
 	messageLog(): readonly LogEntry[];
 	counters(): NodeCounters;
 	/**
-	 * The id of the latest log entry, as BOOT-SEQUENCE. BOOT changes with each start of the node, and
-	 * SEQUENCE counts the entries.
+	 * The id of the latest log entry, as BOOT-SEQUENCE. BOOT changes with each start of the node, and SEQUENCE counts the
+	 * entries.
 	 */
 	lastEntryId(): string;
 	/** Calls the listener with each new log entry. Returns the function that unsubscribes. */

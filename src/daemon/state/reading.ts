@@ -1,21 +1,19 @@
-// Parses a node's state (GET /state) for the dashboard and `gimps-node status`. The node may be an
-// older version or a user's own program, so any input is accepted: missing fields get defaults, and
-// nothing throws.
+// Parses a node's state (GET /state) for the dashboard and `gimps-node status`. The node may be an older version or a
+// user's own program, so any input is accepted: missing fields get defaults, and nothing throws.
 import { NODE_FIELDS, NODE_STATE } from "./node-state.ts";
 import { nodeLabel } from "../../common/member-names.ts";
 import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 
 /**
- * The dashboard has no view for these fields. It lists them as raw values, together with fields that it
- * does not know.
+ * The dashboard has no view for these fields. It lists them as raw values, together with fields that it does not know.
  */
 const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
 type ParsedState = s.Parsed<typeof NODE_STATE>;
 export type ShownState = ReturnType<typeof readState>;
 
-/** `clockOffset` seconds are added to all times, for a node whose clock is wrong. */
+/** Parses a node's state. `clockOffset` seconds are added to all times, for a node whose clock is wrong. */
 export function readState(raw: unknown, clockOffset = 0) {
 	const fields = fieldsOf(raw);
 	const { links, acquaintances, ...state } = s.parse(NODE_STATE, raw, clockOffset);
@@ -45,8 +43,7 @@ export function readState(raw: unknown, clockOffset = 0) {
 			state.biggest_prime_digits,
 			Math.floor(state.biggest_prime * Math.log10(2)) + 1,
 		),
-		// A node that implements only the base protocol reports no links. Each of its peers then counts
-		// as linked.
+		// A node that implements only the base protocol reports no links. Each of its peers then counts as linked.
 		linked: [...(fields["links"] === undefined ? peers : ways).keys()],
 		ways,
 		acquaintances: acquaintances.map(({ evicted, ...peer }) => ({
@@ -56,8 +53,8 @@ export function readState(raw: unknown, clockOffset = 0) {
 				(peer.was_connected ?? (evicted ?? 0) - (peer.heard ?? -Infinity) < 2 * state.stale_after) ? evicted : null,
 		})),
 		/**
-		 * Which fields of the state and of its `search` the node really reported, such as "name" or
-		 * "search.frontier". The missing ones have defaults.
+		 * Which fields of the state and of its `search` the node really reported, such as "name" or "search.frontier". The
+		 * missing ones have defaults.
 		 */
 		reported: new Set([
 			...Object.keys(fields),
@@ -106,12 +103,12 @@ function readSearch({ testing, listed, strip, ...search }: ParsedState["search"]
 			const shares = { done: asShare(progress), stage_done: asShare(firstReported(stage_done, progress)) };
 			return { ...test, ...shares, to_go: Math.max(0, firstReported(to_go, test.eta)) };
 		}),
-		/** For example "33,012 exponents with a factor, ...". Null if the node has imported no list. */
-		listed: listed === null ? null : describeImportedLists(listed),
 		/**
-		 * Null if the bounds of its columns are missing or not ascending, since it cannot be drawn
-		 * then.
+		 * A summary of the imported lists, such as "33,012 exponents with a factor, ...". Null if the node has imported no
+		 * list.
 		 */
+		listed: listed === null ? null : describeImportedLists(listed),
+		/** Null if the bounds of its columns are missing or not ascending, since it cannot be drawn then. */
 		strip: bounds.length > 1 && isAscending ? strip : null,
 	};
 }

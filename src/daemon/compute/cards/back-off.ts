@@ -1,4 +1,4 @@
-// Decides what waits after a program has failed, and for how long (exponential back-off).
+// Exponential back-off after an external program (--program) fails. A "card" is the GPU that the program uses.
 // - A failing card pauses. Trying it again is cheap, so that happens soon after a driver has loaded.
 // - A failing test waits, and the card does others.
 // - If the others fail as well, or there are none, the card pauses.
@@ -6,7 +6,7 @@ import { dropOldest } from "../../../common/drop-oldest.ts";
 import { DAY_MS } from "../../../search/limits.ts";
 
 const FIRST_WAIT_MS = 2_000;
-/** A failing card is tried at least this often, until `share` of the time of its failure is longer. */
+/** The maximum retry delay for a failing GPU: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
 const CARD_RETRY = { everyMs: 30_000, share: 1 / 100, maxMs: 3_600_000 };
 /** A card on which a test has run for this long has recovered. */
 const RECOVERED_MS = 600_000;
@@ -14,7 +14,7 @@ const TEST_FAILURES_BEFORE_PAUSE = 3;
 const MAX_FAILED_TESTS = 64;
 
 export interface Wait {
-	/** In a row. */
+	/** The number of consecutive failures. */
 	readonly failures: number;
 	readonly reason: string;
 	readonly ms: number;
@@ -27,7 +27,7 @@ export class BackOff {
 	#failedInRow: number[] = [];
 	readonly #failedTests = new Map<number, Wait & { readonly until: number }>();
 
-	/** Returns the pause of the card. */
+	/** Records a GPU failure, and returns how long the GPU must pause. */
 	onCardFailure(now: number, reason: string): Wait {
 		const outage = (this.#outage ??= { since: now, failures: 0 });
 		const limitMs = Math.max(CARD_RETRY.everyMs, Math.round(CARD_RETRY.share * (now - outage.since)));
@@ -35,7 +35,7 @@ export class BackOff {
 		return { failures: outage.failures, reason, ms };
 	}
 
-	/** Returns the wait of the test, and the pause of the card if it is due. */
+	/** Records a failed test. Returns the test's retry delay and, if the GPU must pause too, the GPU's delay. */
 	onTestFailure(now: number, exponent: number, reason: string, hasOtherTest: boolean): { test: Wait; card?: Wait } {
 		const failures = (this.#failedTests.get(exponent)?.failures ?? 0) + 1;
 		const test = { failures, reason, ms: doubled(failures) };
@@ -56,7 +56,7 @@ export class BackOff {
 		this.#failedTests.delete(exponent);
 	}
 
-	/** The user may have removed the cause, so no test waits any longer. */
+	/** Cancels all retry delays on `gimps-node resume`, because the user may have fixed the cause. */
 	onResume(): void {
 		this.#outage = undefined;
 		for (const [exponent, test] of this.#failedTests) this.#failedTests.set(exponent, { ...test, until: 0 });

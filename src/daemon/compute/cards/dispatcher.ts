@@ -1,34 +1,36 @@
-// Divides a node's tests between external programs (--program) and its own workers, so that a GPU
-// does not wait for the CPU. A test passes through a pipeline:
+// Divides a node's tests between external programs (--program) and its own workers, so that a GPU does not wait for the
+// CPU. A test passes through a pipeline:
 //
 //   factoring (CPU)  ->  PRP test (program)  ->  proof verification (CPU)
 //
-// While a program runs one test, its next one is factored and its last one is checked. The search
-// learns from testsWanted() how many tests that takes. This file has no I/O and no clock of its own,
-// so the simulator runs it unchanged.
+// While a program runs one test, its next one is factored and its last one is checked. The search learns from
+// testsWanted() how many tests that takes. This file has no I/O and no clock of its own, so the simulator runs it
+// unchanged.
 import type { FactoredResult, TestResult } from "../../../engine/engine.ts";
 import { DAY_MS } from "../../../search/limits.ts";
 import type { Emit } from "../../logging/events.ts";
 import { BackOff, type Wait } from "./back-off.ts";
 import { CardError, ProgramError } from "./program-error.ts";
 
-/** One is running, and one is being factored. */
+/** Each program has one test running and the next one being factored. */
 const TESTS_PER_PROGRAM = 2;
 /**
- * This many tests, and one for each program, may be held beside those that occupy a worker: for the
- * check of their proof, for example. Each is a reservation that other nodes must respect.
+ * The node may hold this many tests that occupy no worker (such as those awaiting a proof check), plus one per program.
+ * The limit exists because each test is a reservation that other nodes must respect.
  */
 const MAX_SIDE_TESTS = 6;
 /**
- * Factoring takes about 4 % of the test time that a factor would save. It does not delay a busy program,
- * so its depth is chosen as if a factor saved this many tests. That takes less than half a test.
+ * Factoring takes about 4 % of the test time that a factor would save. It does not delay a busy program, so its depth
+ * is chosen as if a factor saved this many tests. That takes less than half a test.
  */
 const DEEP_FACTORING_TESTS = 10;
-/** Factoring that has lasted for this share of a program's test is behind. */
+/** Factoring counts as late once it has taken this fraction of a program's test time. */
 const LATE_SHARE = 0.8;
-/** In shorter tests, delays come from starting processes, and say nothing about the processor. */
+/**
+ * Only tests at least this long can show that the CPU is too slow. In shorter ones, process startup causes the delays.
+ */
 const MIN_JUDGED_SECONDS = 600;
-/** A timer may fire slightly before the clock shows its time. */
+/** Added to retry timers, which may fire slightly before the clock reaches their deadline. */
 const TIMER_MARGIN_MS = 10;
 const BEHIND_HINT = "use fewer --workers, more --threads or a lower --nice";
 
@@ -41,10 +43,10 @@ export interface Worker {
 export interface Steps<Program extends Worker> {
 	readonly exponent: number;
 	readonly signal: AbortSignal;
-	/** How far the earlier attempts got. A begun test is not factored again, and stays with the programs. */
+	/** How far the earlier attempts got. A test in progress is not factored again, and stays with the programs. */
 	readonly state: "new" | "begun" | "proved";
 	readonly suits: (program: Program) => boolean;
-	/** Searches as deeply as is worthwhile before a test of this duration. */
+	/** Searches for a factor as deeply as is worthwhile before a test of this duration. */
 	readonly factor: (
 		depth: { readonly testSeconds: number; readonly isTrialOnly: boolean },
 		signal: AbortSignal,
@@ -53,7 +55,7 @@ export interface Steps<Program extends Worker> {
 	/** Rejects with CardError if the program is still not working. It leaves the test's files alone. */
 	readonly tryOut: (program: Program) => Promise<void>;
 	readonly verify: () => Promise<TestResult>;
-	/** Replaces the last two steps, if one of the node's own workers takes the test. */
+	/** Replaces runOn() and verify() if one of the node's own workers takes the test. */
 	readonly runOnProcessor: () => Promise<TestResult>;
 }
 
@@ -69,7 +71,7 @@ interface Dependencies<Program> {
 interface Slot<Program> {
 	readonly program: Program;
 	readonly backOff: BackOff;
-	/** The exponent of its test. */
+	/** The exponent that the program is testing; null while it is idle. */
 	running: number | null;
 	pause: Pause | null;
 }
@@ -83,7 +85,7 @@ interface Pause extends Wait {
 interface Waiting<Program extends Worker> {
 	readonly steps: Steps<Program>;
 	readonly since: number;
-	/** Quick factoring is worth keeping a program waiting. Deep factoring ends when one is free. */
+	/** The factoring phase. A free program waits for quick factoring, but interrupts deep factoring. */
 	factoring: "quick" | "deep" | "done";
 	readonly onTurn: () => void;
 	place?: Slot<Program> | "processor";
@@ -92,11 +94,11 @@ interface Waiting<Program extends Worker> {
 export class Dispatcher<Program extends Worker> {
 	readonly #dependencies: Dependencies<Program>;
 	readonly #slots: readonly Slot<Program>[];
-	/** Oldest first. */
+	/** The tests that are waiting for a program or a worker, oldest first. */
 	readonly #waiting = new Set<Waiting<Program>>();
 	/** The tests that our own engine is running or has queued. */
 	#processorTests = 0;
-	/** Checks of proofs, and second runs of primes. */
+	/** The number of proof checks and prime confirmation runs in progress. */
 	#checks = 0;
 	#behind: { readonly reason: string; readonly at: number } | undefined;
 
@@ -132,7 +134,7 @@ export class Dispatcher<Program extends Worker> {
 		return paused.map(({ program }) => program.name);
 	}
 
-	/** Runs a test that suits at least one of the programs. It waits while their cards are failing. */
+	/** Runs a test that suits at least one of the programs. It waits while their GPUs are failing. */
 	async test(steps: Steps<Program>): Promise<TestResult> {
 		if (steps.state === "proved") return this.check(steps.verify);
 		for (let isFactored = steps.state === "begun"; ; isFactored = true) {
@@ -154,13 +156,13 @@ export class Dispatcher<Program extends Worker> {
 		}
 	}
 
-	/** Counts a test that no program can do. */
+	/** Runs a test that no program supports, and counts it as occupying one of the node's own workers. */
 	onProcessor(run: () => Promise<TestResult>): Promise<TestResult> {
 		this.#processorTests++;
 		return run().finally(() => this.#release("processor"));
 	}
 
-	/** Counts work that runs beside all workers. */
+	/** Runs a proof check or a confirmation run, which is counted separately because it occupies no worker. */
 	check(run: () => Promise<TestResult>): Promise<TestResult> {
 		this.#checks++;
 		return run().finally(() => this.#checks--);
@@ -179,7 +181,10 @@ export class Dispatcher<Program extends Worker> {
 		return result;
 	}
 
-	/** Resolves with a factor, or with the place for the test, which the caller must release. */
+	/**
+	 * Factors until the test's turn comes. Resolves with a factor, or with the assigned slot, which the caller must
+	 * release.
+	 */
 	async #factorUntilTurn(
 		steps: Steps<Program>,
 		isFactored: boolean,
@@ -318,7 +323,7 @@ export class Dispatcher<Program extends Worker> {
 		const { emit, after } = this.#dependencies;
 		const { failures, reason, ms } = pause;
 		slot.pause = pause;
-		// A card may be tried twice a minute for days.
+		// A failing GPU may be retried twice a minute for days, so only failures 1, 2, 4, 8 and so on are logged.
 		if (!pause.needsTrial || Number.isInteger(Math.log2(failures))) {
 			emit("program-paused", { program: slot.program.name, failures, seconds_paused: ms / 1_000, reason });
 		}
@@ -326,7 +331,7 @@ export class Dispatcher<Program extends Worker> {
 		this.#dispatch();
 	}
 
-	/** A failing card may damage saves, so it gets a test again only after a trial. */
+	/** A failing GPU may damage saves, so it gets a test again only after a trial. */
 	#endPause(slot: Slot<Program>, pause: Pause): void {
 		if (slot.pause !== pause || pause.isInTrial === true) return;
 		const end = (): void => {

@@ -1,5 +1,4 @@
-// Describes each external GIMPS program that --program supports: how to recognize it, configure it
-// and read its output.
+// Describes each external GIMPS program that --program supports: how to recognize it, configure it and read its output.
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import {
 	MIN_TRANSFORM_EXPONENT,
@@ -24,7 +23,9 @@ export interface ProgramKind {
 	readonly settingsFor: (run: Run) => Settings;
 	/** Arguments that we reject because they make the program do other work, use other folders, or contact a server. */
 	readonly refused: RegExp;
-	/** Engines cannot read each other's save files. `any` matches the flags that select one; `preferred` is our default. */
+	/**
+	 * Engines cannot read each other's save files. `any` matches the flags that select one; `preferred` is our default.
+	 */
 	readonly engines?: { readonly any: RegExp; readonly preferred: string };
 	/** The file to read progress from, if the program does not flush its standard output. */
 	readonly logFile?: string;
@@ -44,7 +45,7 @@ export const PRPLL: ProgramKind = {
 	settingsFor: prpllSettings,
 	refused: PRPLL_REFUSED,
 	logFile: "gpuowl-0.log",
-	// EE marks a failed check, after which the iterations are repeated.
+	// Lines marked EE are ignored: they report a failed error check, after which PRPLL repeats the iterations.
 	progress: /(?<!EE *) (\d+) (?:[0-9a-f]{16} |on-load)/,
 	resultFile: "results-0.txt",
 };
@@ -53,13 +54,13 @@ export const PRMERS: ProgramKind = {
 	name: "PrMers",
 	help: /^Usage: .* <p> \[-d /m,
 	usesCard: true,
-	// The program starts at 127, but nodes publish no proofs that low.
+	// PrMers supports exponents from 127, but nodes publish no proofs that low.
 	minExponent: MIN_SHARED_EXPONENT,
 	minPower: 1,
 	selfTest: 9_689,
 	settingsFor: prmersSettings,
 	refused: /^-(f|worktodo|config|proof|ll\w*|pm1|ecm|wagstaff|factors|submit|password|gui|bench|memtest|tune)$/,
-	// Only this engine builds the proof on the GPU.
+	// -engine-marin is preferred because it is the only engine that builds the proof on the GPU.
 	engines: { any: /^-(marin|engine-marin|backend-\w+|aevum.*|pfa.*)$/, preferred: "-engine-marin" },
 	progress: /\| Iter: (\d+) /,
 	resultFile: "results.txt",

@@ -1,5 +1,5 @@
-// The engine of a node with --program. It consists of the user's programs and three pools of compute
-// processes, so that none waits for another: the node's own workers, factoring, and checks.
+// The engine of a node with --program. It consists of the user's programs and three pools of compute processes, so that
+// none waits for another: the node's own workers, factoring, and checks.
 import { statSync } from "node:fs";
 import { sum } from "../../../common/sum.ts";
 import { createEngine } from "../../../engine/create-engine.ts";
@@ -25,7 +25,7 @@ interface Dependencies {
 	readonly programs: readonly Program[];
 	readonly timeoutMs: number | null;
 	readonly emit: Emit;
-	/** Ends the self-tests, and makes the promise reject. */
+	/** Aborts the self-tests, which makes createProgramEngine() reject. */
 	readonly signal: AbortSignal;
 }
 
@@ -38,8 +38,8 @@ export async function createProgramEngine(
 	const { dataDir } = options;
 	const { own, factoring, checking } = await createPools(options, programs.length);
 	const pools = [own, factoring, checking];
-	// Estimates remain those of the processor: the search uses them for the cost of checks, and for the
-	// time that it allows other members.
+	// Time estimates are for the CPU, not the programs: the search uses them for the cost of checks, and for the time
+	// that it allows other members.
 	const measured = options.workers > 0 ? own : checking;
 	const estimateSeconds = (exponent: number): number => measured.estimateSeconds(exponent);
 	const processor = { ...checking, estimateSeconds };
@@ -117,14 +117,17 @@ export async function createProgramEngine(
 	return engine;
 }
 
-/** A pool starts its processes on demand. Even with --workers 0, one does what no program can do. */
+/**
+ * Creates the process pools, which start on demand. Even with --workers 0, one process runs the tests that no program
+ * supports.
+ */
 async function createPools(options: EngineOptions, programCount: number) {
 	const memoryShares = options.workers + programCount;
 	const create = (workers: number): Promise<Engine> => createEngine({ ...options, workers, memoryShares });
 	return {
 		own: await create(Math.max(1, options.workers)),
 		factoring: await create(programCount),
-		// The second run of a prime holds one of these for weeks.
+		// One extra process, because confirming a prime occupies a process for weeks.
 		checking: await create(programCount + 1),
 	};
 }
@@ -146,8 +149,8 @@ async function prepare(worker: ProgramWorker, { emit, signal }: Dependencies): P
 }
 
 /**
- * The second run of a prime. Our engine has no save of a program's first run, and would repeat it.
- * That is needed only if the Lucas-Lehmer test disagrees.
+ * Confirms a prime with a Lucas-Lehmer test. Our engine has no save of the program's PRP run, so it repeats that run
+ * only if the two tests disagree.
  */
 async function confirm(engine: Engine, exponent: number, request: SearchOptions): Promise<TestResult> {
 	if (!engine.resumableKinds(exponent).includes("PRP")) {

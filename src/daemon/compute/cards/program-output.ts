@@ -1,13 +1,13 @@
-// Reads what another program prints or writes, in bounded memory however much that is.
+// Reads an external program's output and log files, using bounded memory.
 import { closeSync, fstatSync, openSync, readSync, truncateSync } from "node:fs";
 import { stripVTControlCharacters } from "node:util";
 import { attempt } from "../../../common/attempt.ts";
 
-/** Only the end of a longer line is kept. */
+/** Longer lines are truncated to this length, keeping their end. */
 const MAX_LINE_CHARACTERS = 1_000;
 /** Only this much of the end of a file is read at a time. */
 const MAX_READ_BYTES = 65_536;
-/** The log of a whole test of record size has about one megabyte. */
+/** A log is emptied above this size. A whole record-size test logs only about one megabyte. */
 const MAX_LOG_BYTES = 16 * 1_048_576;
 const QUOTED = { lines: 5, characters: 200 };
 
@@ -33,7 +33,7 @@ export class OutputLines {
 	}
 }
 
-/** The latest different lines, for an error message. */
+/** Keeps a program's last few distinct output lines, for error messages. */
 export class LastLines {
 	readonly #lines = new Set<string>();
 

@@ -1,5 +1,5 @@
-// One --program: it runs a test in that test's folder, measures the program's speed, and turns what
-// the program leaves into a result. Only a proof that our own engine has verified counts.
+// Drives one external program (--program): runs a test in the test's folder, measures the program's speed, and turns
+// its output files into a result. A result counts only once our own engine has verified its proof.
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";
@@ -18,27 +18,27 @@ import { TestFolder } from "./test-folder.ts";
 import { runTrial } from "./trial.ts";
 import { readTextSync } from "../../../platform/locked-files.ts";
 
-/** Until it is measured, a card is taken to be this many times as fast as one of our workers. */
+/** Until it is measured, a GPU is assumed to be this many times as fast as one of our workers. */
 const TYPICAL_CARD_SPEEDUP = 30;
-/** Lines that arrive together say nothing about the speed. */
+/** Speed is measured over at least this long, because progress lines may arrive in bursts. */
 const MIN_MEASURED_MS = 1_000;
 const STORE_INTERVAL_MS = 60_000;
 const DISK_CHECK_INTERVAL_MS = 5_000;
 /**
- * By default a program may be silent for as long as our own engine needs for this many iterations.
- * At the end it builds and checks its proof.
+ * By default a program may be silent for as long as our own engine needs for this many iterations. The limit is higher
+ * at the end, when the program builds and checks its proof.
  */
 const SILENCE = { iterations: 10 * REPORT_ITERATIONS, iterationsAtEnd: 5_000_000, minMs: 120_000 };
 
 export interface WorkerOptions {
-	/** The name of its kind, with a number if there are several. */
+	/** The program's name, such as "PRPLL", with a number if the node runs several of that kind. */
 	readonly name: string;
 	/** The node's folder. */
 	readonly dataDir: string;
 	readonly threads: number;
 	readonly throttle: number;
 	readonly nice: number;
-	/** Null for the default. */
+	/** The value of --program-timeout; null for the default. */
 	readonly timeoutMs: number | null;
 	readonly processor: Pick<Engine, "estimateSeconds" | "verifyProof">;
 }
@@ -53,12 +53,12 @@ export class ProgramWorker {
 	readonly program: Program;
 	/** The iterations that the program has reported since the node's start. */
 	squarings = 0;
-	/** The test that it is running. */
+	/** The test that the program is running. */
 	current: { readonly exponent: number; done: number } | undefined;
 	readonly #options: WorkerOptions;
 	/**
-	 * Holds its speed, and exists once it has passed its self-test. Another executable or other
-	 * arguments lead to another file.
+	 * The file that stores the program's speed. It exists once the self-test has passed, and its name depends on the
+	 * executable and the arguments.
 	 */
 	readonly #file: string;
 	#speed: Partial<Speed> | undefined;
@@ -79,7 +79,7 @@ export class ProgramWorker {
 
 	secondsPerTest(exponent: number): number {
 		const { exponent: measuredAt = 0, msPerIteration = 0 } = this.#speed ?? {};
-		// A small exponent uses only a part of a card, so a measurement holds only for similar ones.
+		// A small exponent uses only a part of a GPU, so a measurement holds only for similar ones.
 		const ratio = exponent / measuredAt;
 		if (ratio > 1 / 2 && ratio < 2) return (exponent * ratio * msPerIteration) / 1_000;
 		return this.#options.processor.estimateSeconds(exponent) / (this.program.usesCard ? TYPICAL_CARD_SPEEDUP : 1);
@@ -104,8 +104,8 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Rejects with CardError unless the program can begin another test of about this size, which needs
-	 * as much of the card's memory. That tells a failing card from a failing test.
+	 * Rejects with CardError unless the program can begin another test of about this size, which needs as much of the
+	 * GPU's memory. That tells a failing GPU from a failing test.
 	 */
 	async tryOut(size: number, signal: AbortSignal): Promise<void> {
 		const [exponent = size] = candidatesAbove(size);
@@ -116,8 +116,8 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Begins or continues the test, whose state must have been written. Resolves with a description of
-	 * the program's end if it has left a complete proof, and otherwise rejects with
+	 * Begins or continues the test, whose state must have been written. Resolves with a description of the program's end
+	 * if it has left a complete proof, and otherwise rejects with
 	 * RunError, or with CardError if the disk is full.
 	 */
 	async run(folder: TestFolder, signal: AbortSignal, onIteration: (iteration: number) => void): Promise<string> {
@@ -141,15 +141,15 @@ export class ProgramWorker {
 		throw this.#failure(what, folder, ending, furthest / folder.exponent > doneBefore ? "further" : "same");
 	}
 
-	/** Throws CardError unless the program has room to save a begun test, and to write its proof. */
+	/** Throws CardError unless the program has room to save a test in progress, and to write its proof. */
 	checkDisk(folder: TestFolder): void {
 		if (folder.hasRoom({ withProof: true })) return;
 		throw new CardError(`${this.name} has no room to save M${folder.exponent}: free up disk space in ${folder.path}`);
 	}
 
 	/**
-	 * The folder must have a complete proof. If that is wrong, the folder is removed. If our engine
-	 * fails, the proof stays for another check.
+	 * Verifies the folder's proof, which must be complete. A wrong proof deletes the folder. If our engine fails, the
+	 * proof is kept for another check.
 	 */
 	async verify(folder: TestFolder, ending: string, options: WorkOptions): Promise<ResidueResult> {
 		const { exponent } = folder;
@@ -194,7 +194,7 @@ export class ProgramWorker {
 		let first: { readonly iteration: number; readonly at: number } | undefined;
 		const onIteration = (iteration: number): void => {
 			const at = performance.now();
-			// The speed is measured again after the program has gone back.
+			// Restart the speed measurement after a rollback to an earlier iteration.
 			if (first === undefined || iteration / exponent < current.done) first = { iteration, at };
 			furthest = Math.max(furthest, iteration);
 			this.squarings += Math.max(0, iteration - Math.round(current.done * exponent));

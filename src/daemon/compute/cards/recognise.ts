@@ -1,5 +1,5 @@
-// Turns a value of --program into an executable, its arguments and its kind. The kind follows from
-// what the program prints for -h, so a renamed file or a wrapper script is recognised too.
+// Turns a value of --program into an executable, its arguments and its kind. The kind follows from what the program
+// prints for -h, so a renamed file or a wrapper script is recognised too.
 import { accessSync, constants, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, delimiter, join, resolve } from "node:path";
@@ -11,20 +11,20 @@ import { LastLines } from "./program-output.ts";
 import { MPRIME_OFFLINE } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
-/** The programs for cards load their driver to list the devices. */
+/** Even -h can be slow, because GPU programs load their driver to list the devices. */
 const HELP_TIMEOUT_MS = 30_000;
 const MAX_HELP_LINES = 1_000;
 const MAX_SCRIPT_BYTES = 65_536;
 
 export interface Program extends ProgramKind {
 	readonly path: string;
-	/** The user's arguments, and our choice of engine if they make none. */
+	/** The user's arguments, plus our default engine flag if the user chose no engine. */
 	readonly extraArguments: readonly string[];
 	/** Programs with the same value can continue each other's tests. */
 	readonly saveFormat: string;
 }
 
-/** `command` is a path, followed by any arguments. Rejects with UsageError. */
+/** Identifies an external program. `command` is a path, followed by any arguments. Rejects with UsageError. */
 export async function recognise(command: string, signal: AbortSignal): Promise<Program> {
 	const { path, args } = splitCommand(command);
 	checkExecutable(path);
@@ -49,7 +49,7 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 	return { ...kind, path, extraArguments: args, saveFormat: [kind.name, ...args.filter(isEngine)].join(" ") };
 }
 
-/** The path is the longest beginning that names a file, so spaces in it need no quotes. */
+/** The path is the longest prefix of the command that names a file, so spaces in it need no quotes. */
 export function splitCommand(command: string): { path: string; args: string[] } {
 	const words = [...command.matchAll(/"[^"]*"|'[^']*'|\S+/g)];
 	for (const [index, word] of [...words.entries()].toReversed()) {
@@ -83,7 +83,10 @@ function checkExecutable(path: string): void {
 	}
 }
 
-/** All three programs end at -h. In case one is an mprime that does not, it gets an offline folder. */
+/**
+ * Runs the program with -h. All supported programs then exit, but as a precaution the working directory has a prime.txt
+ * that keeps mprime offline.
+ */
 async function askForHelp(path: string, signal: AbortSignal): Promise<string[]> {
 	const folder = mkdtempSync(resolve(tmpdir(), "gimps_program_"));
 	const timeout = new AbortController();

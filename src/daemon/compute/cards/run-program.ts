@@ -1,6 +1,6 @@
-// Starts another program on one test, follows its progress, and stops it if it makes none. After a
-// failed check a program returns to an earlier iteration. Repeating those is progress too, unless
-// it keeps failing at the same place.
+// Runs one test on an external program, tracks its progress, and stops the program if it stalls. After a failed error
+// check, a program rolls back to an earlier iteration. Repeated iterations count as progress, unless the program keeps
+// failing at the same place.
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { ProgramKind } from "./kinds.ts";
@@ -9,11 +9,11 @@ import type { Run, Settings } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
 const POLL_INTERVAL_MS = 500;
-/** The time to save after SIGINT. */
+/** How long a program may take to save its work after SIGINT. */
 const GRACE_MS = 30_000;
 /** On some systems mprime waits for more work after its result. */
 const EXIT_AFTER_RESULT_MS = 3_000;
-/** How often a program may go back without getting further than before. */
+/** How many times a program may roll back without passing its furthest iteration. */
 const MAX_RETURNS = 8;
 
 interface RunOptions {
@@ -38,7 +38,7 @@ export async function runProgram(
 	let latest = 0;
 	let furthest = 0;
 	let returns = 0;
-	// Counting polls leaves out the time during which the machine is suspended.
+	// Stall time is counted in polls, which excludes any time that the machine spends suspended.
 	let stalledMs = 0;
 	let finishedMs = 0;
 	const onLine = (line: string): void => {
@@ -66,7 +66,7 @@ export async function runProgram(
 	}, POLL_INTERVAL_MS);
 	await runSupervised([run.path, ...settings.args], {
 		folder,
-		// A card needs little of the processor, but stands still whenever it has to wait for it.
+		// GPU programs keep normal priority: they need little CPU, but the GPU idles whenever they wait for it.
 		nice: program.usesCard ? 0 : nice,
 		signal: AbortSignal.any([signal, stop.signal]),
 		graceMs: Math.min(GRACE_MS, timeoutMsAt(0)),
@@ -76,7 +76,7 @@ export async function runProgram(
 	return ending + lastLines.quote();
 }
 
-/** Empty if there is none. */
+/** Returns the program's last JSON result line, or "" if there is none. */
 export function readResultLine({ resultFile }: ProgramKind, folder: string): string {
 	const lines = readEnd(join(folder, resultFile)).text.split(/\r?\n/);
 	return lines.findLast((line) => line.startsWith("{")) ?? "";

@@ -1,7 +1,7 @@
-// Composes the arguments and the files for one run of an external program that tests exponents: PRPLL,
-// PrMers or mprime. The node chooses the work, the folders and the interval of progress lines. The user's
-// tuning is kept where it suits the exponent; elsewhere, as in the self-test, the program chooses its own
-// transform. The user's files are read again for each run, and are never changed.
+// Composes the arguments and the files for one run of an external program that tests exponents: PRPLL, PrMers or
+// mprime. The node chooses the work, the folders and the interval of progress lines. The user's tuning is kept where it
+// suits the exponent; elsewhere, as in the self-test, the program chooses its own transform. The user's files are read
+// again for each run, and are never changed.
 import { existsSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
@@ -29,7 +29,7 @@ export interface Settings {
 
 /** The programs report their progress at least this often. PRPLL's checks come at multiples of it. */
 export const REPORT_ITERATIONS = 20_000;
-/** With this in its prime.txt, mprime contacts no server, asks nothing, and ends after its work. */
+/** These prime.txt settings make mprime stay offline, ask no questions, and exit when its work is done. */
 export const MPRIME_OFFLINE = "UsePrimenet=0\nStressTester=0\nExitWhenOutOfWork=1\n";
 /** Options with which PRPLL would do other work or none, or use other folders. */
 export const PRPLL_REFUSED = /^-(dir|pool|prp|ll|proof|verify|iters|workers|\w*tune|info|version|h|-help)$/i;
@@ -37,23 +37,23 @@ export const PRPLL_REFUSED = /^-(dir|pool|prp|ll|proof|verify|iters|workers|\w*t
 export const MIN_TRANSFORM_EXPONENT = 786_433;
 /** The lowest exponent that suits PrMers's transforms of radix 3 or 9, which its -pfa options select. */
 const MIN_PFA_EXPONENT = 10_627_319;
-/** A chain of links may be a loop. */
+/** Limits how many symbolic links are followed, because they may form a loop. */
 const MAX_LINKS = 40;
 
-/** A word with a hyphen, followed by its values. */
+/** A command-line option, such as -fft, followed by its values. */
 type Option = readonly [name: string, ...values: string[]];
 
 export function prpllSettings({ exponent, power, path, extraArguments }: Run): Settings {
 	const homes = foldersAlongLinks(path);
 	const ownConfig = readLines(homes, "config.txt");
-	// PRPLL reads the settings of a pool first, and its tune.txt only if there is no other.
+	// PRPLL reads the -pool folder's settings first, and uses the pool's tune.txt only as a fallback.
 	const pool = ownConfig.flatMap(optionsInLine).findLast(([name]) => name === "-pool")?.[1];
 	const pools = pool === undefined ? [] : [pool];
 	const applies = ([name, value = ""]: Option): boolean => {
 		if (name === "-fft") return suits(exponent, largestExponentOf(value));
 		return name !== "-log" && !PRPLL_REFUSED.test(name);
 	};
-	// A line with "!" has definitions for one transform.
+	// A line that starts with "!" holds definitions for one transform, and is kept unchanged.
 	const filter = (line: string): string =>
 		line.startsWith("!") ? line : optionsInLine(line).filter(applies).flat().join(" ");
 	const config = [...readLines(pools, "config.txt"), ...ownConfig].map(filter);
@@ -67,7 +67,7 @@ export function prpllSettings({ exponent, power, path, extraArguments }: Run): S
 	};
 }
 
-/** Each line is "COST TRANSFORM # LARGEST_EXPONENT", and PRPLL takes the first that is large enough. */
+/** Each line of tune.txt is "COST TRANSFORM # LARGEST_EXPONENT", and PRPLL takes the first that is large enough. */
 function tuningFor(exponent: number, lines: readonly string[]): string[] {
 	const entries = lines.flatMap((line) => {
 		const [, transform, limit] = /^\s*[\d.]+\s+([^\s#]+)(?:\s*#\s*(\d+))?/.exec(line) ?? [];
@@ -103,7 +103,7 @@ export function mprimeSettings({ exponent, power, folder, extraArguments, thread
 		ProofPower: power,
 		ProofPowerMult: 1,
 		AutoBench: 0,
-		// It inherits the priority of --nice, and must not bind itself to the cores of another mprime.
+		// mprime inherits the priority of --nice, and must not bind itself to the cores of another mprime.
 		Nice: 0,
 		EnableSetPriority: 0,
 		EnableSetAffinity: 0,
@@ -128,7 +128,7 @@ function foldersAlongLinks(path: string): string[] {
 	return folders;
 }
 
-/** The program runs in the folder of its test, where a relative path would lead nowhere. */
+/** Makes a user's relative path absolute, because the program runs in the test's folder. */
 function resolveUsersPath(relative: string, executable: string): string {
 	const candidates = [".", ...foldersAlongLinks(executable)].map((folder) => resolve(folder, relative));
 	return candidates.find((path) => existsSync(path)) ?? relative;

@@ -1,21 +1,20 @@
-// A process between the node and another program, which ensures that the program does not outlive
-// the node. Its standard input closes when the node wants the program to stop, or dies. It then sends
-// SIGINT, on which all the programs save, and later SIGKILL. The signals go to its whole process
-// group, so that they also reach a program behind a wrapper script. Until the program has ended, it
-// holds the lock of the working directory.
+// The supervisor process sits between the node and an external program, and ensures that the program does not outlive
+// the node. Its standard input closes when the node wants the program to stop, or dies. It then sends SIGINT, on which
+// all the programs save, and later SIGKILL. The signals go to its whole process group, so that they also reach a
+// program behind a wrapper script. Until the program has ended, it holds the lock of the working directory.
 import { spawn } from "node:child_process";
 import { basename } from "node:path";
 import { trySetPriority } from "../../../platform/priority.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
-/** If the node does not read, as while it is suspended, further output is dropped. */
+/** Output is dropped once the node has this much unread, for example while it is suspended. */
 const MAX_UNREAD_BYTES = 1_048_576;
 
 const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
 // If another host has taken the folder over, the program must not even save.
 const lock = await lockWhenFree(process.cwd(), exit);
 trySetPriority(Number(nice));
-// Given a path as its name, mprime would first enter that folder, which has its owner's settings.
+// argv0 omits the path, because mprime would otherwise change to that folder and use its owner's settings.
 const child = spawn(path, args, { argv0: basename(path), stdio: ["ignore", "pipe", "pipe"], windowsHide: true });
 let isStopping = false;
 

@@ -1,5 +1,5 @@
-// Runs another program under a supervisor process (supervisor-main.ts), and waits for those that an
-// earlier run of the node has left.
+// Runs an external program under a supervisor process (supervisor-main.ts), and waits for programs left over from an
+// earlier run of the node.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readdirSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
@@ -29,7 +29,7 @@ export async function runSupervised(command: readonly string[], options: Supervi
 	const { folder, nice, signal, graceMs, onLine } = options;
 	if (signal.aborted) return;
 	const main = fileURLToPath(new URL(`./supervisor-main${extname(import.meta.url)}`, import.meta.url));
-	// An upgrade may have removed the Node that we run on.
+	// An upgrade may have deleted the Node executable that started this process.
 	const node = existsSync(process.execPath) ? process.execPath : "node";
 	const child = spawn(node, ["--no-warnings", main, `${nice}`, `${graceMs}`, ...command], {
 		cwd: folder,
@@ -49,8 +49,8 @@ export async function runSupervised(command: readonly string[], options: Supervi
 }
 
 /**
- * Locks a working directory, once the program that is still saving there has ended. On Linux it also
- * ends a program whose supervisor was killed together with the node.
+ * Locks a working directory, once the program that is still saving there has ended. On Linux it also ends a program
+ * whose supervisor was killed together with the node.
  */
 export async function lockWhenFree(folder: string, onLost?: () => void): Promise<FolderLock> {
 	for (;;) {

@@ -1,5 +1,5 @@
-// The working directory of one test by another program. Beside the program's own files it holds
-// test.json, with what the node needs to continue the test.
+// The working directory of one test on an external program. Besides the program's own files it holds test.json, with
+// what the node needs to continue the test.
 import { existsSync, readdirSync, statfsSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
@@ -9,15 +9,17 @@ import { lockWhenFree } from "./supervisor.ts";
 import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
-/** A save has up to three residues, and is written before the last one is deleted. */
+/**
+ * The disk space for saving, in residues: a save holds up to three, and is written before the previous one is deleted.
+ */
 const RESIDUES_TO_SAVE = 4;
 /** Logs and settings need some room however small the residues are. */
 const MIN_FREE_BYTES = 65_536;
 
 export interface TestState {
-	/** See Program. */
+	/** Only a program with the same Program.saveFormat can resume the test. */
 	readonly saveFormat: string;
-	/** It stays the same for the whole test, because it decides which residues the program stores. */
+	/** The proof power. It is fixed for the whole test, because it determines which residues the program stores. */
 	readonly power: number;
 	/** The share of the iterations that the program has reported. */
 	readonly done: number;
@@ -33,7 +35,7 @@ export class TestFolder {
 		this.path = resolve(path);
 	}
 
-	/** Undefined if the test has not begun, or the file is damaged. */
+	/** Reads test.json; undefined if the test has not started or the file is damaged. */
 	read(): TestState | undefined {
 		const state: TestState = Object(attempt(() => JSON.parse(readTextSync(join(this.path, STATE_FILE))), {}));
 		return [state.power, state.done, state.seconds].every(Number.isFinite) ? state : undefined;
@@ -52,7 +54,10 @@ export class TestFolder {
 		return disk.bavail * disk.bsize >= MIN_FREE_BYTES + (residues * this.exponent) / 8;
 	}
 
-	/** The name is not known in advance, since a program may lower the power. */
+	/**
+	 * Returns the proof file's path, if any. Its name is not known in advance, because a program may lower the proof
+	 * power.
+	 */
 	findProof(): string | undefined {
 		return [this.path, join(this.path, "proof")].flatMap(pathsIn).find((path) => path.endsWith(".proof"));
 	}

@@ -1,6 +1,6 @@
-// The steps of one test with real programs and files, for the dispatcher, and their progress reports.
-// A program that ends early is started again here. If it does not get as far as an iteration, a trial
-// with another exponent shows whether the card or the test is at fault.
+// Implements the dispatcher's test steps with real programs and files, and reports their progress. A program that ends
+// early is started again here. If it does not get as far as an iteration, a trial with another exponent shows whether
+// the GPU or the test is at fault.
 import { type Engine, type OverallProgress, type TestProgress } from "../../../engine/engine.ts";
 import { explainFileError, isSystemError } from "../../../platform/file-error.ts";
 import { StorageError } from "../../../storage/types.ts";
@@ -14,16 +14,19 @@ import type { TestFolder } from "./test-folder.ts";
 type Request = SearchOptions & Required<Pick<SearchOptions, "planProof">> & { readonly signal: AbortSignal };
 
 interface Dependencies {
-	/** Those that can test this exponent; at least one. */
+	/** The programs that can test this exponent; at least one. */
 	readonly programs: readonly ProgramWorker[];
 	readonly own: Pick<Engine, "test">;
 	readonly factoring: Pick<Engine, "factorBeforeTest">;
 	readonly emit: Emit;
 }
 
-/** What a progress report says only about our own engine. */
+/** Placeholders for the progress fields that only our own engine reports. */
 const UNKNOWN = { roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0 };
-/** PRPLL sets two damaged saves aside at each start, so a later start may find a good one. */
+/**
+ * The limit for consecutive starts that reach no iteration. PRPLL discards two damaged saves per start, so a later
+ * start may find a good one.
+ */
 const STARTS_ON_WORKING_CARD = 3;
 
 export async function stepsOfTest(
@@ -46,7 +49,7 @@ export async function stepsOfTest(
 			...stage,
 			exponent,
 			done: doneBefore,
-			// A waiting test makes no reports, but its end comes nearer.
+			// A getter, because a waiting test sends no new reports while its remaining time shrinks.
 			get secondsToGo() {
 				return Math.min(...suitable.map(secondsOn));
 			},
@@ -119,7 +122,7 @@ export async function stepsOfTest(
 		await worker.tryOut(exponent, signal);
 	}
 
-	/** What fails on the disk would fail in any test. */
+	/** Returns a handler that turns disk errors into CardError, because they would affect every test. */
 	function blameDisk({ name }: ProgramWorker): (error: unknown) => never {
 		return (error) => {
 			if (!isSystemError(error) && !(error instanceof StorageError)) throw error;
@@ -158,7 +161,7 @@ export async function stepsOfTest(
 	};
 }
 
-/** A begun test suits only the programs that can read its saves. */
+/** Reads a test's saved progress. A test in progress suits only the programs that can read its saves. */
 function readProgress(
 	folder: TestFolder,
 	programs: readonly ProgramWorker[],

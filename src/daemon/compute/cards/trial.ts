@@ -1,5 +1,5 @@
-// A trial starts a new test on a program, and ends it at its first reported iteration. That shows
-// within seconds whether the program can compute now, but not whether its results are right.
+// A trial starts a new test on a program, and ends it at its first reported iteration. That shows within seconds
+// whether the program can compute now, but not whether its results are right.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,10 +14,13 @@ interface TrialOptions {
 	readonly signal: AbortSignal;
 }
 
-/** The first start of a program compiles its kernels. */
+/** The first trial gets a long timeout, because a program compiles its kernels when it first starts. */
 const FIRST_TRIAL_TIMEOUT_MS = 300_000;
 
-/** Resolves with a description of the program's end unless it computes. The folder is deleted. */
+/**
+ * Runs a trial and deletes its folder. Resolves with undefined on success, or else with a description of how the
+ * program ended.
+ */
 export async function runTrial(
 	program: Program,
 	folder: TestFolder,

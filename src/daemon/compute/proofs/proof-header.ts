@@ -1,12 +1,14 @@
-// Looks into a proof file without verifying it.
+// Reads the header of a proof file without verifying the proof.
 import { stat } from "node:fs/promises";
 import { open } from "../../../platform/retrying-files.ts";
 
-/** See docs/design/engine.md. Files with several proofs have an x in POWER, and do not match. */
+/**
+ * The header of a proof file (docs/design/engine.md). Files with several proofs have an x in POWER, and do not match.
+ */
 const HEADER = /^PRP PROOF\n(?:[A-Z]+=\d+\n)*?POWER=(\d+)\n(?:[A-Z]+=\d+\n)*?NUMBER=M([1-9]\d*)\n/;
 const MAX_HEADER_BYTES = 256;
 
-/** All three numbers are 0 if the file has no such header. */
+/** Parses a proof file's header. All three numbers are 0 if the header is invalid. */
 export async function readHeader(path: string): Promise<Readonly<Record<"exponent" | "power" | "length", number>>> {
 	const start = await readBytes(path, 0, MAX_HEADER_BYTES);
 	const [header = "", power = 0, exponent = 0] = HEADER.exec(start.toString("latin1")) ?? [];
@@ -14,8 +16,8 @@ export async function readHeader(path: string): Promise<Readonly<Record<"exponen
 }
 
 /**
- * A cheap check of header and size before the verification, which could take days if a peer sent us
- * the proof of a much larger exponent.
+ * A cheap check of header and size before the verification, which could take days if a peer sent us the proof of a much
+ * larger exponent.
  */
 export async function looksLikeProofOf(exponent: number, path: string): Promise<boolean> {
 	const header = await readHeader(path);

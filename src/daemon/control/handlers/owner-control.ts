@@ -1,5 +1,5 @@
-// Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts).
-// Each answer describes the state that the node is in after the command.
+// Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts). Each answer describes
+// the state that the node is in after the command.
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../state/node-state.ts";
 import { memberNames } from "../../../common/member-names.ts";
@@ -44,7 +44,7 @@ export class OwnerControl {
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",
-			// Beside each program, one process factors and one checks a proof.
+			// Each external program adds up to two of our processes: one for factoring and one for checking a proof.
 			ownLoad: () => Math.min(gate.runningCount, config.workers + 2 * config.program.length) * config.threads,
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });
@@ -59,7 +59,7 @@ export class OwnerControl {
 				gate.resume();
 				node.feed({ type: "hold", isOnHold: false });
 			},
-			// A node logs events instead, and its engine reports a save that fails.
+			// These lines are not needed: a node logs pauses as events, and its engine reports failed saves.
 			log: () => {},
 		});
 	}
@@ -69,8 +69,8 @@ export class OwnerControl {
 	}
 
 	/**
-	 * Call this before the search starts, so that a paused or leaving node begins nothing. From now
-	 * on commands are accepted, and wait for listen().
+	 * Call this before the search starts, so that a paused or leaving node begins nothing. From now on commands are
+	 * accepted, and wait for listen().
 	 */
 	restore(serveHttp: HttpHandler): void {
 		noteJob(this.#folder);
@@ -96,13 +96,16 @@ export class OwnerControl {
 		this.#closeChannel = undefined;
 	}
 
-	/** The next start searches again, unless it may come without the owner asking for it. */
+	/**
+	 * Clears the "leaving" marker so that the next start searches again, unless --stay-after-leave is set because
+	 * restarts may be automatic.
+	 */
 	onLeft(): void {
 		if (!this.#staysAfterLeave) setMarker(this.#folder, "leaving", false);
 		this.#node.recorder.write("left", {});
 	}
 
-	/** Also ends the waits after failures of a --program. */
+	/** Ends the user's pause, and retries any --program that is backing off after a failure. */
 	async #resume(): Promise<Answer> {
 		const wasPaused = this.pauseReason !== null;
 		const outcome = `the node ${await this.#pauses.obey("resume")}`;

@@ -1,6 +1,6 @@
-// Pauses a node's computations without the core's knowledge, so that the node stays connected and
-// keeps its reservations. A pause aborts each request, which makes the engine save it. Afterwards
-// the same request is made again, and continues from that save.
+// Pauses a node's computations without the core's knowledge, so that the node stays connected and keeps its
+// reservations. A pause aborts each request, which makes the engine save it. Afterwards the same request is made again,
+// and continues from that save.
 import type { Engine } from "../../../engine/engine.ts";
 
 export class PauseGate {
@@ -11,7 +11,7 @@ export class PauseGate {
 	readonly #running = new Map<AbortController, Promise<unknown>>();
 	readonly #waiting = new Set<() => void>();
 
-	/** The number of requests that the engines have. In a pause, these are still being saved. */
+	/** The number of engine requests in progress. During a pause, they are the requests still being saved. */
 	get runningCount(): number {
 		return this.#running.size;
 	}
@@ -41,7 +41,7 @@ export class PauseGate {
 		return this.#stopRequests();
 	}
 
-	/** Runs an action that changes saves. It neither begins nor ends a pause of the user. */
+	/** Suspends all requests while `action` changes save files. The user's pause state is unaffected. */
 	async whileStopped<Result>(action: () => Promise<Result>): Promise<Result> {
 		this.#holds++;
 		try {

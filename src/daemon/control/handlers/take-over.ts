@@ -1,7 +1,6 @@
-// The answer to `drop --take-over`: this node tests exponents that a member who has gone still
-// reserves. Nobody else has to agree, since other nodes leave a reserved exponent alone anyway.
-// If that member's folder lies beside this node's, its tests continue from their saves, also those that
-// this node has meanwhile begun itself.
+// Handles `drop --take-over`: this node tests exponents that a departed member still has reserved. No agreement is
+// needed, because other nodes skip reserved exponents anyway. If that member's folder is next to this node's, the tests
+// resume from its saves, even if this node has since started them itself.
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,7 +18,7 @@ import { readPublicKey } from "../../../storage/identity.ts";
 import { type DaemonNode, nodeFolder } from "../../create-node.ts";
 import type { PauseGate } from "./pause-gate.ts";
 
-/** Longer than it takes to notice a dead host, and shorter than the command waits. */
+/** The deadline for an answer: long enough to detect a dead host, but shorter than the command's timeout. */
 const ANSWER_WITHIN_MS = 16_000;
 const STILL_BUSY = say(
 	'the node is still reading the other folder: keep it until the node logs "test taken over", or repeat this command to see the outcome',
@@ -28,7 +27,7 @@ const STILL_BUSY = say(
 /** The folder of another node in the same data folder. */
 interface Neighbour extends Occupant {
 	readonly key: string | undefined;
-	/** The saved share of each test, by exponent. */
+	/** The saved progress of each test, from 0 to 1, by exponent. */
 	readonly saves: ReadonlyMap<number, number>;
 }
 
@@ -134,7 +133,7 @@ export class TakeOver {
 		return begunFor !== undefined && !isLeftToOthers;
 	}
 
-	/** Undefined if the save of a neighbour may replace that of this node's own test. */
+	/** Returns why this node keeps its own save of the test, or undefined if a neighbour's save may replace it. */
 	async #reasonToKeep(exponent: number, neighbours: readonly Neighbour[]): Promise<string | undefined> {
 		const { clock, core } = this.#node;
 		const folder = nodeFolder(this.#config);
@@ -193,7 +192,7 @@ async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
 	);
 }
 
-/** One of these that runs or waits in a queue. Only a missing heartbeat shows that another host has died. */
+/** Finds a neighbour that is running or queued. Only a missing heartbeat shows that another host has died. */
 async function findActive(neighbours: readonly Neighbour[]): Promise<Occupant | undefined> {
 	if (neighbours.length === 0) return undefined;
 	const folders = neighbours.map(({ folder }) => folder);

@@ -1,13 +1,12 @@
-// Lets users write their respond function and their routines (protocol/respond.ts) in Python. The
-// interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works both in the
-// daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python
-// side.
+// Lets users write their respond function and their routines (protocol/respond.ts) in Python. The interpreter is
+// Pyodide, which is CPython compiled to WebAssembly, so this works both in the daemon (--respond) and in a browser.
+// Each call goes to Python as JSON; gimps_node/ is the Python side.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../../../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../../protocol/respond.ts";
 import { type Clock, TimeLimit, type TimeLimitDependencies } from "./time-limit.ts";
 
-/** What is used of Pyodide's interface. */
+/** The subset of Pyodide's API that we use. */
 export interface Pyodide {
 	pyimport(name: string): unknown;
 	runPython(code: string): unknown;
@@ -27,14 +26,14 @@ export function takeSnapshot(interpreter: Pyodide): Uint8Array<ArrayBuffer> {
 interface Dependencies extends TimeLimitDependencies {
 	/** Gets each line that the user's code prints. */
 	readonly print: (line: string) => void;
-	/** What limits a call. Loading is always limited by processor time. The default is the same. */
+	/** The clock for a call's time limit; CPU time by default. Loading is always limited by CPU time. */
 	readonly callClock?: Clock;
 	readonly onWrongValue?: (value: WrongValue) => void;
 }
 
 /**
- * A mistake of `respond` that its actions do not show, since the node keeps its own timestamps and
- * peers, and gives a copy the right msg_id. `value` is what the code stored or sent.
+ * A mistake in the user's `respond` that its actions do not reveal, because the node keeps its own timestamps and
+ * peers, and corrects a forwarded msg_id. `value` is what the code stored or sent.
  */
 export type WrongValue =
 	| { readonly kind: "timestamp"; readonly peer: number; readonly value: string }
@@ -43,13 +42,13 @@ export type WrongValue =
 
 /** The folder of a file, from which it may import modules. */
 export interface Folder {
-	/** In the interpreter's file system. */
+	/** The folder's path in the interpreter's file system. */
 	readonly path: string;
 	/** Called before a module is read, with its path relative to the folder. */
 	readonly onImport: (path: string) => void;
 }
 
-/** The names of the functions of a file, and of those among them that are not written yet. */
+/** The names of the functions that a file defines. `emptyFunctions` lists the ones that are still stubs. */
 type Definitions = Readonly<Record<"functions" | "emptyFunctions", readonly string[]>>;
 
 interface PythonRespond extends UserRespond, Pick<Definitions, "emptyFunctions"> {
@@ -76,10 +75,7 @@ interface NodeProxy {
 interface PythonNode {
 	readonly memory: State["memory"];
 	readonly call: NodeProxy;
-	/**
-	 * The latest PRIMEs by originator and exponent. A Python solution forwards them without their
-	 * msg_id.
-	 */
+	/** The latest PRIMEs by originator and exponent. A Python solution forwards them without their msg_id. */
 	readonly primes: Map<string, Message>;
 }
 
@@ -102,8 +98,8 @@ interface Failure {
 }
 
 /**
- * An uncaught exception, or a timeout. Its `stack` gives the user's file and line in the format of
- * a JavaScript stack trace.
+ * An uncaught exception, or a timeout. Its `stack` gives the user's file and line in the format of a JavaScript stack
+ * trace.
  */
 class PythonError extends Error {
 	constructor({ reason = "timed out: the code does not end", line, isTimeout }: Failure, file: string) {
@@ -113,9 +109,7 @@ class PythonError extends Error {
 	}
 }
 
-/**
- * For the statements outside the functions. An import of a large library takes seconds on a phone.
- */
+/** The time limit for a file's top-level statements. An import of a large library takes seconds on a phone. */
 export const LOAD_TIMEOUT_MS = 10_000;
 const CALL_TIMEOUT_MS = 1_000;
 const MAX_STORED_PRIMES = 256;
@@ -128,7 +122,7 @@ export class Python {
 	readonly #timeLimit: TimeLimit;
 	#random: State["random"] = () => 0;
 	#isRunning = false;
-	/** The page loads the same code many times, and it is compiled only once. */
+	/** Caches the last compiled program, because the exercise page loads the same code many times. */
 	#latest:
 		| { readonly source: string; readonly file: string; readonly program: Program; readonly answer: string }
 		| undefined;
@@ -142,17 +136,17 @@ export class Python {
 	}
 
 	/**
-	 * A call never returned, because it was terminated from outside or the interpreter crashed. Only
-	 * a new interpreter helps.
+	 * Whether a call never returned, because it was terminated from outside or the interpreter crashed. Only a new
+	 * interpreter helps.
 	 */
 	get isBroken(): boolean {
 		return this.#isRunning;
 	}
 
 	/**
-	 * Returns the functions that this source defines. `file` is its name in error messages. Each node
-	 * that calls them has globals of its own, which are new whenever `state.memory` is. This method
-	 * and the functions throw if the Python code raises an exception or runs out of time.
+	 * Returns the functions that this source defines. `file` is its name in error messages. Each node that calls them has
+	 * globals of its own, which are new whenever `state.memory` is. This method and the functions throw if the Python
+	 * code raises an exception or runs out of time.
 	 */
 	load(source: string, file: string, folder?: Folder): PythonRespond {
 		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
@@ -199,8 +193,8 @@ export class Python {
 	}
 
 	/**
-	 * Returns a folder in memory with these files, by their paths. Without files there is no folder,
-	 * which makes each import of the code faster.
+	 * Returns a folder in memory with these files, by their paths. Without files there is no folder, which makes each
+	 * import of the code faster.
 	 */
 	createFolder(files: Readonly<Record<string, string>>): Folder | undefined {
 		const path = "/submission";
@@ -286,8 +280,8 @@ function toSends(
 }
 
 /**
- * A forwarded message keeps its msg_id, and any fields that Python does not see, although
- * send_message_to of the original exercise overwrites the msg_id.
+ * A forwarded message keeps its msg_id, and any fields that Python does not see, although send_message_to of the
+ * original exercise overwrites the msg_id.
  */
 function toMessage(
 	[msg_type, originator, ttl, data]: SentFields,

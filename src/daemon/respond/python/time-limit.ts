@@ -1,17 +1,17 @@
-// Interrupts Python when its time is up, without a second thread. Pyodide polls element 0 of an
-// "interrupt buffer" for a signal number. That is meant to be shared memory, which a page that is
-// opened from disk cannot have, so here the element is a getter that reads the clock.
+// Interrupts Python when its time is up, without a second thread. Pyodide polls element 0 of an "interrupt buffer" for
+// a signal number. That is meant to be shared memory, which a page that is opened from disk cannot have, so here the
+// element is a getter that reads the clock.
 import { type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;
 /**
- * Where real time counts, a longer gap between two reads counts as this much: the process was
- * probably suspended, or starved by others.
+ * With the real-time clock, gaps between two reads are capped at this value: after a longer gap, the process was
+ * probably suspended or starved of CPU.
  */
 const MAX_COUNTED_GAP_MS = 50;
-/** Reading the processor time takes a system call, and Python polls many times in a millisecond. */
+/** Reading the CPU time takes a system call, and Python polls many times in a millisecond. */
 const WORK_CLOCK_INTERVAL_MS = 10;
-/** The signal is repeated, since the user's code may catch the exception. */
+/** The interrupt is repeated at this interval, because the user's code may catch the exception. */
 const REPEAT_AFTER_MS = 60;
 
 export interface TimeLimitDependencies {
@@ -19,7 +19,7 @@ export interface TimeLimitDependencies {
 	readonly now: () => number;
 	/** Called often while Python runs, until its time is up. */
 	readonly onBusy?: () => void;
-	/** The processor time of this thread, if the platform tells it. */
+	/** Reads this thread's CPU time, if the platform supports that. */
 	readonly readUsage?: ReadUsage | undefined;
 }
 

@@ -4,11 +4,16 @@
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MIN_KEY_DERIVED_ID } from "../../../protocol/links/key-proof.ts";
 
-/** The last messages of a stopped node may be read just after the first ones of its successor. */
+/**
+ * Two runs must overlap this long to count as clones, because a stopped node's last messages may be read after its
+ * successor's first.
+ */
 const MIN_OVERLAP_MS = 2_000;
-/** Clones displace each other's links, and then wait up to 30 s before they dial again. */
+/**
+ * How long a clone warning is shown. Clones displace each other's links, and then wait up to 30 s before they redial.
+ */
 const SHOWN_MS = 35_000;
-/** A peer repeats its report with every PING and PONG. */
+/** How long a peer's report of a clone is shown. The peer repeats it with every PING and PONG. */
 const REPORT_SHOWN_MS = 15_000;
 const MAX_IDS = 1_024;
 const MAX_RUNS_PER_ID = 64;

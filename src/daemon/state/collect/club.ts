@@ -1,5 +1,5 @@
-// Observes the machines of a shared search: who is there, and with which range. It supplies the field
-// `club` of GET /state, and warns if members have parted ways (roster.ts has the rules).
+// Observes the machines of a shared search: who is there, and with which range. It supplies the field `club` of GET
+// /state, and warns if members are searching different ranges (roster.ts has the rules).
 import { hoursPerDay } from "../../config/hours.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import type { ClubState, NodeState, SearchState } from "../node-state.ts";
@@ -28,9 +28,9 @@ import { hasEstimate } from "../describe/running-tests.ts";
 const MAX_MEMBERS = 64;
 const MAX_RESERVATIONS = 64;
 const MAX_NAMED_IN_WARNING = 5;
-/** The rest of the range is divided into this many intervals, since tests grow longer. */
+/** The rest of the range is divided into this many intervals, since tests take longer at higher exponents. */
 const ESTIMATE_INTERVALS = 16;
-/** A peer that has found a prime within this time is taken to be searching still. */
+/** A peer that has found a prime within this time is assumed to be searching still. */
 const RECENT_FIND_SECONDS = 60;
 const MOVED_ON_HINT = "to take part, ask for the club's latest invitation, and run gimps-node join with it";
 const IDLE_HINT = "have them join with the club's latest invitation";
@@ -64,12 +64,14 @@ export class Club {
 		this.#ownStatus = ownStatus;
 	}
 
-	/** Every invitation has a network key. Without one, nodes need not agree on a range. */
+	/**
+	 * Whether the node is in a club, whose invitations always have a network key. Other nodes need not agree on a range.
+	 */
 	get #isClub(): boolean {
 		return this.#config["network-key"] !== null;
 	}
 
-	/** Null unless the search is shared. */
+	/** Returns the current view of the club; null unless the search is shared. */
 	observe(): ClubView | null {
 		const { clock, core, labels } = this.#node;
 		const shared = core.sharedStatus(clock.now());
@@ -131,7 +133,7 @@ export class Club {
 			.flatMap(({ exponent, key, done, expiresAt }) => {
 				const machine = byKey.get(key);
 				if (machine === undefined || machine.trust === "own") return [];
-				// This node has taken it over.
+				// Skip a reservation that this node has taken over.
 				if (!machine.isPresent && ownExponents.has(exponent)) return [];
 				const expires = Math.round(expiresAt / 1_000);
 				return {
@@ -225,7 +227,10 @@ export class Club {
 		this.#ids = new Map(keys.map((key) => [key, idOf(key)]));
 	}
 
-	/** The counts are estimates, but their sum is 0 only if the range is done. */
+	/**
+	 * Counts the remaining exponents in each interval of the range. The counts are estimates, but their sum is 0 only if
+	 * the range is done.
+	 */
 	#leftByInterval({ frontier }: SharedStatus): Progress["left"] {
 		const { to } = this.#config;
 		if (frontier === null || to === null) return [];

@@ -1,17 +1,17 @@
-// Decides whether the other machines of a club are still there. A connection shows that. So does a
-// lease that arrives through other nodes, but it outlives its holder by up to an hour, and so counts
-// only if it may be newer than the last connection. Pure; times are Unix seconds.
+// Decides whether the other machines of a club are still there. A connection shows that. So does a lease that arrives
+// through other nodes, but it outlives its holder by up to an hour, and so counts only if it may be newer than the last
+// connection. Pure; times are Unix seconds.
 import type { Machine } from "./roster.ts";
 
-/** During this time after its first connection, a node is sent the leases from before that. */
+/** For this long after a node's first connection, the leases that it receives may be old. */
 const CATCH_UP_SECONDS = 15;
 
 export interface Sighting {
 	readonly key: string;
 	readonly isConnected: boolean;
-	/** Its latest message or batch; 0 if there is none. */
+	/** The time of the key's latest message or batch; 0 if there is none. */
 	readonly lastSign: number;
-	/** When its lease ends, which changes with each renewal; undefined if it holds none. */
+	/** When the key's lease ends, which changes with each renewal; undefined if it holds none. */
 	readonly leaseEnd: number | undefined;
 }
 
@@ -19,7 +19,7 @@ type Presence = Pick<Machine, "isConnected" | "isPresent" | "idleSeconds" | "las
 
 interface Contact extends Sighting {
 	readonly idleSince: number | null;
-	/** The end of a lease that is not a sign of life. */
+	/** The expiry time of a lease that may predate the last connection, and so does not show that its holder is alive. */
 	readonly staleLeaseEnd: number | undefined;
 }
 
@@ -27,13 +27,13 @@ export class Contacts {
 	#byKey = new Map<string, Contact>();
 	#onlineSince: number | null = null;
 
-	/** Call this every few seconds, with all other keys. */
+	/** Returns the presence of each key. Call this every few seconds, with all keys but our own. */
 	update(now: number, sightings: readonly Sighting[]): Map<string, Presence> {
 		const connected = sightings.filter(({ isConnected }) => isConnected).length;
 		const indirect = sightings.filter(({ isConnected, leaseEnd }) => !isConnected && leaseEnd !== undefined).length;
 		this.#onlineSince = connected === 0 ? null : (this.#onlineSince ?? now);
 		const isCatchingUp = now - (this.#onlineSince ?? now) < CATCH_UP_SECONDS;
-		// In a small club everybody is connected, so the holder of an earlier lease is taken to have gone.
+		// In a small club everybody is connected, so the holder of an earlier lease is assumed to have gone.
 		const doubtsLeases = connected > 0 && isCatchingUp && indirect <= connected;
 		const next = (sighting: Sighting): Contact => {
 			const { key, isConnected, leaseEnd } = sighting;

@@ -35,8 +35,8 @@ export function createView(
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
 	/**
-	 * A check repeats a test of another node. To the engine it is an ordinary test of the search, so
-	 * we have to ask the core.
+	 * A check repeats a test of another node. To the engine it is an ordinary test of the search, so we have to ask the
+	 * core.
 	 */
 	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.isCheck(exponent);
 	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });
@@ -61,7 +61,6 @@ export function createView(
 			...readSearch(),
 			workers,
 			above: status.searchedAbove,
-			// When the pause ends.
 			next_look: workers > 0 && status.pauseEndsAt !== null ? unixSeconds(status.pauseEndsAt) : null,
 			testing: tests.running().map((test) => (isCheck(test) ? { ...test, purpose: "check" } : test)),
 			proof_checks: daemon.proofs.running(),

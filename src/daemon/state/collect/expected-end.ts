@@ -1,6 +1,6 @@
-// Estimates how long a club needs for the rest of its range. Its pace is that of its latest results,
-// which allows for nights, checks and exponents that end with a factor. Until there are enough of
-// them, it is the pace of the running tests. Pure.
+// Estimates how long a club needs for the rest of its range. Its pace is that of its latest results, which allows for
+// nights, checks and exponents that end with a factor. Until there are enough of them, it is the pace of the running
+// tests. Pure.
 import { sum } from "../../../common/sum.ts";
 import type { ResultBatch } from "../../../search/journal-summaries.ts";
 
@@ -12,21 +12,21 @@ const MIN_BATCHES = 3;
 const MIN_TESTS = 8;
 
 export interface Progress {
-	/** Unix seconds. */
+	/** The current time in Unix seconds. */
 	readonly now: number;
-	/** How many exponents are left near each of these. */
+	/** The remaining work, as the `count` of exponents left near each `exponent`. */
 	readonly left: readonly { readonly exponent: number; readonly count: number }[];
 	/** The batches with results in the range, oldest first. */
 	readonly batches: readonly ResultBatch[];
 	readonly workingMachines: number;
 	/**
-	 * The begun tests. `seconds` is the time of the whole test, pauses included; not a positive number
-	 * if it is unknown.
+	 * The tests in progress. `seconds` is the time of the whole test, pauses included; not a positive number if it is
+	 * unknown.
 	 */
 	readonly running: readonly { readonly exponent: number; readonly done: number; readonly seconds: number }[];
 }
 
-/** Null if no pace is known. */
+/** Estimates the time until the range is done; null if the club's pace is unknown. */
 export function timeLeft(progress: Progress): { readonly seconds: number; readonly isFirstGuess: boolean } | null {
 	const { left } = progress;
 	const running = withAllTimes(progress.running);
@@ -35,12 +35,12 @@ export function timeLeft(progress: Progress): { readonly seconds: number; readon
 	if (pace === 0) return null;
 	const open = sum(left.map(({ exponent, count }) => count * workOf(exponent)));
 	const begun = sum(running.map(({ exponent, done }) => done * workOf(exponent)));
-	// The last tests cannot be shared.
+	// A test cannot be split between machines, so the slowest running test is a lower bound.
 	const slowest = running.reduce((most, { done, seconds }) => Math.max(most, (1 - done) * seconds), 0);
 	return { seconds: Math.max(slowest, (open - begun) / pace), isFirstGuess: measured === null };
 }
 
-/** A test that has not reported its progress yet is taken to be as slow as the others. */
+/** A test that has not reported its progress yet is assumed to be as slow as the others. */
 function withAllTimes(running: Progress["running"]): Progress["running"] {
 	const isKnown = ({ seconds }: Progress["running"][number]): boolean => seconds > 0 && Number.isFinite(seconds);
 	const known = running.filter(isKnown);

@@ -17,7 +17,7 @@ export function findersOf(
 ): Finders {
 	const claims = core.primeClaims().sort((a, b) => rankOf(b) - rankOf(a) || b.exponent - a.exponent);
 	if (claims.length === 0 && state.biggest_prime === 2) return { claims: [], claims_omitted: 0, ofLargest: null };
-	// All members count, since a name that two of them use has to be told apart.
+	// Pass all members' names, so that duplicate names can be disambiguated.
 	const nameOf = memberNames(database.summaries.names());
 	const describe = (finder: Candidate | undefined) => {
 		if (finder === undefined) return { finder: null, finder_label: null, is_own: false };
@@ -49,7 +49,7 @@ export function findersOf(
 	};
 }
 
-/** False claims must not push a verified discovery out of the list. */
+/** A claim's priority in the list. False claims must not push a verified discovery out of the list. */
 function rankOf({ isNew, isVerifiedHere, isContradicted }: PrimeClaim): number {
 	return 4 * Number(isNew) + 2 * Number(isVerifiedHere) + Number(!isContradicted);
 }

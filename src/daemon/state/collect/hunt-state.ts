@@ -27,7 +27,7 @@ export function huntState(
 		return status?.state === "prime" && status.isInRange && status.isVerifiedHere;
 	};
 	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
-	// A node finishes its begun tests even if its range has changed.
+	// A node finishes its tests in progress even if its range has changed.
 	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
 	const wasApart = recent.latest("range-apart") !== undefined;
 	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;

@@ -1,5 +1,5 @@
-// Collects what this node knows about the names and addresses of others, so that the log, `status` and the
-// dashboard all use the same label for a node. Labels are only displayed: no decision may depend on them.
+// Collects what this node knows about the names and addresses of others, so that the log, `status` and the dashboard
+// all use the same label for a node. Labels are only displayed: no decision may depend on them.
 import { formatAddress, isLoopback, isName, parseAddress } from "../../../common/address.ts";
 import type { LinkInfo } from "../../../common/connection.ts";
 import { dropOldest } from "../../../common/drop-oldest.ts";
@@ -20,9 +20,9 @@ const DEFAULT_PORT = 5_001;
 
 interface KnownNode {
 	key?: string;
-	/** The name that the node has announced on the LAN, and its skeleton for comparisons. */
+	/** The name that the node has announced on the LAN, and a normalized form for detecting look-alike names. */
 	lanName?: { readonly text: string; readonly skeleton: string };
-	/** The host name by which this node dialled it. */
+	/** The host name by which this node dialled the other node. */
 	dialledName?: string;
 	visitorName?: string;
 	address?: string;
@@ -76,7 +76,9 @@ export class Labels {
 		return this.#others.has(id) ? id : undefined;
 	}
 
-	/** What to call a node that has signed no name: its name on the LAN or, if its id is too long to read, its address. */
+	/**
+	 * What to call a node that has signed no name: its name on the LAN or, if its id is too long to read, its address.
+	 */
 	aliasOf(id: number | null, key: string | undefined): string | undefined {
 		const isSigned = key !== undefined && this.#index.namedKeys.has(key) && this.#dependencies.signedNameOf(key) !== "";
 		if (id === null || isSigned) return undefined;
@@ -106,7 +108,7 @@ export class Labels {
 		this.#findOrAdd(id).address = address.port === DEFAULT_PORT ? address.host : formatAddress(address);
 	}
 
-	/** The first message on a link has named its sender. */
+	/** Records a node's name and address from its link, once the link's first message has identified it. */
 	setLink(id: number, { address, host, loopback, name, isVisitor, swarmKey }: LinkInfo): void {
 		const node = this.#findOrAdd(id);
 		if (name !== undefined) node.visitorName = name;

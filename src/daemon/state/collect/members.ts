@@ -14,9 +14,11 @@ import { STANDINGS } from "./search-state.ts";
 
 export const MEMBERS_INTERVAL_MS = 2_000;
 const MAX_MEMBERS = 64;
-/** Anybody can make untrusted keys, which must not crowd out the others. */
+/**
+ * The order in which members are listed. Anybody can create untrusted keys, so they must not crowd out trusted ones.
+ */
 const ORDER: readonly KeyStatus["trust"][] = ["own", "trusted", "untrusted", "rejected", "forked"];
-/** A search without an end is taken to reach at least this exponent soon. */
+/** An open-ended search is assumed to reach at least this exponent soon. */
 const SOON_REACHED = 500_000;
 
 type Range = Pick<NodeConfig, "from" | "to">;
@@ -31,7 +33,7 @@ export class Members {
 		{ readonly state: Omit<MemberState, "is_connected">; readonly peer: number | null; readonly label: string }
 	>();
 	#hasWarned = false;
-	/** Whether onTimer() has left an update to list(). */
+	/** Whether onTimer() skipped an update, which list() must then perform. */
 	#isStale = false;
 	#linkChanges = 0;
 
@@ -41,14 +43,17 @@ export class Members {
 		this.#club = club;
 	}
 
-	/** The counts are those of the last update. A connection that has ended since is not reported. */
+	/** Lists the members, with their counts as of the last update and their current connection state. */
 	list(links: readonly LinkStatus[]): MemberState[] {
 		if (this.#isStale) this.update();
 		const connected = new Set(links.map(({ provedKey }) => provedKey));
 		return Array.from(this.#members, ([key, { state }]) => ({ ...state, is_connected: connected.has(key) }));
 	}
 
-	/** Only peers cause the events about members, so a lone node updates its list when that is read. */
+	/**
+	 * Updates the member list. A node without peers has no member events to log, so it defers the update until the list
+	 * is read.
+	 */
 	onTimer(): void {
 		const { links_opened: opened, links_closed: closed } = this.#node.recorder.messageLog.counts;
 		const isAlone = this.#node.transport.stats().links === 0 && opened + closed === this.#linkChanges;
@@ -99,8 +104,8 @@ export class Members {
 }
 
 /**
- * If all other keys work below half of this node's range or above twice it, returns one of their
- * exponents. Leases and reservations show that for nodes of all releases.
+ * If all other keys work below half of this node's range or above twice it, returns one of their exponents. Leases and
+ * reservations show that for nodes of all releases.
  */
 export function distantWork(
 	{ keys, leases, reservations, frontier }: Pick<SharedStatus, "keys" | "leases" | "reservations" | "frontier">,

@@ -1,42 +1,45 @@
-// What each member of a club is doing, as far as this node can tell, and the rows in which the
-// overview lists them. Pure.
+// What each member of a club is doing, as far as this node can tell, and the rows in which the overview lists them.
+// Pure.
 import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
 import { JOB_NAME, memberLabel, memberNames } from "../../../common/member-names.ts";
 import { blockOf } from "../../../search/blocks.ts";
 import type { MemberStatus } from "../../../search/member-status.ts";
 import type { KeyStatus } from "../../../search/shared/status.ts";
 
-/** A member of an earlier release may be between two leases, or have just started. */
+/**
+ * A member on an earlier release counts as idle only after this long, because it may be between leases or have just
+ * started.
+ */
 const IDLE_AFTER_SECONDS = 60;
-/** With fewer exponents left, there may be no work for everybody. */
+/** With fewer exponents left than this, there may not be enough work for every member. */
 const PLENTY_OF_EXPONENTS = 100;
-/** The jobs of a hunt share a row too. */
+/** The name of the one row that all batch jobs share. */
 const ALL_JOBS = "job-*";
 
 export type Range = Pick<MemberStatus, "from" | "to">;
 
-/** One key of the club. Times are Unix seconds. */
+/** One machine of the club, identified by its key. Times are Unix seconds. */
 export interface Machine {
 	readonly key: string;
-	/** The id of its node, if that is known. */
+	/** The machine's node id, if known. */
 	readonly id: number | null;
 	readonly trust: KeyStatus["trust"];
 	readonly name: string;
-	/** Its host name or address, if it has signed no name. */
+	/** The machine's host name or address, if it has signed no name. */
 	readonly alias?: string | undefined;
-	/** Undefined if it has published none, as with earlier releases. */
+	/** The machine's published status; undefined if there is none, as with earlier releases. */
 	readonly status: MemberStatus | undefined;
 	readonly tests: number;
 	readonly factors: number;
 	readonly checks: number;
 	readonly isConnected: boolean;
-	/** Whether it is connected, or renews its lease through other nodes. */
+	/** Whether the machine is connected, or renews its lease through other nodes. */
 	readonly isPresent: boolean;
 	readonly leasedBlocks: readonly number[];
 	readonly hasReservation: boolean;
-	/** Whether it searches where no lease is needed, or pauses between two searches. */
+	/** Whether the machine searches where no lease is needed, or pauses between two searches. */
 	readonly searchesUnleased: boolean;
-	/** For how long it has been connected without a lease. */
+	/** How long the machine has been connected without a lease. */
 	readonly idleSeconds: number;
 	readonly lastContact: number | null;
 }
@@ -71,14 +74,14 @@ function otherRangeOf({ status }: Machine, own: Range): Range | null {
 	return { from: status.from, to: status.to };
 }
 
-/** Returns the function that names a machine. Those of one name are called alike. */
+/** Returns a function that gives a machine's display name. Machines that signed the same name share a display name. */
 export function machineNames(machines: readonly Machine[]): (machine: Machine) => string {
 	const firstByName = new Map(machines.toReversed().map((machine) => [machine.name, machine]));
 	const nameOf = memberNames([...firstByName.values()]);
 	return ({ key, name }) => nameOf(name === "" ? key : firstByName.get(name)!.key);
 }
 
-/** The same with the port or id of each machine, for people. */
+/** Returns a function that gives a machine's label: its display name with its port or id. */
 export function machineLabels(machines: readonly Machine[]): (machine: Machine) => string {
 	const nameOf = machineNames(machines);
 	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine), machine.alias);
@@ -114,13 +117,13 @@ export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMem
 	return rows.sort((a, b) => rankOf(a) - rankOf(b) || b.tests - a.tests || a.name.localeCompare(b.name));
 }
 
-/** A machine that has another range than this node. `range` says what is known about it. */
+/** A machine whose range differs from this node's. `range` describes that range, as far as it is known. */
 export interface Elsewhere {
 	readonly machine: Machine;
 	readonly range: string;
 }
 
-/** If this node's range is done: the machines that have moved on, or never shared it. */
+/** Lists the machines that are searching outside this node's range. Empty until this node's range is done. */
 export function searchingElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
 	if (own.left !== 0) return [];
 	const isOutside = (from: number, to: number | null): boolean => from < own.from || (to ?? Infinity) > own.to!;
@@ -135,7 +138,7 @@ export function searchingElsewhere(machines: readonly Machine[], own: OwnRange):
 	});
 }
 
-/** If this node's range has work left: the machines that are idle, since they have another one. */
+/** Lists the machines that are idle because they have a different range. Empty once this node's range is done. */
 export function idleElsewhere(machines: readonly Machine[], own: OwnRange): Elsewhere[] {
 	if (own.left === 0) return [];
 	const hasPlenty = (own.left ?? Infinity) >= PLENTY_OF_EXPONENTS;

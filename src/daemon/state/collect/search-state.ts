@@ -1,7 +1,6 @@
-// Computes most of the field `search` of GET /state from the core: how far the search has come, how
-// fast it is, who works where, and which keys are trusted. ../node-state.ts defines the fields.
-// Nodes divide the exponents into blocks of neighbours, each named by its lowest exponent ("cells"
-// in the API), and reserve blocks by announcing a lease.
+// Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who
+// works where, and which keys are trusted. ../node-state.ts defines the fields. Nodes divide the exponents into blocks
+// of neighbours, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a lease.
 import { sum } from "../../../common/sum.ts";
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../../search/limits.ts";
@@ -16,7 +15,7 @@ const CACHE_MS = 1_000;
 const MAX_LEASES = 64;
 const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
-/** Counting the open exponents of an interval of this width takes a few milliseconds. */
+/** Open exponents are counted exactly only up to this interval width, which takes a few milliseconds. */
 const MAX_COUNTED_WIDTH = 20_000;
 /** The API's name for each level of trust, in the order in which keys are listed. */
 export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
@@ -38,10 +37,7 @@ interface SearchReportOptions extends Pick<Sources, "core" | "workDone"> {
 	readonly now: () => number;
 }
 
-/**
- * Returns a function that returns the state. The computation is expensive, so its result is cached
- * for a second.
- */
+/** Returns a function that returns the state. The computation is expensive, so its result is cached for a second. */
 export function createSearchReport(options: SearchReportOptions): () => SearchState {
 	let state = NO_SEARCH;
 	let computedAt = Number.NEGATIVE_INFINITY;
@@ -89,8 +85,8 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
-	// The strip is the dashboard's bar chart: the search range divided into columns, each with the number
-	// of its exponents in each state. There may be too many leased blocks to pass them as arguments.
+	// The strip is the dashboard's bar chart: the search range divided into columns, each with the number of its
+	// exponents in each state. There may be too many leased blocks to pass them as arguments.
 	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });
@@ -160,8 +156,8 @@ function countLeft(
 }
 
 /**
- * `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing`
- * lists ours and those, up to MAX_KEYS.
+ * `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` lists ours and
+ * those, up to MAX_KEYS.
  */
 function keyStates(keys: readonly KeyStatus[]): Pick<SearchState, "standing" | "keys"> {
 	const withTrust = (wanted: string): KeyStatus[] => keys.filter(({ trust }) => trust === wanted);

@@ -32,6 +32,6 @@ export interface Sources extends Pick<Peer<Input, Output>, "driver" | "transport
 	readonly ownResults: OwnResults;
 	readonly clubResults: ClubResults;
 	readonly secondsPerTest: (exponent: number) => number;
-	/** Since the node started. */
+	/** Returns the work done since the node started. */
 	readonly workDone: () => { readonly tests: number; readonly squarings: number };
 }

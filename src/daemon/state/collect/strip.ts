@@ -1,29 +1,26 @@
-// The dashboard draws the search range as a strip of up to 120 columns, each of which shows how many of
-// its exponents are factored, tested, still open, and so on. This file chooses the bounds of the
-// columns, and builds the field `search.strip` of GET /state.
+// The dashboard draws the search range as a strip of up to 120 columns, each of which shows how many of its exponents
+// are factored, tested, still open, and so on. This file chooses the bounds of the columns, and builds the field
+// `search.strip` of GET /state.
 import type { StripState } from "../node-state.ts";
 import type { Column } from "../../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
 /**
- * The strip extends at least 5 % beyond the highest exponent of which something is known, unless
- * the search range ends before that.
+ * The strip extends at least 5 % beyond the highest exponent of which something is known, unless the search range ends
+ * before that.
  */
 const HEADROOM = 1.05;
 /**
- * The scale is logarithmic if the strip ends more than this factor above the frontier and
- * LOG_SCALE_START. Otherwise the finished part would be tiny.
+ * The scale is logarithmic if the strip ends more than this factor above the frontier and LOG_SCALE_START. Otherwise
+ * the finished part would be tiny.
  */
 const MAX_LINEAR_RATIO = 10;
-/**
- * On the logarithmic scale all exponents below this share the first column, since a search soon
- * passes them.
- */
+/** On the logarithmic scale all exponents below this share the first column, since a search soon passes them. */
 const LOG_SCALE_START = 1_024;
 
 interface StripRange {
 	readonly from: number;
-	/** Inclusive; null if there is no end. */
+	/** The end of the range, inclusive; null if there is none. */
 	readonly to: number | null;
 	/** The lowest exponent without a result; null if there is none. */
 	readonly frontier: number | null;
@@ -43,10 +40,7 @@ export function stripBounds({ from, to, frontier, highest }: StripRange): StripB
 		: { scale: "linear", bounds: linearBounds(from, end) };
 }
 
-/**
- * `leases` has an entry for each reservation that is shown: the lowest exponent of each of its
- * blocks.
- */
+/** `leases` has an entry for each reservation that is shown: the lowest exponent of each of its blocks. */
 export function stripState(
 	{ scale, bounds }: StripBounds,
 	columns: readonly Column[],
@@ -70,8 +64,8 @@ export function stripState(
 }
 
 /**
- * A block that starts below the strip belongs to the first column. For one beyond the strip this
- * returns an index that no column has.
+ * A block that starts below the strip belongs to the first column. For one beyond the strip this returns an index that
+ * no column has.
  */
 function columnOf(bounds: readonly number[], block: number): number {
 	const lowerBoundIndex = bounds.findLastIndex((bound) => bound <= block);

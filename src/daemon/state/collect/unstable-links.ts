@@ -1,14 +1,17 @@
-// Detects peers whose connection keeps breaking. Such a peer is connected most of the time, so its present state
-// hides the problem. This only affects what is reported, not what is dialled. Pure.
+// Detects peers whose connection keeps breaking. Such a peer is connected most of the time, so its present state hides
+// the problem. This only affects what is reported, not what is dialled. Pure.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MAX_PEERS } from "../../../protocol/base/limits.ts";
 
-/** A connection that lasts this long ends a series of failures, and so does an absence. */
+/** A series of failures ends when the peer has been connected, or absent, for this long. */
 const STABLE_MS = 45_000;
 /** Reasons for the end of a link that point to the network: silence, or an error code such as ETIMEDOUT. */
 const FAILURE = /^(stale|E[A-Z]+)$/;
 const MIN_FAILURES = 2;
-/** A peer also closes a link when it restarts or has enough others, so that needs more repetitions. */
+/**
+ * A link that the peer closes must fail more often to count as unstable, because peers also close links when they
+ * restart or have enough others.
+ */
 const MIN_CLOSINGS = 3;
 const CLOSED_BY_PEER = /^(closed by the peer|ECONNRESET|EPIPE)$/;
 

@@ -1,18 +1,17 @@
-// The warnings of `gimps-node status` and of the dashboard. Where the node's state shows a problem, the
-// warning follows from that state and disappears with it, and events only supply the cause. Other
-// failures are shown for an hour.
+// The warnings of `gimps-node status` and of the dashboard. Where the node's state shows a problem, the warning follows
+// from that state and disappears with it, and events only supply the cause. Other failures are shown for an hour.
 import type { TestingState } from "../../logging/observations.ts";
 import type { AddressState, HuntState } from "../node-state.ts";
 import { EXPORT_HINT } from "../../compute/proofs/prune-proofs.ts";
 import type { RecentEvents } from "../../logging/recent-events.ts";
 
-/** A failed test is tried again within this time, so a lasting problem stays visible. */
+/** How long a failure is shown. A failed test is retried within this time, so a persistent problem stays visible. */
 const FAILURE_SHOWN_MS = 3_600_000;
-/** Some steps of a long test report nothing for minutes. */
+/** A test counts as stalled only after this long, because some steps of a long test report nothing for minutes. */
 const STALLED_AFTER_SECONDS = 1_800;
 
 export interface Observations {
-	/** A time of performance.now(). */
+	/** The current value of performance.now(). */
 	readonly now: number;
 	readonly recent: RecentEvents;
 	/** Whether the node should have peers, and has none. */

@@ -1,4 +1,4 @@
-// Puts a node's addresses into words, for `gimps-node status` and the dashboard.
+// Describes the addresses that a node dials, for `gimps-node status` and the dashboard.
 import type { ShownState } from "../reading.ts";
 import { formatTime, type OverviewTable } from "./overview-parts.ts";
 

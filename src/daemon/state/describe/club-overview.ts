@@ -1,5 +1,5 @@
-// What an overview (overview.ts) says about the club as a whole: its primes, how far its range is,
-// and what its members are doing.
+// What an overview (overview.ts) says about the club as a whole: its primes, how far its range is, and what its members
+// are doing.
 import { JOB_NAME } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import type { Activity } from "../node-state.ts";
@@ -21,7 +21,7 @@ const MAX_RESERVATION_ROWS = 20;
 const MAX_NAMED_PRIMES = 3;
 const TONES: Partial<Record<Activity | "unknown", Tone>> = { working: "good", relaying: "good", rejected: "bad" };
 
-/** `detail` is a less important remark. */
+/** One labelled line of the overview. `detail` is a secondary remark. */
 export interface Fact {
 	readonly label: string;
 	readonly text: string;
@@ -46,7 +46,7 @@ export function clubSummary(state: ShownState, now: number | null) {
 	return { title: `Exponents ${describeRange(state.search)}`, share: shareDone(done, left), facts, notes };
 }
 
-/** Null if the range has no end. */
+/** The completed fraction of the range; null if the range has no end. */
 function shareDone(done: number, left: number | null): number | null {
 	if (left === null) return null;
 	return left === 0 ? 1 : done / (done + left);
@@ -68,7 +68,9 @@ function primesFact({ hunt, search }: ShownState): Fact {
 	return { label: "Primes", text: count > shown.length ? `${list} and ${count - shown.length} more` : list };
 }
 
-/** This node cannot know what other members have reported on their own. */
+/**
+ * Describes how many results this node has not exported. It cannot know what other members have reported themselves.
+ */
 function unreportedFact({ hunt }: ShownState): Fact {
 	const label = "Not yet reported";
 	const count = hunt?.unreported ?? 0;

@@ -3,8 +3,8 @@ import { MAX_READABLE_ID, memberNames } from "../../../common/member-names.ts";
 import type { ShownState } from "../reading.ts";
 
 /**
- * The reservations that `reporter` knows, without the tests that are running in one of `states`.
- * `holder` is a node's label if one is known.
+ * The reservations that `reporter` knows, without the tests that are running in one of `states`. `holder` is a node's
+ * label if one is known.
  */
 export function otherReservations(reporter: ShownState, states: readonly ShownState[]) {
 	const nameOf = memberNames(reporter.members);
@@ -24,7 +24,7 @@ export function bestInformed(states: readonly ShownState[]): ShownState | undefi
 	return inSharedSearch.toSorted((a, b) => b.search.records - a.search.records)[0];
 }
 
-/** What to call a connected peer; undefined if its id says as much. */
+/** A connected peer's display name; undefined if it would add nothing to the peer's id. */
 export function nameOfPeer({ members = [], ways }: ShownState, peer: number): string | undefined {
 	const key = ways.get(peer)?.key.slice(0, 8);
 	const member = members.find((each) => each.key === key);

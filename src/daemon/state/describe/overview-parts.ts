@@ -1,6 +1,6 @@
 // The tables of an overview (overview.ts), and how it writes numbers and times.
 
-/** Chooses a colour on the dashboard. The words always say the same. */
+/** Selects a colour on the dashboard. The text always conveys the same information without it. */
 export type Tone = "good" | "idle" | "bad";
 
 export interface OverviewRow {
@@ -18,7 +18,7 @@ export interface OverviewTable {
 	readonly notes: readonly string[];
 }
 
-// Options rather than formatters: creating the first of those would delay the start of every node.
+// These are options, not Intl formatters, because creating the first formatter would delay every node's startup.
 const TIME_FORMAT = { dateStyle: "medium", timeStyle: "short" } as const;
 const DAY_FORMAT = { dateStyle: "medium" } as const;
 /** An estimate that lies further ahead is given without a time of day. */
@@ -26,13 +26,13 @@ const MAX_PRECISE_SECONDS = 2 * 86_400;
 
 export const formatCount = (count: number): string => count.toLocaleString("en");
 
-/** Another node may state any number as a time. */
+/** Formats a Unix time. Other nodes may report any number, so an invalid date gives "unknown". */
 export function formatTime(unixSeconds: number): string {
 	const date = new Date(1_000 * unixSeconds);
 	return Number.isNaN(date.getTime()) ? "unknown" : date.toLocaleString("en-GB", TIME_FORMAT);
 }
 
-/** Returns "about 31 Jan 2027", or null if the time is beyond the calendar. */
+/** Formats an estimated date, such as "about 31 Jan 2027". Returns null if the time is out of Date's range. */
 export function formatEstimate(unixSeconds: number, now: number, { isDayOnly = false } = {}): string | null {
 	const date = new Date(1_000 * unixSeconds);
 	if (Number.isNaN(date.getTime())) return null;
@@ -40,7 +40,7 @@ export function formatEstimate(unixSeconds: number, now: number, { isDayOnly = f
 	return `about ${date.toLocaleString("en-GB", format)}`;
 }
 
-/** The note below a list that is cut, if it is. */
+/** Returns the "And N more" note for a truncated list, or nothing if `count` is 0. */
 export function withOmitted(count: number, hint: string): string[] {
 	return count > 0 ? [`And ${formatCount(count)} more: ${hint}.`] : [];
 }

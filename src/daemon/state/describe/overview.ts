@@ -1,5 +1,5 @@
-// The statements of a club's overview: first the club (club-overview.ts), then this node.
-// `gimps-node status` and the dashboard only lay them out, so they cannot disagree.
+// Builds the content of a club's overview: first the club (club-overview.ts), then this node. `gimps-node status` and
+// the dashboard only lay them out, so they cannot disagree.
 import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
@@ -9,19 +9,25 @@ import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
 import type { ShownState, ShownTest } from "../reading.ts";
 
-/** A worker runs several short tests side by side. */
+/** The table of tests is limited, because each worker may run several short tests concurrently. */
 const MAX_TEST_ROWS = 16;
-/** A false claim of a smaller prime is an exercise, and must not change the dashboard of a class. */
+/**
+ * Only a claim above this exponent switches the dashboard to the overview. Classes make smaller false claims as an
+ * exercise.
+ */
 const MIN_RECORD_EXPONENT = 100_000_000;
 
-/** Whether the node is shown by an overview. Those of a learner's network are shown by their links and messages. */
+/** Whether to show the node in the club overview, rather than in the learner's view of links and messages. */
 export function isClubMember({ club, hunt, search }: ShownState): boolean {
 	if (club == null) return false;
 	if (hunt?.claims.some(({ is_new: isNew, exponent }) => isNew && exponent > MIN_RECORD_EXPONENT) === true) return true;
 	return club.is_private || hunt?.has_long_tests === true || search.from > 2 || search.to !== null;
 }
 
-/** `now` is in Unix seconds. It is null if the node no longer answers, and `state` is outdated. */
+/**
+ * Builds a node's overview. `now` is in Unix seconds. It is null if the node no longer answers, and `state` is
+ * outdated.
+ */
 export function overviewOf(state: ShownState, now: number | null) {
 	const { hunt } = state;
 	const tests = testRows(state, now);

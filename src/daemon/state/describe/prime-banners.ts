@@ -1,5 +1,5 @@
-// The banners at the top of `status` and the dashboard: one for each new prime that a member claims. A
-// banner says "found" only if this node has verified the prime itself.
+// The banners at the top of `status` and the dashboard: one for each new prime that a member claims. A banner says
+// "found" only if this node has verified the prime itself.
 import type { HuntState } from "../node-state.ts";
 import { formatCount } from "./overview-parts.ts";
 import type { ShownState } from "../reading.ts";

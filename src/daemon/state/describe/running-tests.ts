@@ -1,20 +1,20 @@
 // Describes the running tests of a node, for `gimps-node status` and the dashboard.
 import { asShare, type ShownState, type ShownTest } from "../reading.ts";
 
-/** A shorter test ends before a user has read about it. */
+/** Tests shorter than this are not shown, because they end before a user can read about them. */
 const LONG_TEST_SECONDS = 15;
 
 /**
- * The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 -
- * done, which gives the total duration.
+ * The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives the
+ * total duration.
  */
 export function longTests({ search: { testing } }: ShownState): ShownTest[] {
 	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);
 }
 
 /**
- * Rounds down, so that 100 % means done. With two decimals, even a test of months moves several
- * times an hour.
+ * Formats a fraction as a percentage. Rounds down, so that 100 % means done. With two decimals, even a test of months
+ * moves several times an hour.
  */
 export function formatShare(share: number): string {
 	return `${(Math.floor(10_000 * asShare(share) + 1e-6) / 100).toFixed(2)} %`;

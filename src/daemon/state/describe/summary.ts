@@ -1,5 +1,5 @@
-// What a user wants to know of a node first: the largest prime and its finder, what the node does,
-// and its peers. A node may be another program, so nothing is said about what it has not reported.
+// What a user wants to know of a node first: the largest prime and its finder, what the node does, and its peers. A
+// node may be another program, so nothing is said about what it has not reported.
 import { nodeLabel } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import type { ShownState } from "../reading.ts";
@@ -9,7 +9,7 @@ import { formatCount, type OverviewTable, withOmitted } from "./overview-parts.t
 const MAX_NAMED_PEERS = 6;
 const MAX_PEER_ROWS = 32;
 
-/** As in "2^521 - 1 (157 digits), found by 5001 Cole". */
+/** Describes the largest known prime, as in "2^521 - 1 (157 digits), found by 5001 Cole". */
 export function describeLargest(state: ShownState): string {
 	const { biggest_prime: exponent, biggest_prime_digits: digits } = state;
 	if (exponent <= 2) return "none found yet";
@@ -17,7 +17,7 @@ export function describeLargest(state: ShownState): string {
 	return `2^${exponent} - 1 (${size}), found by ${finderLabel(state)}`;
 }
 
-/** Empty for 2^2 - 1, with which every node starts. */
+/** The label of the largest prime's finder. Empty for 2^2 - 1, with which every node starts. */
 export function finderLabel(state: ShownState): string {
 	if (state.biggest_prime <= 2) return "";
 	if (!state.reported.has("biggest_prime_sender")) return "an unknown node";
@@ -25,8 +25,8 @@ export function finderLabel(state: ShownState): string {
 }
 
 /**
- * What a node does. `sentence` lacks its subject. `brief` is for a card of the dashboard, which shows it
- * in the place of long tests. `now` is in Unix seconds.
+ * Describes a node's activity. `sentence` follows the node's name, and `brief` appears on its dashboard card when no
+ * long test is running. `now` is in Unix seconds.
  */
 export function describeActivity(
 	{ awake, hunt, key, reported, search }: ShownState,
@@ -59,7 +59,7 @@ export function describeActivity(
 	return says("has no test running", "no test running");
 }
 
-/** Only the connected ones: the peer list also has nodes that a PRIME has merely named. */
+/** Lists only the connected peers. The peer list also has nodes that a PRIME has merely named. */
 export function describePeers(state: ShownState): string {
 	const named = state.linked.toSorted((a, b) => a - b).slice(0, MAX_NAMED_PEERS);
 	const more = state.linked.length - named.length;
