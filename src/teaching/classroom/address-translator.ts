@@ -1,27 +1,23 @@
-// Connects users' programs on this machine to the relay (relay.ts), which carries all messages
-// between them so that the page can show and delay them.
+// Connects users' programs on this machine to the relay (relay.ts), which carries all messages between them so that the
+// dashboard can show and delay them.
 //
-// In the base protocol a node's id is its port, so unmodified programs would dial each other
-// directly. To get between them, this class works like a NAT router: it opens a proxy port for
-// every node, and rewrites the ids inside the messages. For example, the program of node 5001
-// really listens on 5101, and therefore calls itself 5101. It reaches node 5002 through the proxy
-// port 5002. In what it sends, 5101 becomes 5001; in what it receives, 5001 becomes 5101.
+// In the base protocol a node's id is its port, so unmodified programs would dial each other directly. To get between
+// them, this class works like a NAT router: it opens a proxy port for every node, and rewrites the ids inside the
+// messages. For example, the program of node 5001 really listens on 5101, and therefore calls itself 5101. It reaches
+// node 5002 through the proxy port 5002. In what it sends, 5101 becomes 5001; in what it receives, 5001 becomes 5101.
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import type { Rate } from "../../common/token-bucket.ts";
 import { MAX_LINE_BYTES, readLines } from "./lines.ts";
 import type { LinkEnds, LinkEvent } from "./messages.ts";
 
-/**
- * The links that node N dials are numbered from N times this, so link numbers are unique across
- * machines.
- */
+/** The links that node N dials are numbered from N times this, so link numbers are unique across machines. */
 const LINK_NUMBERS_PER_NODE = 2 ** 32;
 /** A connection is closed if the program leaves more than this unread on it. */
 const MAX_UNREAD_BYTES = 1_048_576;
 /**
- * Matches unsigned integers anywhere in a message, since programs may put ids into fields of their
- * own. Group 1 captures a field name that rules out an id.
+ * Matches unsigned integers anywhere in a message, since programs may put ids into fields of their own. Group 1
+ * captures a field name that rules out an id.
  */
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
@@ -30,8 +26,8 @@ const PROGRAM_RATE: Rate = { burst: 1_000, perSecond: 100 };
 
 interface TranslatorOptions {
 	/**
-	 * The id from which the relay injects test broadcasts. In the copies that a program forwards, it
-	 * is replaced by the program's own id.
+	 * The id from which the relay injects test broadcasts. In the copies that a program forwards, it is replaced by the
+	 * program's own id.
 	 */
 	readonly injectorId: number;
 	readonly sendToRelay: (event: LinkEvent) => void;
@@ -44,14 +40,11 @@ interface TranslatorOptions {
 interface Connection {
 	readonly socket: Socket;
 	/**
-	 * The link that it carries, with the program as `from`. If the program dialled, this is null
-	 * until its first message identifies it.
+	 * The link that the connection carries, with the program as `from`. If the program dialled, this is null until its
+	 * first message identifies it.
 	 */
 	ends: LinkEnds | null;
-	/**
-	 * How many more lines the program may send outside the rate limit: one for each message that was
-	 * delivered to it.
-	 */
+	/** How many more lines the program may send outside the rate limit: one for each message that was delivered to it. */
 	freeReplies: number;
 }
 
@@ -71,12 +64,12 @@ export class AddressTranslator {
 	}
 
 	/**
-	 * Opens the proxy port of a node. It equals the id if that port is free. Otherwise any free port
-	 * is used, or with `mustEqualId` the promise rejects.
+	 * Opens the proxy port of a node. It equals the id if that port is free. Otherwise any free port is used, or with
+	 * `mustEqualId` the promise rejects.
 	 */
 	async openProxy(id: number, mustEqualId = false): Promise<void> {
 		if (this.#proxyPorts.has(id)) return;
-		// Set at once, so that a second call does not open another proxy meanwhile.
+		// Reserve the entry immediately, so that a second call does not open another proxy meanwhile.
 		this.#proxyPorts.set(id, id);
 		const server = createServer((socket) => this.#onProxyConnection(id, socket.unref())).unref();
 		await once(server.listen(id, "127.0.0.1"), "listening").catch(async (error: unknown) => {
@@ -125,8 +118,8 @@ export class AddressTranslator {
 
 	#onProxyConnection(peer: number, socket: Socket): void {
 		socket.on("error", () => {});
-		// The injector is not a real node. Its proxy accepts connections and closes them, since many
-		// programs crash if a connection is refused.
+		// The injector is not a real node. Its proxy accepts connections and closes them, since many programs crash if a
+		// connection is refused.
 		if (peer === this.#options.injectorId) socket.resume().end();
 		else this.#forwardLines({ socket, ends: null, freeReplies: 0 }, peer);
 	}
@@ -143,8 +136,8 @@ export class AddressTranslator {
 	}
 
 	/**
-	 * Forwards to the relay the lines that the program sends to `peer` on this connection. They are
-	 * dropped while it is unknown which program dialled.
+	 * Forwards to the relay the lines that the program sends to `peer` on this connection. They are dropped while it is
+	 * unknown which program dialled.
 	 */
 	#forwardLines(connection: Connection, peer: number): void {
 		const onLine = (line: string): void => {
@@ -165,8 +158,8 @@ export class AddressTranslator {
 	}
 
 	/**
-	 * Finds out from the msg_forwarder of a line which program has dialled `peer`, and announces the
-	 * new link to the relay.
+	 * Finds out from the msg_forwarder of a line which program has dialled `peer`, and announces the new link to the
+	 * relay.
 	 */
 	#identify(connection: Connection, peer: number, line: string): void {
 		const port = Number(FORWARDER.exec(line)?.[1]);
@@ -174,8 +167,7 @@ export class AddressTranslator {
 		const id = [...this.#programPorts].find(([, programPort]) => programPort === port)?.[0];
 		if (id !== undefined) {
 			const ends = { link: id * LINK_NUMBERS_PER_NODE + this.#dialCount++, from: id, to: peer };
-			// The link is registered first, because a relay in this process hangs up synchronously if the
-			// peer is down.
+			// The link is registered first, because a relay in this process hangs up synchronously if the peer is down.
 			this.#register(connection, ends);
 			return this.#options.sendToRelay({ type: "dials", ...ends });
 		}
@@ -195,8 +187,8 @@ export class AddressTranslator {
 }
 
 /**
- * Translates every integer of a message that may be a node id. Those that translate to themselves
- * keep their exact digits, however large they are.
+ * Translates every integer of a message that may be a node id. Those that translate to themselves keep their exact
+ * digits, however large they are.
  */
 function replaceIds(text: string, translate: (id: number) => number): string {
 	return text.replaceAll(INTEGERS, (match, nonIdField?: string) => {

@@ -1,5 +1,5 @@
-// The files that a class keeps in its folder: class.json, from which it continues after a restart,
-// and the teacher's table of results (results-table.ts).
+// The files that a class keeps in its folder: class.json, from which it continues after a restart, and the teacher's
+// table of results (results-table.ts).
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf, listOf } from "../../common/loose-json.ts";
@@ -19,17 +19,13 @@ export class ClassFiles {
 	#timer: NodeJS.Timeout | undefined;
 	/** Saves run one at a time, since they use the same temporary files. Never rejects. */
 	#latestSave: Promise<void> = Promise.resolve();
-	/**
-	 * The save that waits for the running one. It will see all changes until it starts, so one is
-	 * enough.
-	 */
+	/** The queued save. One is enough, because it includes all changes made until it starts. */
 	#waitingSave: Promise<void> | null = null;
 
 	constructor(folder: string, data: () => ClassData) {
 		this.#folder = folder;
 		this.#data = data;
-		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of
-		// results.csv into one cell.
+		// Where numbers have a decimal comma, Excel expects semicolons, and puts each row of results.csv into one cell.
 		if ((0.5).toLocaleString().includes(",")) this.#tables.set("results-excel.csv", ";");
 	}
 
@@ -38,8 +34,8 @@ export class ClassFiles {
 	}
 
 	/**
-	 * Returns the students of an earlier run in the same folder. Rejects if the file is damaged,
-	 * since the next save would erase its results.
+	 * Returns the students of an earlier run in the same folder. Rejects if the file is damaged, since the next save
+	 * would erase its results.
 	 */
 	async load(): Promise<StudentRecord[]> {
 		const file = join(this.#folder, "class.json");
@@ -54,7 +50,7 @@ export class ClassFiles {
 			.filter(({ id }) => id > 0);
 	}
 
-	/** Ignores errors: a folder that cannot be written to must not end the class. */
+	/** Schedules a save, and ignores errors: a folder that cannot be written to must not end the class. */
 	saveSoon(): void {
 		this.#timer ??= setTimeout(() => void this.save().catch(() => {}), SAVE_DELAY_MS);
 	}

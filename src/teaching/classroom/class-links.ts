@@ -1,10 +1,10 @@
-// Decides whom the node of each student in a browser dials. The students form a chain, which carries
-// a prime only as far as their functions do. So that nobody depends on a neighbour who has not
-// finished, those whose functions relay primes also form a tree, whose root is linked to a built-in
-// node, and everybody else who accepts primes hangs on that tree.
+// Plans the topology for students whose nodes run in a browser. The students form a chain, which carries a prime only
+// as far as their functions forward it. So that nobody depends on an unfinished neighbour, the students whose functions
+// relay primes also form a tree, whose root is linked to a built-in node. Every other student who accepts primes is
+// attached to that tree.
 import { abilitiesOf } from "./abilities.ts";
 
-/** With this many, a prime crosses a tree of 31 students in four hops. */
+/** With this many children per node, a prime crosses a tree of 31 students in four hops. */
 const CHILDREN = 5;
 
 export interface ClassSnapshot {

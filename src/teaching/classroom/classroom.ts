@@ -1,7 +1,7 @@
-// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection
-// for each student's program, makes the program a node of the teacher's cluster, and passes on what
-// the program reports. A student can send messages only on the links of that node. roster.ts knows
-// who the students are, and student-reports.ts checks their reports.
+// The teacher's side of `gimps-node class` (student.ts is the other side). It accepts a connection for each student's
+// program, makes the program a node of the teacher's cluster, and passes on what the program reports. A student can
+// send messages only on the links of that node. roster.ts knows who the students are, and student-reports.ts checks
+// their reports.
 import { once } from "node:events";
 import { createServer } from "node:net";
 import type { Duplex } from "node:stream";
@@ -22,8 +22,8 @@ import { newRecord } from "./student-record.ts";
 import { isLinkEvent, mayAccept, recordResult, recordScore } from "./student-reports.ts";
 
 /**
- * Limits the connections that have not asked to join yet. A whole class connects at once after the
- * teacher's program has restarted.
+ * Limits the connections that have not asked to join yet. A whole class connects at once after the teacher's program
+ * has restarted.
  */
 const MAX_PENDING_CONNECTIONS = 256;
 /** Changes within this time are reported together. */
@@ -55,15 +55,15 @@ export class Classroom {
 	readonly #files: ClassFiles;
 	readonly #roster = new Roster();
 	/**
-	 * Students who wait for a restart connect at once. If the start then fails, they must not keep
-	 * this process alive.
+	 * The server and its sockets are unref'd: waiting students reconnect immediately, and must not keep the process alive
+	 * if startup fails.
 	 */
 	readonly #server = createServer((socket) => this.accept(socket.unref())).unref();
 	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
 	readonly #clusterStarted = Promise.withResolvers<void>();
-	/** null until students are admitted. */
+	/** Returns the primes that the network has found; null until students are admitted. */
 	#finds: (() => readonly Find[]) | null = null;
-	/** The finders of the primes when the results were last saved for them. */
+	/** The finders of the primes as of the last save, for detecting changes. */
 	#savedFinders = "";
 	readonly #planTimer = setInterval(() => {
 		this.#planLinks();
@@ -72,8 +72,8 @@ export class Classroom {
 	/** The exponent of the largest prime when the links were last planned. */
 	#largestAtLastPlan = FIRST_EXPONENT;
 	/**
-	 * Joins wait until the cluster has started. They run one at a time, or two programs of one
-	 * student could get the same id.
+	 * Joins wait until the cluster has started. They run one at a time, or two programs of one student could get the same
+	 * id.
 	 */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
 	#changeTimer: NodeJS.Timeout | undefined;
@@ -100,13 +100,12 @@ export class Classroom {
 	}
 
 	/**
-	 * Called once the cluster is running; until then, students who connect have to wait. `finds`
-	 * returns the primes that the network has found.
+	 * Called once the cluster is running; until then, students who connect have to wait. `finds` returns the primes that
+	 * the network has found.
 	 */
 	admitStudents(finds: () => readonly Find[]): void {
 		this.#finds = finds;
-		// After a restart of the class, the programs find the same primes again. The original finders
-		// must keep the credit.
+		// After a restart of the class, the programs find the same primes again. The original finders must keep the credit.
 		for (const { exponent, finder, found } of finds()) {
 			this.#options.relay.creditFinder(exponent, finder, found * 1_000);
 		}
@@ -114,8 +113,8 @@ export class Classroom {
 	}
 
 	/**
-	 * Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines.
-	 * Its first message must be a request to join.
+	 * Accepts a student's connection: a TCP socket, or a browser's WebSocket as a stream of lines. Its first message must
+	 * be a request to join.
 	 */
 	accept(socket: Duplex): void {
 		let hasAskedToJoin = false;
@@ -131,8 +130,8 @@ export class Classroom {
 			},
 			onFlood: () => student !== null && this.#setCondition(student, "flooding"),
 		});
-		// A whole class may share one IP address, so all connections count as one host (""). If too
-		// many are pending, the oldest is closed.
+		// A whole class may share one IP address, so all connections count as one host (""). If too many are pending, the
+		// oldest is closed.
 		this.#pending.enter(connection, "")?.close();
 		void connection.closed.then(() => this.#pending.leave(connection));
 	}
@@ -140,8 +139,8 @@ export class Classroom {
 	async #queueJoin(connection: StudentConnection, request: Partial<JoinRequest>): Promise<Student | null> {
 		connection.setVersion(numberOf(request.version) ?? 1);
 		const identity = identityOf(request);
-		// After a change of network the student's old connection still looks open, as that of a second
-		// program would.
+		// Probe the student's old connections. After a change of network they still look open, as if a second program were
+		// running.
 		await Promise.all(
 			this.#roster.studentsWith(identity).flatMap((student) => student.connection?.closeIfDead() ?? []),
 		);
@@ -151,8 +150,8 @@ export class Classroom {
 	}
 
 	/**
-	 * Starts a node for the student: the same node as before if the student is returning, otherwise a
-	 * new one. Resolves with null if that fails.
+	 * Starts a node for the student: the same node as before if the student is returning, otherwise a new one. Resolves
+	 * with null if that fails.
 	 */
 	async #join(connection: StudentConnection, identity: Identity): Promise<Student | null> {
 		const { nodes, addNode, startNode } = this.#options;
@@ -179,8 +178,8 @@ export class Classroom {
 	}
 
 	/**
-	 * Asks the student who owns this node id to start the program, and returns the cluster's handle
-	 * on it. Returns null if no student owns the id.
+	 * Asks the student who owns this node id to start the program, and returns the cluster's handle on it. Returns null
+	 * if no student owns the id.
 	 */
 	start(id: number, peers: readonly number[], { onHeld }: Partial<NodeEvents>): Program | null {
 		const student = this.#roster.ownerOf(id);
@@ -203,8 +202,8 @@ export class Classroom {
 			connection?.close();
 			return wasOpen;
 		};
-		// The node lasts as long as the connection. Without one it ends immediately, since only the
-		// student can start the program.
+		// The node lasts as long as the connection. Without one it ends immediately, since only the student can start the
+		// program.
 		const ended = Promise.resolve(connection?.closed).then(() => {
 			relay.leave(id);
 			return LEFT_CLASS;
@@ -228,7 +227,7 @@ export class Classroom {
 		} else if (message.type === "passes") {
 			const [earlierRule, now] = [record.next, Date.now() / 1_000];
 			recordResult(record, message, now);
-			// The page shows for how long a student has been working on the same rule.
+			// The dashboard shows for how long a student has been working on the same rule.
 			if (record.next !== earlierRule) student.since = now;
 			if (student.node !== null && !student.isManaged) {
 				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";

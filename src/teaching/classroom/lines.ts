@@ -1,5 +1,5 @@
-// Newline-delimited messages over a stream, for the connections of users' programs and those
-// between teacher and students.
+// Newline-delimited messages over a stream, for the connections of users' programs and those between teacher and
+// students.
 import type { Duplex } from "node:stream";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { LineSplitter } from "../../net/line-splitter.ts";
@@ -22,9 +22,9 @@ export function sendMessage(socket: Duplex, message: TeacherMessage | StudentMes
 }
 
 /**
- * Reads a connection line by line. Lines with invalid UTF-8 are dropped, and a line that is too
- * long closes the connection. If the sender exceeds the rate limit, its lines are delayed: reading
- * pauses, and TCP's backpressure slows the sender down.
+ * Reads a connection line by line. Lines with invalid UTF-8 are dropped, and a line that is too long closes the
+ * connection. If the sender exceeds the rate limit, its lines are delayed: reading pauses, and TCP's backpressure slows
+ * the sender down.
  */
 export function readLines(
 	socket: Duplex,

@@ -1,24 +1,19 @@
-// The control messages of a network of users' programs. All traffic between the programs passes
-// through a relay (relay.ts) as LinkEvents. In a class the relay runs on the teacher's machine, and
-// each student exchanges these messages with it as newline-delimited JSON.
+// The control messages of a network of users' programs. All traffic between the programs passes through a relay
+// (relay.ts) as LinkEvents. In a class the relay runs on the teacher's machine, and each student exchanges these
+// messages with it as newline-delimited JSON.
 
 export const CLASS_VERSION = 2;
 /**
- * Both ends show this often that they are alive: the teacher with the message "heartbeat", the
- * student with an empty line.
+ * Both ends show this often that they are alive: the teacher with the message "heartbeat", the student with an empty
+ * line.
  */
 export const HEARTBEAT_INTERVAL_MS = 5_000;
-/**
- * A student who receives nothing for this long takes the connection for dead, and opens a new one.
- */
+/** A student who receives nothing for this long assumes that the connection is dead, and opens a new one. */
 export const TEACHER_SILENCE_MS = 3 * HEARTBEAT_INTERVAL_MS;
 /** A program's line has up to 64 KiB. Quoting it as JSON turns a byte into as many as six. */
 export const MAX_CLASS_LINE_BYTES = 512 * 1024;
 
-/**
- * Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it
- * ("hangs up").
- */
+/** Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it ("hangs up"). */
 export type LinkEvent = LinkEnds &
 	({ readonly type: "dials" } | { readonly type: "hangs up" } | { readonly type: "says"; readonly text: string });
 
@@ -36,11 +31,11 @@ export interface JoinRequest {
 	/** The node id that this program had before it was disconnected. */
 	readonly id?: number;
 	/**
-	 * The default is 1. From version 2 on, a student answers heartbeats and reads lines of up to
-	 * MAX_CLASS_LINE_BYTES.
+	 * The class protocol's version; 1 by default. From version 2 on, a student answers heartbeats and reads lines of up
+	 * to MAX_CLASS_LINE_BYTES.
 	 */
 	readonly version?: number;
-	/** The node dials the peers that the teacher names ("peers"), and reports what it accepts ("accepts"). */
+	/** Whether the node dials the peers that the teacher names ("peers"), and reports what it accepts ("accepts"). */
 	readonly isManaged?: boolean;
 }
 
@@ -49,8 +44,8 @@ export type StudentMessage =
 	| LinkEvent
 	| JoinRequest
 	/**
-	 * The student's node now accepts connections. `isJudged` is true if the judge, the course's
-	 * conformance test, now starts to test it.
+	 * The student's node now accepts connections. `isJudged` is true if the judge, the course's conformance test, now
+	 * starts to test it.
 	 */
 	| { readonly type: "listens"; readonly isJudged?: boolean }
 	| ({ readonly type: "passes" } & Progress)
@@ -67,7 +62,7 @@ export type StudentMessage =
 export interface Progress {
 	/** The highest level of the judge that the node passes. */
 	readonly level: number;
-	/** The first rule that it breaks; "" if none. */
+	/** The first rule that the node breaks; "" if none. */
 	readonly next?: string;
 	/** From a browser: whether each rule on the student's page holds. */
 	readonly rules?: readonly boolean[];
@@ -81,13 +76,15 @@ export type TeacherMessage =
 	| { readonly type: "meet"; readonly id: number }
 	/** For a managed node: the peers to dial from now on. */
 	| { readonly type: "peers"; readonly peers: readonly number[] }
-	/** The student answers it at once, with an empty line. Not sent to students of version 1. */
+	/**
+	 * The student answers a heartbeat immediately, with an empty line. Students on protocol version 1 get no heartbeats.
+	 */
 	| { readonly type: "heartbeat" }
 	| { readonly type: "refused"; readonly reason: string };
 
 /**
- * Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`.
- * `others` lists all nodes that it can dial.
+ * Accepts a JoinRequest. The student starts the program as node `id` with these initial `peers`. `others` lists all
+ * nodes that it can dial.
  */
 export interface Welcome {
 	readonly type: "welcome";
@@ -100,10 +97,7 @@ export interface Welcome {
 
 /** The network of a class, as students in a browser see it. */
 export interface ClassNetwork {
-	/**
-	 * The nodes that are there now. `largest` is the exponent of the largest prime that a node has
-	 * accepted.
-	 */
+	/** The nodes that are currently present. `largest` is the exponent of the largest prime that a node has accepted. */
 	readonly nodes: readonly { readonly id: number; readonly name: string; readonly largest: number }[];
 	/** Pairs of node ids. */
 	readonly links: readonly (readonly [number, number])[];

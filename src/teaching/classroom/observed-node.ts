@@ -1,7 +1,6 @@
-// A user's program has no HTTP API, so the page cannot ask it for its state. This class infers the
-// state (peers, largest prime, message log) from the messages that the relay sees it send and
-// receive, and presents it as a NodeView, the same interface through which the page reads our own
-// nodes.
+// A user's program has no HTTP API, so the dashboard cannot ask it for its state. This class infers the state (peers,
+// largest prime, message log) from the messages that the relay sees it send and receive, and presents it as a NodeView,
+// the same interface through which the dashboard reads our own nodes.
 import { increment, MessageLog } from "../../daemon/logging/message-log.ts";
 import { mersenneDigits } from "../../daemon/state/collect/create-view.ts";
 import type { MessageEntry } from "../../daemon/logging/observations.ts";
@@ -22,10 +21,7 @@ export const FIRST_EXPONENT = 2;
 
 interface Dependencies {
 	readonly links: () => readonly LinkState[];
-	/**
-	 * Records that `originator` announced this prime, and returns the node that gets the credit for
-	 * it.
-	 */
+	/** Records that `originator` announced this prime, and returns the node that gets the credit for it. */
 	readonly creditFinder: (exponent: number, originator: number) => number;
 }
 
@@ -33,8 +29,8 @@ export class ObservedNode implements NodeView {
 	/** A sleeping node neither sends nor receives. */
 	isAwake = true;
 	/**
-	 * What shows that the node has accepted another node's prime: that it has received it, that it has
-	 * sent it on, or only a call of accept(). A program's own decision is not visible from outside.
+	 * How we infer that the node has accepted another node's prime: it receives the prime, it forwards it, or accept() is
+	 * called. A program's own decision is not visible from outside.
 	 */
 	acceptsBy: "receiving" | "sending" | "reporting" = "receiving";
 	readonly log = new MessageLog();
@@ -46,8 +42,8 @@ export class ObservedNode implements NodeView {
 	readonly #finders = new Map<number, number>();
 	readonly #started = Date.now() / 1_000;
 	/**
-	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type).
-	 * A PRIME may carry the msg_id of another node.
+	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type). A PRIME may carry
+	 * the msg_id of another node.
 	 */
 	#lastMessageId = 0;
 
@@ -92,7 +88,7 @@ export class ObservedNode implements NodeView {
 		}
 	}
 
-	/** Ignores a prime that has not come to this node. */
+	/** Records that the node has accepted a prime. Primes that it never sent or received are ignored. */
 	accept(exponent: number, timestamp: number = Date.now() / 1_000): void {
 		const finder = this.#finders.get(exponent);
 		const known = this.log.acceptedPrimes.find((discovery) => discovery.exponent === exponent);
@@ -108,8 +104,8 @@ export class ObservedNode implements NodeView {
 	state(): NodeState {
 		const now = Date.now() / 1_000;
 		const acquaintances = this.log.peers.list;
-		// A correct node lists as peers the nodes from which it has recently received a message.
-		// `heard` is the time of the last message.
+		// A correct node lists as peers the nodes from which it has recently received a message. `heard` is the time of the
+		// last message.
 		const peers = new Map<number, number>();
 		for (const { peer, heard } of acquaintances) {
 			if (peer !== null && heard !== null && now - heard <= STALE_AFTER_MS / 1_000) peers.set(peer, heard);

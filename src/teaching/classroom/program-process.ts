@@ -1,6 +1,6 @@
-// Starts a user's node, which may be written in any language, as a child process. Used by the
-// cluster, the class and the judge. The program may be a shell script or a build tool that starts
-// further processes, so signals go to its whole process group.
+// Starts a user's node, which may be written in any language, as a child process. Used by the cluster, the class and
+// the judge. The program may be a shell script or a build tool that starts further processes, so signals go to its
+// whole process group.
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import { connect, Socket } from "node:net";
@@ -11,12 +11,15 @@ import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
 
 const POLL_INTERVAL_MS = 50;
 const IS_WINDOWS = process.platform === "win32";
-/** Starting this fails with the event "error", whereas spawn() throws for some other mistakes. */
+/**
+ * Spawned in place of an invalid command: it fails with an "error" event, whereas spawn() throws for some invalid
+ * commands.
+ */
 const NOT_A_PROGRAM = "/";
 
 /**
- * The values of the placeholders in a program's command: the port to listen on, the ports to
- * connect to, and a folder for its data.
+ * The values of the placeholders in a program's command: the port to listen on, the ports to connect to, and a folder
+ * for its data.
  */
 export interface ProgramSettings {
 	readonly port: number;
@@ -25,10 +28,10 @@ export interface ProgramSettings {
 }
 
 /**
- * Runs the command with {port}, {peers} and {folder} replaced, and with PORT and PEERS in the
- * environment. The returned child's kill() signals the whole process group. Except on Windows, the
- * group is also killed when the program exits or this process dies. If the program cannot be started,
- * the child emits an "error" whose message gives the cause and the remedy.
+ * Runs the command with {port}, {peers} and {folder} replaced, and with PORT and PEERS in the environment. The returned
+ * child's kill() signals the whole process group. Except on Windows, the group is also killed when the program exits or
+ * this process dies. If the program cannot be started, the child emits an "error" whose message gives the cause and the
+ * remedy.
  */
 export function startProgram(command: readonly string[], { port, peers, folder }: ProgramSettings) {
 	const values = { port: String(port), peers: peers.join(","), folder };
@@ -40,8 +43,7 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 		stdio: ["ignore", "pipe", "pipe"],
 		// Makes the program the leader of a new process group.
 		detached: !IS_WINDOWS,
-		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is
-		// ended.
+		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is ended.
 		env: {
 			...process.env,
 			[PASSWORD_VARIABLE]: undefined,
@@ -60,8 +62,8 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 }
 
 /**
- * Starts a shell that blocks on a pipe from this process. If this process dies, even by SIGKILL,
- * the pipe closes and the shell kills the child's group.
+ * Starts a shell that blocks on a pipe from this process. If this process dies, even by SIGKILL, the pipe closes and
+ * the shell kills the child's group.
  */
 function startWatchdog(child: ChildProcess): void {
 	const shell = spawn("sh", ["-c", `read -r _; kill -9 -${child.pid}`], {
@@ -74,8 +76,8 @@ function startWatchdog(child: ChildProcess): void {
 }
 
 /**
- * Signals the process group, even if its leader has exited. On Windows it kills the process tree
- * instead. Returns false if no process is left.
+ * Signals the process group, even if its leader has exited. On Windows it kills the process tree instead. Returns false
+ * if no process is left.
  */
 function signalGroup({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS.Signals): boolean {
 	if (pid === undefined) return false;
@@ -85,10 +87,7 @@ function signalGroup({ pid, exitCode, signalCode }: ChildProcess, signal: NodeJS
 	);
 }
 
-/**
- * Resolves with true once the program accepts connections on the port, or with false if it exits
- * before that.
- */
+/** Resolves with true once the program accepts connections on the port, or with false if it exits before that. */
 export async function waitUntilListening(child: ChildProcess, port: number): Promise<boolean> {
 	while (child.pid !== undefined && child.exitCode === null && child.signalCode === null) {
 		if (await canConnect(port)) return true;
@@ -98,8 +97,8 @@ export async function waitUntilListening(child: ChildProcess, port: number): Pro
 }
 
 /**
- * Returns a hint for the user whose node cannot be reached on this port. `when` goes into the
- * sentence, for example "yet" or "after 20 s".
+ * Returns a hint for the user whose node cannot be reached on this port. `when` goes into the sentence, for example
+ * "yet" or "after 20 s".
  */
 export async function explainUnreachable(port: number, when: string): Promise<string> {
 	if (await canConnect(port, "::1")) return `the node listens on port ${port} of ::1 only: make it listen on 127.0.0.1`;

@@ -1,6 +1,6 @@
 // Runs users' own node programs on this machine as one network, for
-// `gimps-node cluster -- COMMAND`, `class` and `judge --network`. The programs believe that they
-// dial each other, but every message takes this path, on which the page can show and delay it:
+// `gimps-node cluster -- COMMAND`, `class` and `judge --network`. The programs believe that they dial each other, but
+// every message takes this path, on which the dashboard can show and delay it:
 //   program -> AddressTranslator -> Relay -> AddressTranslator -> other program
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
@@ -14,23 +14,14 @@ import type { ObservedNode } from "./observed-node.ts";
 import { Relay } from "./relay.ts";
 import type { Password } from "../../common/password.ts";
 
-/**
- * The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the
- * address translator.
- */
+/** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. */
 export const PORT_OFFSET = 100;
-/**
- * The ids of one block of ports. Its last id belongs to the relay, and the next PORT_OFFSET ports
- * to the programs.
- */
+/** The ids of one block of ports. Its last id belongs to the relay, and the next PORT_OFFSET ports to the programs. */
 const IDS_PER_BLOCK = PORT_OFFSET - 1;
 /** The user gets a warning if a program does not listen after this time. */
 const SLOW_START_MS = 20_000;
 
-/**
- * Returns the id of the node with this index in a network of programs. No id is the port of another
- * node's program.
- */
+/** Returns the id of the node with this index in a network of programs. No id is the port of another node's program. */
 export function programNodeId(basePort: number, index: number): number {
 	return basePort + 2 * PORT_OFFSET * Math.floor(index / IDS_PER_BLOCK) + (index % IDS_PER_BLOCK);
 }
@@ -43,7 +34,7 @@ interface ProgramsOptions {
 
 /** A user's program that runs as a node, on this machine or on a student's. */
 export interface Program extends Omit<NodeProcess, "send"> {
-	/** Its state, as far as the relay can infer it from its messages. */
+	/** The program's state, as far as the relay can infer it from its messages. */
 	readonly node: ObservedNode;
 }
 
@@ -54,8 +45,8 @@ export class Programs {
 
 	constructor(options: ProgramsOptions) {
 		const { basePort, warn } = options;
-		// The relay needs an id of its own for test broadcasts. This one lies between the ids of the
-		// nodes and the ports of their programs.
+		// The relay needs an id of its own for test broadcasts. This one lies between the ids of the nodes and the ports of
+		// their programs.
 		const injectorId = basePort + PORT_OFFSET - 1;
 		const reportedFloods = new Set<number>();
 		const onFlood = (id: number): void => {
@@ -71,9 +62,7 @@ export class Programs {
 		this.makeReachable(injectorId);
 	}
 
-	/**
-	 * Listens on the ports at which these nodes are dialled. Rejects if one of the ports is in use.
-	 */
+	/** Listens on the ports at which these nodes are dialled. Rejects if one of the ports is in use. */
 	async open(ids: readonly number[]): Promise<void> {
 		for (const id of ids) await this.#translator.openProxy(id, /* mustEqualId */ true);
 	}
@@ -83,10 +72,7 @@ export class Programs {
 		void this.#translator.openProxy(id);
 	}
 
-	/**
-	 * Starts a program as node `id`. The command may contain the placeholders {port}, {peers} and
-	 * {folder}.
-	 */
+	/** Starts a program as node `id`. The command may contain the placeholders {port}, {peers} and {folder}. */
 	start(command: readonly string[], id: number, peers: readonly number[], events: Partial<NodeEvents>): Program {
 		const port = id + PORT_OFFSET;
 		const folder = join(this.#options.folder, `node-${id}`);
@@ -112,8 +98,8 @@ export class Programs {
 }
 
 /**
- * Adapts a program to the interface that a cluster supervises. The relay applies the network
- * conditions for it, and this process serves its HTTP API.
+ * Adapts a program to the interface that a cluster supervises. The relay applies the network conditions for it, and
+ * this process serves its HTTP API.
  */
 export function asNodeProcess(
 	{ port: id, http }: Member,

@@ -18,7 +18,7 @@ export function formatResults({ records, finds }: ClassData, separator: string):
 	return formatCsv(table, separator);
 }
 
-/** A spreadsheet would read 7/9 as a date. */
+/** Formats the passed rules as "7 of 9", because a spreadsheet would read 7/9 as a date. */
 function formatRules(rules: readonly boolean[]): string {
 	return rules.length === 0 ? "" : `${rules.filter(Boolean).length} of ${rules.length}`;
 }

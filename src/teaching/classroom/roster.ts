@@ -1,5 +1,5 @@
-// The students of a class, and how one who comes back is recognized. A student normally keeps the
-// same node id after a disconnection, or a restart of either side.
+// The students of a class, and how one who comes back is recognized. A student normally keeps the same node id after a
+// disconnection, or a restart of either side.
 import { textOf } from "../../common/loose-json.ts";
 import { printableName } from "../../common/printable-name.ts";
 import type { Student as ShownStudent } from "../../daemon/http/contract.ts";
@@ -14,15 +14,12 @@ const MAX_KEY_CHARACTERS = 64;
 /** One node of a student. A student who runs several programs has one of these for each. */
 export interface Student {
 	readonly record: StudentRecord;
-	/**
-	 * The latest connection, open or closed; null if the student has not connected since this process
-	 * started.
-	 */
+	/** The latest connection, open or closed; null if the student has not connected since this process started. */
 	connection: StudentConnection | null;
-	/** As in the latest request to join. */
+	/** JoinRequest.isManaged from the student's latest request. */
 	isManaged: boolean;
 	node: ObservedNode | null;
-	/** The status that the page shows, and when it began, in Unix seconds. */
+	/** The status that the dashboard shows, and when it began, in Unix seconds. */
 	condition: ShownStudent["condition"];
 	since: number;
 }
@@ -30,7 +27,7 @@ export interface Student {
 export class Roster {
 	readonly #all: Student[] = [];
 
-	/** In the order in which they first joined. */
+	/** All students, in the order in which they first joined. */
 	get all(): readonly Student[] {
 		return this.#all;
 	}
@@ -58,16 +55,14 @@ export class Roster {
 	}
 
 	/**
-	 * Among the student's nodes, returns the one that the program asks for, or else one that no other
-	 * program is using.
+	 * Among the student's nodes, returns the one that the program asks for, or else one that no other program is using.
 	 */
 	findReturning(identity: Identity): Student | undefined {
 		const { key, formerKeys, requestedId } = identity;
 		const requested = this.#all.find(
 			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
 		);
-		// A connection that answers heartbeats has just proved to be alive. Of any other, that is
-		// unknown.
+		// Only a connection that answers heartbeats is known to be alive, because it has just been probed.
 		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
 		if (requested !== undefined && !isInUse) return requested;
 		return this.studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);

@@ -1,5 +1,5 @@
-// Explains why a user's program cannot be started. The system says only EACCES or ENOENT, the latter
-// even for a script that exists, if its #! line is wrong.
+// Explains why a user's program cannot be started. The system says only EACCES or ENOENT, the latter even for a script
+// that exists, if its #! line is wrong.
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
 import { basename, delimiter, extname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -19,8 +19,8 @@ const RUNNERS: Readonly<Record<string, string>> = {
 const FIRST_LINE_BYTES = 256;
 
 /**
- * Returns the cause and the remedy, or undefined if the program seems able to start. `program` is the
- * first word of its command.
+ * Returns the cause and the remedy, or undefined if the program seems able to start. `program` is the first word of its
+ * command.
  */
 export function startProblem(program: string): string | undefined {
 	const runner = RUNNERS[extname(program).toLowerCase()];

@@ -1,5 +1,5 @@
-// The teacher's end of the connection to one student. Laptops change networks and fall asleep
-// without closing their connections, so both ends send heartbeats and give up after a silence.
+// The teacher's end of the connection to one student. Laptops change networks and fall asleep without closing their
+// connections, so both ends send heartbeats and give up after a silence.
 import type { Duplex } from "node:stream";
 import { attempt } from "../../common/attempt.ts";
 import type { Rate } from "../../common/token-bucket.ts";
@@ -10,7 +10,7 @@ import { HEARTBEAT_INTERVAL_MS, MAX_CLASS_LINE_BYTES, type StudentMessage, type 
 const IDLE_TIMEOUT_MS = 20_000;
 /** How long a student may take to answer the heartbeat of closeIfDead(). */
 const PROBE_TIMEOUT_MS = 3_000;
-/** Enough for a program with ten links, each with a hundred messages a second. */
+/** A student's message rate limit: enough for a program with ten links, each with a hundred messages a second. */
 const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
 /** A student who leaves more than this unread is disconnected. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
@@ -24,8 +24,8 @@ interface ConnectionEvents {
 export class StudentConnection {
 	readonly closed: Promise<unknown>;
 	/**
-	 * Resolves with true when the student's node accepts connections, or with false if the student
-	 * disconnects before that.
+	 * Resolves with true when the student's node accepts connections, or with false if the student disconnects before
+	 * that.
 	 */
 	readonly listening = Promise.withResolvers<boolean>();
 	/** The version in the student's request to join. */
@@ -64,7 +64,7 @@ export class StudentConnection {
 
 	send(message: TeacherMessage): void {
 		const line = JSON.stringify(message);
-		// A student of version 1 would disconnect.
+		// Drop overlong lines for a student on protocol version 1, who would disconnect.
 		if (this.#version < 2 && Buffer.byteLength(line) > MAX_LINE_BYTES) return;
 		if (this.#socket.writableLength > MAX_UNSENT_BYTES) this.close();
 		else this.#socket.write(`${line}\n`);

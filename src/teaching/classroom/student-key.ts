@@ -1,5 +1,5 @@
-// The keys by which a teacher recognises a student's program when it is started again, and tells
-// apart two students with the same name. They are opaque labels, not cryptographic keys.
+// The keys by which a teacher recognises a student's program when it is started again, and tells apart two students
+// with the same name. They are opaque labels, not cryptographic keys.
 import { createHash, randomUUID } from "node:crypto";
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { hostname, networkInterfaces } from "node:os";
@@ -8,9 +8,9 @@ import { attempt } from "../../common/attempt.ts";
 import type { JoinRequest } from "./messages.ts";
 
 /**
- * A laptop's adapters come and go, and on macOS even its host name depends on the network. So the
- * key comes from a random token in the data folder. The machine's id, where there is one, tells
- * apart the computers of a lab that share an account and its files.
+ * Returns a student's current and former keys. A laptop's network adapters come and go, and on macOS even its host name
+ * depends on the network. So the key comes from a random token in the data folder. The machine's id, where there is
+ * one, tells apart the computers of a lab that share an account and its files.
  */
 export function studentKeys(name: string, folder: string): Required<Pick<JoinRequest, "key" | "formerKey">> {
 	const machineId = attempt(() => readFileSync("/etc/machine-id", "utf8"), "");

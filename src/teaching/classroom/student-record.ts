@@ -1,5 +1,5 @@
-// What a class remembers about each student. This is the format of class.json: fields may be added,
-// but never renamed or removed.
+// What a class remembers about each student. This is the format of class.json: fields may be added, but never renamed
+// or removed.
 import type { Find } from "../../daemon/logging/merge-finds.ts";
 import * as s from "../../common/lenient.ts";
 
@@ -7,20 +7,14 @@ import * as s from "../../common/lenient.ts";
 const RECORD = s.object({
 	id: s.number(),
 	name: s.text(),
-	/**
-	 * An opaque string from the request to join, by which a returning student is recognised. Not a
-	 * cryptographic key.
-	 */
+	/** An opaque string from the request to join, by which a returning student is recognised. Not a cryptographic key. */
 	key: s.text(),
-	/**
-	 * The latest result: the highest level of the judge that the node passes, and the first rule that
-	 * it breaks.
-	 */
+	/** The latest result: the highest level of the judge that the node passes, and the first rule that it breaks. */
 	level: s.number(),
 	next: s.text(),
 	/** For a student in a browser: whether each rule on the student's page holds. Otherwise empty. */
 	rules: s.list(s.boolean()),
-	/** The same for the version that passed the most rules. */
+	/** The value of `rules` for the version of the student's code that passed the most rules. */
 	best: s.list(s.boolean()),
 	/** The fewest messages per prime with which the student has reached all nodes in the challenge; 0 for none. */
 	score: s.number(),

@@ -1,5 +1,5 @@
-// Reads what a student's program reports: its results, and the events on its links. The student
-// may have changed that program, so every field is checked and bounded.
+// Reads what a student's program reports: its results, and the events on its links. The student may have changed that
+// program, so every field is checked and bounded.
 import { listOf, numberOf, textOf } from "../../common/loose-json.ts";
 import { abilitiesOf } from "./abilities.ts";
 import { MAX_LINE_BYTES } from "./lines.ts";
@@ -9,10 +9,7 @@ import { betterOf, type StudentRecord } from "./student-record.ts";
 const MAX_JUDGE_LEVEL = 11;
 const MAX_RULES = 16;
 const MAX_NEXT_RULE_CHARACTERS = 200;
-/**
- * The longest line of a program. It may have grown a little when its ports were replaced by node
- * ids.
- */
+/** The longest line of a program. It may have grown a little when its ports were replaced by node ids. */
 const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
 /** The judge's level at which a program accepts primes. */
 const GOSSIP_LEVEL = 4;

@@ -1,8 +1,7 @@
-// The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the
-// student's program, tunnels the program's connections through one connection to the teacher, and
-// tests the program with the judge, the conformance test of the course. The program normally keeps
-// running while the teacher restarts the class. This process exits when the program does, when the
-// class is over, or on Ctrl-C.
+// The student's side of `gimps-node class --join` (classroom.ts is the teacher's side). It runs the student's program,
+// tunnels the program's connections through one connection to the teacher, and tests the program with the judge, the
+// conformance test of the course. The program normally keeps running while the teacher restarts the class. This process
+// exits when the program does, when the class is over, or on Ctrl-C.
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { mkdtempSync, rmSync } from "node:fs";
@@ -33,18 +32,18 @@ import { PORT_OFFSET } from "./programs.ts";
 import { studentKeys } from "./student-key.ts";
 
 /**
- * The judge first runs only level 1, which is quick and gives the class an early result. If that
- * passes, it runs all levels up to 7.
+ * The judge first runs only level 1, which is quick and gives the class an early result. If that passes, it runs all
+ * levels up to 7.
  */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
-/** The system would try for minutes, from an address that this machine may no longer have. */
+/** Without this timeout, the OS would keep trying for minutes, from an address that this machine may no longer have. */
 const CONNECT_TIMEOUT_MS = 5_000;
 /** Messages to the teacher are dropped while this much is waiting to be sent. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 /**
- * How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very
- * long text, which is where the error is.
+ * How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is
+ * where the error is.
  */
 const REPORTED_STDERR_CHARACTERS = 1_000;
 const CHECK_COMMAND = "check the command shown on the teacher's machine";
@@ -111,8 +110,8 @@ class Student {
 		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
 			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
 			hasHeartbeats ||= message?.type === "heartbeat";
-			// A teacher sends the first heartbeat before the welcome. One of an earlier release sends
-			// none, and may well be silent.
+			// A teacher sends the first heartbeat before the welcome. Earlier releases send none, so their silence must not
+			// end the connection.
 			if (message?.type === "welcome" && !hasHeartbeats) clearTimeout(silence);
 			this.#handleMessage(message);
 		});
@@ -122,17 +121,13 @@ class Student {
 		clearInterval(heartbeat);
 		clearTimeout(silence);
 		this.#translator?.disconnect();
-		// A class would have answered. A node's own port, for example, closes the connection without a
-		// word.
+		// Without any answer, the address is not a class. A node's own port, for example, closes the connection silently.
 		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});
 	}
 
-	/**
-	 * Kills the program and the judge, and exits the process. With an error message the exit code
-	 * is 1.
-	 */
+	/** Kills the program and the judge, and exits the process. With an error message the exit code is 1. */
 	async exit(error?: string): Promise<void> {
 		if (this.#exiting.signal.aborted) return;
 		this.#exiting.abort();
@@ -158,8 +153,7 @@ class Student {
 	}
 
 	/**
-	 * Starts the program under the assigned id. After a reconnection with the same id, the program
-	 * simply keeps running.
+	 * Starts the program under the assigned id. After a reconnection with the same id, the program simply keeps running.
 	 */
 	async #onWelcome({ id, caller: injectorId, peers, others }: Welcome): Promise<void> {
 		const isSameId = id === this.#id;
@@ -180,8 +174,7 @@ class Student {
 			print(`you are back in the class, as node ${id}`);
 			return this.#reports.forEach((report) => this.#send(report));
 		}
-		// A new id means a new port, so a program that still runs under the old one has to be
-		// restarted.
+		// A new id means a new port, so a program that still runs under the old one has to be restarted.
 		this.#program?.kill("SIGKILL");
 		const port = id + PORT_OFFSET;
 		const peerPorts = peers.map((peer) => translator.proxyPortOf(peer));
@@ -208,8 +201,8 @@ class Student {
 	}
 
 	/**
-	 * Waits until the program listens, then runs the judge on separate copies of it. Rejects if the
-	 * student leaves while the judge runs.
+	 * Waits until the program listens, then runs the judge on separate copies of it. Rejects if the student leaves while
+	 * the judge runs.
 	 */
 	async #judge(program: ChildProcess, port: number): Promise<void> {
 		const { command, isJudged } = this.#options;
@@ -257,7 +250,7 @@ async function connectTo({ host, port }: Address): Promise<Socket> {
 	return socket;
 }
 
-/** Returns null if the teacher cannot be reached in time. */
+/** Reconnects to the teacher. Returns null if the teacher cannot be reached in time. */
 async function reconnect(teacher: Address, waitSeconds: number): Promise<Socket | null> {
 	for (
 		const deadline = performance.now() + waitSeconds * 1_000;
@@ -271,8 +264,8 @@ async function reconnect(teacher: Address, waitSeconds: number): Promise<Socket 
 }
 
 /**
- * Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program
- * does not pass, if there is one.
+ * Runs `gimps-node judge` in a child process. Returns a check of the lowest level that the program does not pass, if
+ * there is one.
  */
 async function firstFailedCheck(command: readonly string[], maxLevel: number, signal: AbortSignal) {
 	const args = [process.argv[1]!, "judge", `--level=${maxLevel}`, "--json", "--", ...command];

@@ -1,6 +1,6 @@
-// The situations in which the student's file is called, the simplest first. Each starts with a new
-// node, and every rule is checked in every one (expectations.ts). Most differ from a simpler case
-// in a single respect: if only the simpler one passes, that difference is what the code gets wrong.
+// The checker's test cases: the situations in which the student's file is called, the simplest first. Each starts with
+// a new node, and every rule is checked in every one (expectations.ts). Most differ from a simpler case in a single
+// respect: if only the simpler one passes, that difference is what the code gets wrong.
 import type { Message, Prime } from "../../protocol/respond.ts";
 import type { Routine, RuleId } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
@@ -18,7 +18,10 @@ export interface Case {
 	/** How many seconds each peer has been silent. */
 	readonly silences: readonly number[];
 	readonly largest: { readonly exponent: number; readonly finder: number };
-	/** `text` completes "The rule holds ...", which is said only if it holds in the simpler case. */
+	/**
+	 * How this case differs from a simpler one. `text` completes "The rule passes ...", and is shown only if the simpler
+	 * case passes.
+	 */
 	readonly contrast?: { readonly simpler: Case; readonly text: string };
 }
 
@@ -33,7 +36,7 @@ function ping(from: number, msg_id = 7): Message {
 	return { msg_type: "PING", msg_id, msg_forwarder: from, msg_originator: from, ttl: 0, data: null };
 }
 
-/** By default A forwards the find of a stranger. */
+/** Builds a PRIME. By default, peer A forwards a prime that STRANGER has found. */
 function prime(fields: Partial<Prime> = {}): Message {
 	return { msg_type: "PRIME", msg_id: 7, msg_forwarder: A, msg_originator: STRANGER, ttl: 2, data: 31, ...fields };
 }
@@ -54,14 +57,17 @@ const PRIME = simplest("accept", prime());
 const DUPLICATE = simplest("duplicate", prime(), { earlier: [prime()] });
 const STALE = simplest("evict", "evict_stale_peers", { silences: [3, 60, 3] });
 
-/** Some mistakes show only in a node that has run for a while. */
+/** A long history of earlier messages, because some mistakes show only in a node that has run for a while. */
 const LONG_CONVERSATION = Array.from({ length: 24 }, (_, index) =>
 	index % 4 === 0
 		? prime({ msg_id: 100 + index, msg_originator: B, data: 3, ttl: 0 })
 		: ping(A + (index % 3), 100 + index),
 );
 
-/** A new message on its own, and then after others. `what` completes "but not after ...". */
+/**
+ * Returns two cases for a new message: on its own, and after the `earlier` messages. `what` completes "but not after
+ * ...".
+ */
 function newAfterAll(earlier: readonly Message[], input: Message, what: string): Case[] {
 	const alone = simplest(input.msg_type === "PING" ? "pong" : "forward", input);
 	return [
@@ -70,7 +76,10 @@ function newAfterAll(earlier: readonly Message[], input: Message, what: string):
 	];
 }
 
-/** A new message after one for which a wrong key mistakes it. */
+/**
+ * Returns cases in which a new message follows a similar one, so that a wrong deduplication key treats it as a
+ * duplicate.
+ */
 function newAfter(earlier: Message, input: Message, likeness: string): Case[] {
 	return newAfterAll([earlier], input, `one ${likeness}`);
 }

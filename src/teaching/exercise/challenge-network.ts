@@ -1,8 +1,7 @@
 // Simulates the network of the challenge (challenge.ts) in virtual time, and scores the run.
 //
-// Equal behaviour gives an equal score, in whatever language or order the messages are sent: each
-// direction of a link has a random generator of its own for its losses, and each node has one for
-// the student's draws.
+// Equal behaviour gives an equal score, in whatever language or order the messages are sent: each direction of a link
+// has a random generator of its own for its losses, and each node has one for the student's draws.
 import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";
@@ -11,11 +10,13 @@ import { ModelNode } from "./model-node.ts";
 import type { Program } from "./program.ts";
 import { emptyTrace, FIRST_ID, isOffline, type Trace } from "./trace.ts";
 
-/** Slow enough for the student to see a message travel. */
+/** The range of link delays, which are long enough for the student to see a message travel. */
 const DELAY_RANGE_MS = [200, 600] as const;
 /** The run ends after this many messages, which is twice what flooding needs. */
 const MAX_MESSAGES = 16_000;
-/** Enough for a function from the exercise, which lowers it, to reach every node. */
+/**
+ * The initial ttl. It is high enough to reach every node, even with a function that decrements it as in the exercise.
+ */
 const TTL = 10;
 
 interface Link {
@@ -23,7 +24,10 @@ interface Link {
 	readonly losses: SeededRandom;
 }
 
-/** `seed` chooses the network. The page always uses the same one, so that scores are comparable. */
+/**
+ * Runs and scores the challenge. `seed` chooses the network. The page always uses the same one, so that scores are
+ * comparable.
+ */
 export function runChallenge(program: Program, seed = 1): { readonly trace: Trace; readonly score: Score } {
 	const { nodes: nodeCount, primes, roundMs, tickMs } = CHALLENGE;
 	const clock = new Clock();
@@ -71,7 +75,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		trace.messages.push({ sentAt: clock.now, arrivesAt, from, to, message, isLost });
 		if (!isLost) clock.at(arrivesAt, () => receive(to, message));
 	};
-	/** Returns the number of messages. */
+	/** Performs a node's "send" actions, and returns the number of messages sent. */
 	const sendAll = (node: number, actions: readonly (Action | RoutineAction)[]): number => {
 		const before = trace.messages.length;
 		for (const action of actions) {

@@ -1,17 +1,17 @@
-// The terms of the challenge, after the broadcast challenges of Gossip Glomers
-// (https://fly.io/dist-sys/): bring each new prime to all nodes, over links that fail, in as few
-// messages as possible. challenge-network.ts simulates it. Flooding misses all three targets.
+// The terms of the challenge, after the broadcast challenges of Gossip Glomers (https://fly.io/dist-sys/): bring each
+// new prime to all nodes, over links that fail, in as few messages as possible. challenge-network.ts simulates it.
+// Flooding misses all three targets.
 import { formatCount } from "./words.ts";
 
 export const CHALLENGE = {
 	nodes: 100,
 	peers: 20,
-	/** One of these is found at the start of each round, and has that round to spread. */
+	/** One of these primes is found at the start of each round, and has that round to spread. */
 	primes: [31, 61, 89, 107],
 	roundMs: 30_000,
 	tickMs: 5_000,
 	lossRate: 0.1,
-	/** At the start of each round, this many nodes are cut off for this long. */
+	/** At the start of each round, `offlineNodes` nodes are disconnected for `offlineMs`. */
 	offlineNodes: 10,
 	offlineMs: 8_000,
 } as const;
@@ -19,15 +19,15 @@ export const CHALLENGE = {
 export interface Score {
 	/** For each prime, how many nodes had accepted it by the end of its round. */
 	readonly reached: readonly number[];
-	/** All messages, also the lost ones, divided by the number of primes. */
+	/** All messages, including lost ones, divided by the number of primes. */
 	readonly messagesPerPrime: number;
-	/** The average number of peers to which a node passed a new prime on at once. */
+	/** The average number of peers to which a node immediately forwarded a new prime. */
 	readonly fanOut: number;
 	/** Whether `respond` drew random numbers. */
 	readonly isRandom: boolean;
 	/** The share of the calls of `tick` that sent something. */
 	readonly busyTicks: number;
-	/** The average number of messages in those calls. */
+	/** The average number of messages per call of `tick`, among the calls that sent something. */
 	readonly tickFanOut: number;
 	readonly isTickRandom: boolean;
 	/** Whether `respond` sent its largest prime back to a peer that was behind. */
@@ -66,8 +66,8 @@ export const TARGETS: readonly Target[] = [
 ];
 
 /**
- * Points to the next technique, without its name. It goes by what the code did in the run, so it
- * never asks for something that is there already.
+ * Hints at the next technique without naming it. The hint is based on what the code did in the run, so it never
+ * suggests something that is already there.
  */
 export function nextStep(score: Score): string {
 	const { fanOut, busyTicks, messagesPerPrime } = score;

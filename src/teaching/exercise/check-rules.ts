@@ -1,5 +1,5 @@
-// Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For
-// the rule to work on next, it keeps the simplest call that breaks it.
+// Checks the student's file against the rules (rules.ts) by calling it in each case (cases.ts). For the rule to work on
+// next, it keeps the simplest call that breaks it.
 import type { State } from "../../protocol/respond.ts";
 import { formatValue } from "../../protocol/valid-actions.ts";
 import { SeededRandom } from "../../simulation/random.ts";
@@ -19,20 +19,20 @@ interface Trial {
 	readonly assigned: readonly string[];
 }
 
-/** The call by which a rule fails. */
+/** The call that shows why a rule fails. */
 export interface Evidence extends Trial {
 	readonly rule: RuleId;
-	/** The case's contrast, if the simpler case has confirmed it; otherwise "". */
+	/** Case.contrast's text if the simpler case passed; otherwise "". */
 	readonly contrast: string;
 }
 
 export interface Verdict {
 	readonly statuses: Statuses;
-	/** For a call that threw an error; without one, for the rule to work on next. */
+	/** The call to show: one that threw an error, or else one that breaks the rule to work on next. */
 	readonly evidence: Evidence | null;
 }
 
-/** In seconds. Far from 0, so that a function that mistakes a time for a duration fails. */
+/** The simulated time in seconds. It is far from 0, so that a function that mistakes a time for a duration fails. */
 const NOW = 1_000_000;
 
 export function checkRules(program: Program, language: Language): Verdict {
@@ -70,8 +70,9 @@ export function passes(trial: Trial, rule: RuleId): boolean {
 }
 
 /**
- * A call that throws does nothing, and so seems to break every rule. It counts only against the
- * rules that no other call has carried out: a typing error in the forwarding does not undo rule 1.
+ * Finds the first trial that breaks a rule. A call that throws does nothing, and so seems to break every rule. It
+ * counts only against the rules that no other call has carried out: a typing error in the forwarding does not undo rule
+ * 1.
  */
 function firstFailure(rule: RuleId, trials: readonly Trial[]): Trial | undefined {
 	const isCarriedOut = trials.some((trial) => passes(trial, rule) && breaks(violationsOf(trial.testCase, []), rule));

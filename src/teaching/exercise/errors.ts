@@ -1,5 +1,5 @@
-// Explains the errors that beginners meet most often. Each explanation follows from the text of the
-// error alone, so it is true whatever the code looks like.
+// Explains the errors that beginners meet most often. Each explanation follows from the text of the error alone, so it
+// is true whatever the code looks like.
 
 const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] = [
 	[/^TabError/, "Indent either with tabs or with spaces, not with both."],
@@ -52,12 +52,15 @@ const EXPLANATIONS: readonly (readonly [reason: RegExp, explanation: string])[] 
 	],
 ];
 
-/** "" if there is nothing to add to the error. */
+/** Returns a beginner's explanation of an error, or "" if there is none. */
 export function explainError(reason: string): string {
 	return EXPLANATIONS.find(([pattern]) => pattern.test(reason))?.[1] ?? "";
 }
 
-/** The error for an invalid action begins with that action as JSON, which is too long for a title. */
+/**
+ * Splits an error into a summary and the offending value. The error for an invalid action begins with that action as
+ * JSON, which is too long for a title.
+ */
 export function splitError(reason: string): { readonly summary: string; readonly value: string | null } {
 	const [, value, rest = ""] = /^(\{.*\})(.*)$/.exec(reason) ?? [];
 	if (value === undefined) return { summary: reason, value: null };

@@ -1,6 +1,6 @@
-// Runs one version of the student's file: through the rules and in the exercise's network, or in
-// the challenge. This is the only checker of functions: the page's editor calls it, and so does
-// the grading of files (grade-submission.ts). It needs neither a browser nor Node.
+// Runs one version of the student's file: through the rules and in the exercise's network, or in the challenge. This is
+// the only checker of functions: the page's editor calls it, and so does the grading of files (grade-submission.ts). It
+// needs neither a browser nor Node.
 import { simulateNetwork } from "./base-network.ts";
 import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
@@ -53,7 +53,7 @@ export interface Evaluation extends Code {
 	/** Loads the student's file, or a changed copy of it. */
 	readonly load: (code: string) => Promise<LoadedFunction>;
 	readonly observer: CallObserver;
-	/** The two slow parts can be left out. Neither has any effect on the rules' statuses. */
+	/** The slow steps to skip. Neither affects the rules' statuses. */
 	readonly skips?: readonly ("simulation" | "repair")[];
 }
 
@@ -89,7 +89,10 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 	return call === null ? result : { type: "hang", call, line: call.error!.line, printed: call.printed };
 }
 
-/** A rule whose lines are still comments, or have a blank, has no mistake to look for. */
+/**
+ * Whether the student has attempted the failing rule. If its lines are still commented out or have a blank, there is no
+ * mistake to look for.
+ */
 function isAttempted(source: Code, { evidence }: Verdict): boolean {
 	return evidence !== null && openBlanks(source).length === 0 && commentedLines(source, evidence.rule).length === 0;
 }

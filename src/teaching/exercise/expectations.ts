@@ -1,5 +1,5 @@
-// What each rule of the exercise (rules.ts) expects of one call. A violation says what should have
-// happened, and reminds the student of the protocol. It never guesses at the student's code.
+// What each rule of the exercise (rules.ts) expects of one call. A violation says what should have happened, and
+// reminds the student of the protocol. It never guesses at the student's code.
 import type { Message, Prime } from "../../protocol/respond.ts";
 import { type Case, isDuplicate } from "./cases.ts";
 import type { CallRecord } from "./program.ts";
@@ -8,7 +8,7 @@ import { nameOf, namesOf } from "./words.ts";
 
 export interface Violation {
 	readonly rule: RuleId;
-	/** Completes "It should ...". */
+	/** The expected behaviour, in words that complete "It should ...". */
 	readonly should: string;
 	/** A fact of the protocol, which is the mildest hint. */
 	readonly reminder: string;
@@ -108,7 +108,7 @@ function* checkNew(message: Message, testCase: Case, effects: Effects): Violatio
 	}
 }
 
-/** Each of these nodes, and no other, gets one PING or PONG in the node's own name. */
+/** Checks that each of `recipients`, and no other node, gets exactly one PING or PONG that this node originated. */
 function* checkOwnMessages(
 	type: "PING" | "PONG",
 	recipients: readonly number[],
@@ -220,7 +220,7 @@ function* checkForwarding(message: Prime, { id, peers }: Case, { sent }: Effects
 	}
 }
 
-/** The message must do nothing but show that its sender is alive. */
+/** Checks that the message's only effect is to mark its sender as alive. */
 function* checkIgnored(
 	rule: RuleId,
 	{ msg_forwarder: sender }: Message,
@@ -238,7 +238,7 @@ function* checkIgnored(
 	}
 }
 
-/** A duplicate changes neither the largest prime nor its finder. */
+/** Checks that a duplicate changes neither the largest prime nor its finder. */
 function* checkPrimeKept({ earlier, largest }: Case, { accepted }: Effects): Violations {
 	let { exponent, finder } = largest;
 	for (const message of earlier) {

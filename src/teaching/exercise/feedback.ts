@@ -1,6 +1,6 @@
-// Decides what a student is told, in the page's panel, the terminal and the dashboard. It says one thing at a time: the question
-// of an open blank, or else the error, or else the first rule that fails, or else what to do next.
-// Unasked, it says only what the checker has observed; hints (hints.ts) come on request.
+// Decides what a student is told, in the page's panel, the terminal and the dashboard. It says one thing at a time: the
+// question of an open blank, or else the error, or else the first rule that fails, or else what to do next. Unasked, it
+// says only what the checker has observed; hints (hints.ts) come on request.
 import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
@@ -18,15 +18,15 @@ import { describeActions, describeInput, fieldsOf, formatCount, listOf, nameOf }
 
 export interface Feedback {
 	readonly tone: "error" | "open" | "done";
-	/** With the tone "error", the error itself. */
+	/** The headline. If the tone is "error", it is the error message. */
 	readonly title: string;
 	/** The line of the error. */
 	readonly line?: number | null;
 	readonly rows?: readonly Row[];
 	readonly printed?: readonly string[];
-	/** What to do. */
+	/** What the student should do next. */
 	readonly advice?: string;
-	/** Shown one by one, on request. */
+	/** Hints, which are revealed one at a time on request. */
 	readonly hints?: readonly string[];
 	readonly answers?: readonly Answer[];
 	/** A button that saves typing, but gives no answer away. */
@@ -77,7 +77,7 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
-	// A line that this call did not reach may print in others.
+	// Also sample the simulation's output, because a print statement may be reached only by other calls.
 	const others = outcome.trace.printed
 		.slice(0, SAMPLE_LINES)
 		.map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);
@@ -106,7 +106,7 @@ function inputRow(call: CallInput, situation = ""): Row {
 	return { label: "Call", text, fields: call.message === null ? [] : fieldsOf(call.message) };
 }
 
-/** What only code in the other language has at the start of a line. */
+/** For each language, a pattern that detects code written in the other language. */
 const FOREIGN: Readonly<Record<Language, RegExp>> = {
 	js: /^\s*(def \w+\(|from \w+ import )/m,
 	py: /^\s*(export |function \w+\(|const \w+ =)/m,
@@ -125,7 +125,7 @@ function onError(call: CallRecord, evidence: Evidence | null, source: Code): Fee
 	const rows = [inputRow(call, evidence === null ? "" : situationOf(evidence.testCase))];
 	const { summary, value } = splitError(error.reason);
 	if (value !== null) rows.push({ label: "Your code", text: `produced \`${value}\`` });
-	// Every message asks for rule 1, so that would only distract from the error.
+	// Rule 1 (mark the sender as alive) applies to every message, so listing it would only distract from the error.
 	const expected = (evidence?.violations ?? []).filter(({ rule }) => rule !== "alive").map(({ should }) => should);
 	if (expected.length > 0) rows.push({ label: "Not done", text: `${expected.join("; ")}.` });
 	const title = withLine(
@@ -210,7 +210,7 @@ function linesOfRoutine(routine: string | undefined, { code }: Code): number[] {
 
 function adviceToUncomment(lines: readonly number[], { code, language }: Code): Advice {
 	const texts = lines.map((line) => code.split("\n")[line - 1]!);
-	// In drafts of the first release a space follows the mark, and "..." is a blank.
+	// In drafts saved by the first release, a space follows the comment mark, and blanks are written as "...".
 	const space = language === "py" && texts.some((text) => /^\s*# \S/.test(text)) ? " and the space after it" : "";
 	const blank = texts.join().match(/___|\.\.\.(?!\w)/)?.[0];
 	const isRange = lines.length > 2 && lines.every((line, index) => line === lines[0]! + index);

@@ -122,7 +122,7 @@ def respond(msg_type, msg_id, msg_forwarder, msg_originator, ttl, data):
 `;
 
 interface Version {
-	/** The leading digit of its lines; "" for text that never changes. */
+	/** The leading digit of this version's template lines; "" for text that never changes. */
 	readonly rule: string;
 	text: string;
 }
@@ -143,7 +143,9 @@ function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 }
 
 type Change = readonly [from: string, to: string];
-/** The changes turn the solution into a function with this mistake. */
+/**
+ * A named mistake, with the text replacements that introduce it into the solution.
+ */
 type Mistake = readonly [name: string, ...changes: readonly Change[]];
 
 function parseTemplate(template: string, mistakes: readonly Mistake[]) {
@@ -183,13 +185,17 @@ export const FUNCTIONS = {
 
 /** The lines of the template that the student has to change for a rule. */
 export interface Step {
-	/** Counted from 1. */
+	/**
+	 * Line numbers, counted from 1.
+	 */
 	readonly lines: readonly number[];
 	/** The code after the change. */
 	readonly code: string;
 }
 
-/** null if the rule has no step, or the student has replaced its lines with others. */
+/**
+ * Finds a rule's step in the student's code; null if the rule has no step, or the student has rewritten its lines.
+ */
 export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	const rule = RULES.findIndex((each) => each.id === id) + 1;
 	// Lines still match after their comment marks are removed. Drafts of the first release have
@@ -207,7 +213,7 @@ export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 			sought.every((line, offset) => essence(written[at + offset] ?? "") === line),
 		);
 		if (start < 0) return null;
-		// A whole node.py, for example, may be indented differently.
+		// Python lines must have the template's indentation, which a complete node.py, for example, may not.
 		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
 		changed.fill("", start, start + sought.length);
 		changed[start] = versions[index]!.text;
@@ -265,12 +271,16 @@ export function withRoutines(code: string, language: Language): string {
 
 export interface Example {
 	readonly id: string;
-	/** Completes "Try a function that ...". */
+	/**
+	 * The example's description, which completes "Try a function that ...".
+	 */
 	readonly name: string;
 	readonly code: string;
 }
 
-/** All but the one with the id "start" give the solution away. */
+/**
+ * Lists the sample functions for a task. All except the one with the id "start" reveal the solution.
+ */
 export function examplesOf(task: Task, language: Language): Example[] {
 	if (task === "challenge") return [{ id: "start", name: "floods (start over)", code: startOf(task, language) }];
 	const routines = Object.values(ROUTINES[language]).map(({ solution }) => solution);

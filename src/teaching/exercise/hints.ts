@@ -1,5 +1,5 @@
-// The hints that a student can ask for, the mildest first: what the protocol says; then where the
-// mistake is, if an experiment has found it (repair.ts); and last what to write.
+// The hints that a student can ask for, the mildest first: what the protocol says; then where the mistake is, if an
+// experiment has found it (repair.ts); and last what to write.
 import type { Evidence } from "./check-rules.ts";
 import { type Code, type Language, withoutComments } from "./languages.ts";
 import type { Repair } from "./repair.ts";
@@ -10,7 +10,7 @@ const EVICTION = {
 	py: 'delete each peer with time.time() - STATE["peers"][peer] > 10 from STATE["peers"]',
 };
 
-/** Each completes "One way is to ...". */
+/** The final hint for each rule, which completes "One way is to ...". */
 const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 	alive: {
 		js: 'begin with the action { do: "hear", peer: message.msg_forwarder }, and include it in every list that you return',
@@ -58,10 +58,7 @@ const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 
 const EVICTION_WRITTEN = { js: /"evict"/, py: /del.*STATE|\.pop\(/ };
 
-/**
- * Finds the main part of each way in code without spaces. To a student who has written it, the way
- * would say nothing new.
- */
+/** Patterns that detect, in code without whitespace, whether the student has already written what WAYS suggests. */
 const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
 	alive: { js: /peer:[\w.]*msg_forwarder/, py: /update_last_heard_from\((peer=)?msg_forwarder\)/ },
 	pong: { js: /msg_type["']?:["']PONG/, py: /msg_type["']?[:=]["']?PONG/ },

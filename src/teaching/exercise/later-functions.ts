@@ -9,7 +9,9 @@ interface RoutineCode {
 	readonly solution: string;
 }
 
-/** `empty` is the body that does nothing. */
+/**
+ * Builds a routine's starter and solution from a shared `head`. `empty` is the starter's body, which does nothing.
+ */
 function routine(head: string, empty: string, solution: string): RoutineCode {
 	return { start: head + empty, solution: head + solution };
 }
@@ -67,7 +69,9 @@ def evict_stale_peers():
 	},
 };
 
-/** Both flood, and behave exactly alike. */
+/**
+ * The challenge's starter code. Both languages implement flooding, with identical behaviour.
+ */
 export const CHALLENGE_START: Readonly<Record<Language, string>> = {
 	js: `// Flooding: a node that learns a new prime tells all its peers.
 // The peers are fixed here: no pings are needed, and ttl is ignored.

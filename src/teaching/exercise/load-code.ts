@@ -1,6 +1,5 @@
-// Turns a student's code, in any of the languages, into callable functions. The code's clock and
-// randomness are those of the node that calls it, so that every run is reproducible, and what it
-// prints is collected.
+// Turns a student's code, in any of the languages, into callable functions. The code's clock and randomness are those
+// of the node that calls it, so that every run is reproducible, and what it prints is collected.
 import type { Helpers } from "../../daemon/respond/link.ts";
 import type { Folder, Python } from "../../daemon/respond/python/python-respond.ts";
 import { loadJavaScript } from "./load-javascript.ts";
@@ -12,7 +11,9 @@ export type Runtime =
 	| { readonly language: "js"; readonly helpers?: Helpers }
 	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder | undefined };
 
-/** Rejects if the code has a syntax error, throws while it is loaded, or defines no function. */
+/**
+ * Loads a student's code. Rejects if the code has a syntax error, throws while it is loaded, or defines no function.
+ */
 export function loadCode(code: string, runtime: Runtime): Promise<LoadedFunction> {
 	return loadSource({ code, language: runtime.language }, (text) =>
 		runtime.language === "js"

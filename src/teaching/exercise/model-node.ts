@@ -1,6 +1,6 @@
-// The least that a node needs to call the student's functions: peers, a largest prime and the
-// messages that it has seen. Unlike a real node it verifies nothing and corrects nothing, so every
-// mistake shows. The caller delivers what it sends.
+// A minimal node for calling the student's functions. It has peers, a largest prime and the messages that it has seen.
+// Unlike a real node it verifies nothing and corrects nothing, so every mistake shows. The caller delivers what it
+// sends.
 import type { Action, Message, State } from "../../protocol/respond.ts";
 
 export class ModelNode {
@@ -22,7 +22,7 @@ export class ModelNode {
 		this.#random = random;
 	}
 
-	/** `now` is in seconds. */
+	/** The `state` argument for the student's functions. `now` is in seconds. */
 	state(now: number): State {
 		return {
 			id: this.id,

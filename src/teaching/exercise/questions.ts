@@ -4,7 +4,7 @@ import { type Code, type Language, lineAt, withoutComments } from "./languages.t
 import { type RuleId, RULES } from "./rules.ts";
 
 export interface Question {
-	/** null for a blank that the student has added. */
+	/** The rule that the blank belongs to; null for a blank that the student has added. */
 	readonly rule: RuleId | null;
 	readonly line: number;
 	readonly text: string;
@@ -119,7 +119,10 @@ function questionAt(index: number, { code, language }: Code): Question {
 	return { rule: topic.rule, line, text: topic.text, answers };
 }
 
-/** The two conditions that the starting code leaves out. `unless` shows that the student has begun one. */
+/**
+ * The two conditions that the starting code leaves out. `unless` matches if the student has already started to write
+ * the condition.
+ */
 const CONDITIONS = [
 	{ rule: "accept", unless: /biggest_prime/, from: /^([ \t]*)(actions\.push\(\{ do: "believe")/m, to: "$1if (___) $2" },
 	{

@@ -1,6 +1,6 @@
-// Finds the cause of a broken rule by experiment ("mutation-based fault localisation"): it makes
-// one small change to a copy of the student's code, and checks the rules again. A change counts
-// only if the rule then holds and no other is lost, so the panel never has to guess.
+// Finds the cause of a broken rule by experiment ("mutation-based fault localisation"): it makes one small change to a
+// copy of the student's code, and checks the rules again. A change counts only if the rule then holds and no other is
+// lost, so the panel never has to guess.
 import { checkRules, type Evidence, passes, runCase, type Verdict } from "./check-rules.ts";
 import { stepFor } from "./functions.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
@@ -31,7 +31,7 @@ const MAX_LOADED_CHARACTERS = 400_000;
 
 const slip = (pattern: RegExp, ...meant: string[]): Slip => ({ pattern, meant });
 
-/** A name that does not exist, in place of one of those that do. */
+/** A slip that matches an unknown property of `object`, and tries each of the real `fields` instead. */
 function unknownField(object: string, fields: readonly string[]): Slip {
 	return {
 		pattern: new RegExp(`\\b(${object})\\.(?!(?:${fields.join("|")})\\b)\\w+`, "g"),
@@ -43,11 +43,12 @@ const COMMON_SLIPS: readonly Slip[] = [
 	slip(/["'](?:ping|pong|prime)["']/gi, '"PING"', '"PONG"', '"PRIME"'),
 	slip(/([\w)\]]+ ?)[<>]=?/g, "$1>", "$1<", "$1>=", "$1<="),
 	slip(/\+ ?1\b/g, "- 1"),
-	// A term or a condition too many.
+	// Remove a superfluous term or condition.
 	slip(/(?<=[\w)\]]) ?[-+*/] ?\d[\d_.]*/g, ""),
 	slip(/ (?:&&|and) [\w.]+ (?:[<>]=?|[!=]==?) (?:[\w.]|\[[^\]]*\])+/g, ""),
 	slip(/\b\d+\b/g, "0", "1"),
-	// Elsewhere a larger number would only move a wrong limit beyond the cases.
+	// Try 10 only for the eviction rules. For other rules, a larger number would merely move a wrong limit beyond the
+	// test cases.
 	{ ...slip(/\b\d+\b/g, "10"), appliesTo: ({ rule }) => rule === "evict" || rule === "keep" },
 	slip(/(ttl["']?\]? ?[:=] ?(?:\w+\.)?ttl)\b(?:--)?(?! ?-)/g, "$1 - 1"),
 	slip(/\bbiggest_prime(?:_sender)?\b/g, "biggest_prime", "biggest_prime_sender"),
@@ -141,7 +142,7 @@ const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
 };
 
 const NAME_OR_ID = String.raw`(?:\w+\.)?(?:msg_(?:type|id|forwarder|originator)|MY_PORT|id|peer|p)\b`;
-/** Code with which the rules may hold, but that nobody would write on purpose. */
+/** Patterns that disqualify a repair: code that may pass the rules, but that nobody would write on purpose. */
 const NONSENSE: readonly RegExp[] = [
 	// A term without effect.
 	/[-+] ?0(?![\w.])|[*/] ?1(?![\w.])/g,
@@ -149,7 +150,7 @@ const NONSENSE: readonly RegExp[] = [
 	/\bttl["']?\]? ?(?:>=|<) ?0\b|\bdata ?(?:[<>]=?|[!=]==?) ?[01]\b|\bif \(?(?:True|False)\b/g,
 	// The same name on both sides of a comparison, or twice in a list.
 	/(?<![\w.])([\w.]+)(?: ?(?:[<>]=?|[!=]==?|,) ?| is (?:not )?)\1(?![\w.[(:])/g,
-	// Types and ids have no order.
+	// A message type or an id that is compared with < or >.
 	new RegExp(String.raw`\b${NAME_OR_ID} ?[<>]|[^=][<>]=? ?${NAME_OR_ID}`, "g"),
 	// A second condition makes the check of the type pointless.
 	/(?:PING|PONG|PRIME)["']? (?:\|\||or) (?![\w.]*msg_type)/g,
@@ -169,9 +170,8 @@ export async function findRepair(
 	if (evidence === null) return null;
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
-	// The state of a rule is unknown if it waits for another rule, or if the student's code has thrown.
-	// If such a rule fails after a change, the change may have traded one mistake for another, or may
-	// merely skip the line that threw.
+	// The state of a rule is unknown if it waits for another rule, or if the student's code has thrown. If such a rule
+	// fails after a change, the change may have traded one mistake for another, or may merely skip the line that threw.
 	const isUnknown = (id: RuleId): boolean => statuses[id] === "waits" || evidence.call.error !== null;
 	const unchecked = ALL_RULES.filter(({ id }) => isUnknown(id) && stepFor(source, id) === null);
 	let best: { readonly repair: Repair; readonly holding: number } | undefined;

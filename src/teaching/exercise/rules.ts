@@ -1,5 +1,5 @@
-// The rules that the student's file has to follow, as the page lists them. cases.ts checks them.
-// All but one come from the text of the original exercise; the last three are its hard mode.
+// The rules that the student's file has to follow, as the page lists them. cases.ts checks them. All but one come from
+// the text of the original exercise; the last three are its hard mode.
 import type { CheckId } from "../judge/checks.ts";
 
 /** The routines of hard mode, by their names in the original exercise. */
@@ -8,7 +8,7 @@ export type Routine = "send_pings_to_everyone" | "evict_stale_peers";
 export interface Rule {
 	readonly id: RuleId;
 	readonly text: string;
-	/** The checks by which `gimps-node judge` tests the same in a whole program. */
+	/** The checks by which `gimps-node judge` tests this rule in a whole program. */
 	readonly checks: readonly CheckId[];
 	/** The judge's level to which the rule belongs. */
 	readonly level: number;
@@ -97,39 +97,40 @@ export const HARD_RULES: readonly Rule[] = [
 ];
 
 export const ALL_RULES = [...RULES, ...HARD_RULES];
-/** They are the first of ALL_RULES. */
+/** The rules of the original exercise. They form a prefix of ALL_RULES. */
 export const REQUIRED_RULES = RULES.filter(({ isOurs }) => isOurs !== true);
 
 export const DONE = `Done: ${REQUIRED_RULES.length} of ${REQUIRED_RULES.length}.`;
 
-/** "waits": a rule that it needs does not hold. "absent": the file does not have its routine. */
+/**
+ * A rule's status. "waits" means that a prerequisite rule does not pass, and "absent" that the file lacks the rule's
+ * routine.
+ */
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
 
-/**
- * The rule to work on next. Ours comes last, so that it never stands in the way of the original's.
- */
+/** The rule to work on next. Our bonus rule comes last, so that it never blocks the rules of the original exercise. */
 export function firstFailing(statuses: Statuses): Rule | undefined {
 	const failing = ALL_RULES.filter(({ id }) => statuses[id] === "fails");
 	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
 }
 
 /**
- * The one meaning of "finished": the original's rules for `respond` hold. Our own rule and hard
- * mode are a bonus.
+ * Whether all of the original exercise's rules for `respond` pass. This is the only definition of "finished": our own
+ * rule and hard mode are a bonus.
  */
 export function isFinished(statuses: Statuses): boolean {
 	return REQUIRED_RULES.every(({ id }) => statuses[id] === "holds");
 }
 
-/** The same for the `rules` of a Grade. */
+/** Like isFinished(), but for the `rules` list of a Grade. */
 export function isFinishedList(rules: readonly boolean[]): boolean {
 	return REQUIRED_RULES.every((_, index) => rules[index] === true);
 }
 
 /** How far a student has come, as a class shows it. */
 export interface Grade {
-	/** The level of `gimps-node judge` below the lowest one with a rule that does not hold. */
+	/** The equivalent level of `gimps-node judge`: one below the lowest level with a failing rule. */
 	readonly level: number;
 	/** For each rule that applies, in order, whether it holds. */
 	readonly rules: readonly boolean[];
@@ -137,7 +138,7 @@ export interface Grade {
 	readonly next: string;
 }
 
-/** The real node around a correct function passes all of the judge's levels. */
+/** The level for a correct function, since a real node that runs it passes all of the judge's levels. */
 const TOP_LEVEL = 7;
 
 export function gradeOf(statuses: Statuses): Grade {

@@ -1,6 +1,6 @@
-// A Trace records one run of a simulated network (base-network.ts, challenge-network.ts), so that
-// the page can play it back and look inside its nodes. Nodes are numbered from 0, and times are
-// virtual milliseconds. Each list is in the order of time.
+// A Trace records one run of a simulated network (base-network.ts, challenge-network.ts), so that the page can play it
+// back and look inside its nodes. Nodes are numbered from 0, and times are virtual milliseconds. Each list is in the
+// order of time.
 import type { Message } from "../../protocol/respond.ts";
 
 /** The id of node 0. */
@@ -55,7 +55,7 @@ interface PrintedLine extends NodeEvent {
 	readonly text: string;
 }
 
-/** All links of a node are down. */
+/** A period during which all of a node's links are down. */
 interface Outage extends NodeEvent {
 	readonly until: number;
 }
@@ -86,7 +86,7 @@ export interface PrimeSpread {
 	readonly messages: number;
 }
 
-/** In the order in which the primes were found. */
+/** Returns how far each prime spread, in the order in which the primes were found. */
 export function spreadOfPrimes({ messages }: Trace): PrimeSpread[] {
 	const primes = messages.filter(({ message }) => message.msg_type === "PRIME");
 	return [...Map.groupBy(primes, ({ message }) => `${message.msg_originator} ${message.data}`).values()].map(
@@ -109,7 +109,7 @@ export interface NodeView {
 	/** `silentMs` is the time since the node added the peer, or last marked it as alive. */
 	readonly peers: readonly { readonly peer: number; readonly silentMs: number }[];
 	readonly largest: Pick<LargestPrime, "exponent" | "finder">;
-	/** What it has sent, received and printed, the latest first. */
+	/** What the node has sent, received and printed, the latest first. */
 	readonly log: readonly LogEntry[];
 }
 
@@ -122,7 +122,7 @@ export type LogEntry =
 			readonly message: Message;
 	  };
 
-/** The inside of a node at this time. */
+/** Reconstructs a node's peers, largest prime and log at a given time. */
 export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
 	const own = <Event extends NodeEvent>(events: readonly Event[]) =>
 		events.filter((event) => event.node === node && event.at <= time);
@@ -157,7 +157,7 @@ export function viewOfNode(trace: Trace, node: number, time: number): NodeView {
 	return {
 		peers: [...lastHeard].map(([peer, at]) => ({ peer, silentMs: time - at })),
 		largest: own(trace.largestPrimes).at(-1) ?? { exponent: 2, finder: node },
-		// The times of printed lines were in seconds in between, so they have rounding errors.
+		// Round the difference, because the times of printed lines were converted to seconds and back.
 		log: [...received, ...printed, ...sent].sort((a, b) => Math.round(a.at - b.at)).toReversed(),
 	};
 }

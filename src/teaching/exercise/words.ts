@@ -10,7 +10,7 @@ const MAX_NODES = 1_000;
 /** Longer lists of nodes are given as a count. */
 const MAX_NAMES = 5;
 
-/** A number that is no node's id, which a function may use by mistake, stays a number. */
+/** Returns a node's label. A number that is not a node id, which a function may use by mistake, is shown as it is. */
 export function nameOf(id: number): string {
 	return id >= FIRST_ID && id < FIRST_ID + MAX_NODES ? nodeLabel(id, defaultName(id)) : String(id);
 }
@@ -34,7 +34,7 @@ export function fieldsOf({ msg_id, msg_forwarder, msg_originator, ttl, data }: M
 	return [...fields, `ttl ${ttl}`, ...(data === null ? [] : [`data ${data}`])];
 }
 
-/** Completes "Your function ...". */
+/** Describes what a call did, in words that complete "Your function ...". */
 export function describeActions({ actions, wrongValues, error }: CallRecord): string {
 	if (error !== null) return "failed";
 	const alive = new Set(actions.flatMap((action) => (action.do === "hear" ? action.peer : [])));

@@ -1,5 +1,5 @@
-// The advice on a student's file, for the terminal and the dashboard. Once the required rules pass,
-// it leads with success, and everything else is an optional next step.
+// The advice on a student's file, for the terminal and the dashboard. Once the required rules pass, it leads with
+// success, and everything else is an optional next step.
 import { DONE, firstFailing, HARD_RULES, isFinished } from "../exercise/rules.ts";
 import { headingOf, type Report } from "./report.ts";
 

@@ -1,11 +1,11 @@
-// Gives random access to the bytes of a zip archive, which may be too large to hold in memory. That
-// is easy for a file, and for an archive that another one has stored without compression. A
-// compressed archive can only be unpacked from its start, so it is unpacked twice: once to get the
-// directory at its end, and once to pick out the files that the directory lists as code.
+// Gives random access to the bytes of a zip archive, which may be too large to hold in memory. That is easy for a file,
+// and for an archive that another one has stored without compression. A compressed archive can only be unpacked from
+// its start, so it is unpacked twice: once to get the directory at its end, and once to pick out the files that the
+// directory lists as code.
 
 export interface Bytes {
 	readonly size: number;
-	/** Returns fewer bytes at the end. */
+	/** Reads a range of bytes. The result is shorter if the range extends past the end. */
 	readonly read: (offset: number, length: number) => Promise<Uint8Array>;
 }
 
@@ -14,7 +14,7 @@ export interface Range {
 	readonly end: number;
 }
 
-/** A range that was kept. */
+/** A byte range of an unpacked file that was kept in memory. */
 export interface Piece {
 	readonly start: number;
 	readonly data: Uint8Array<ArrayBuffer>;
@@ -23,7 +23,7 @@ export interface Piece {
 /** Unpacks a file from its start, and passes each chunk on. */
 export type Unpack = (write: (chunk: Uint8Array) => void) => Promise<void>;
 
-/** The bytes were not among those that were kept. */
+/** Thrown when a read asks for bytes that keepRanges() did not keep. */
 export class NotKeptError extends Error {}
 
 export function sliceOf(whole: Bytes, start: number, size: number): Bytes {
@@ -48,7 +48,7 @@ export async function keepRanges(unpack: Unpack, ranges: readonly Range[]): Prom
 	return pieces;
 }
 
-/** A file of this size, of which only these pieces can be read. They are in ascending order. */
+/** Returns a sparse file of `size` bytes, in which only `pieces` can be read. They must be in ascending order. */
 export function bytesOfPieces(pieces: readonly Piece[], size: number): Bytes {
 	const read = async (offset: number, length: number): Promise<Uint8Array> => {
 		const end = Math.min(offset + length, size);

@@ -1,11 +1,11 @@
-// Lets zip archives be read as folders: the files of ann.zip have paths such as ann.zip/respond.py.
-// A file is unpacked only when it is read, and only into memory. The limits are enforced here.
+// Lets zip archives be read as folders: the files of ann.zip have paths such as ann.zip/respond.py. A file is unpacked
+// only when it is read, and only into memory. The limits are enforced here.
 import { type FileSource, isZip } from "./file-source.ts";
 import { ARCHIVE_LIMITS as LIMITS, MAX_SOURCE_BYTES } from "./limits.ts";
 import { languageOf, type ReadFile } from "./submissions.ts";
 import { type Archive, exceeds, inMb, openArchive, openInnerArchive, readFile } from "./zip.ts";
 
-/** What an archive unpacks to, together with those inside it. */
+/** The unpacked size of an archive, including its nested archives. */
 interface Totals {
 	entries: number;
 	codeBytes: number;
@@ -15,15 +15,18 @@ interface Totals {
 /** Limits the cache for parts of large inner archives (zip.ts), which would take seconds to unpack again. */
 const MAX_CACHED_BYTES = 300e6;
 
-/** Await each call before the next, since a call closes the archives that it does not need. */
+/**
+ * A file source that also reads inside zip archives. Await each call before the next, since a call closes the archives
+ * that it does not need.
+ */
 export class FilesWithArchives {
-	/** The listed archives in which the letters of some names had to be guessed. */
+	/** The listed archives for which the encoding of some file names had to be guessed. */
 	readonly withUnknownCodePage: string[] = [];
 	readonly #source: FileSource;
 	readonly #download: string;
-	/** For each listed archive. */
+	/** The totals of each listed archive, by path. */
 	readonly #totals = new Map<string, Totals>();
-	/** Only the archives around the latest path stay open. */
+	/** The open archives, by path. Only those that contain the most recently used path stay open. */
 	readonly #opened = new Map<string, Archive>();
 	readonly #cache = new Map<string, Archive["bytes"]>();
 	#cachedBytes = 0;
@@ -56,7 +59,7 @@ export class FilesWithArchives {
 		this.#cachedBytes = 0;
 	}
 
-	/** The outermost first. */
+	/** The paths of the archives that contain `path`, outermost first. */
 	#archivesAround(path: string): string[] {
 		const folders = [...path.matchAll(/\//g)].map(({ index }) => path.slice(0, index));
 		return folders.filter((folder) => this.#totals.has(folder));
@@ -91,7 +94,7 @@ export class FilesWithArchives {
 		this.#totals.set(path, { entries: 0, codeBytes: 0, innerBytes: 0 });
 		const around = this.#archivesAround(`${path}/`);
 		if (around.length > LIMITS.nesting) throw exceeds(`${LIMITS.nesting} nested archives`);
-		// The download has no total, so that no student can use up what the others need.
+		// The download itself has no shared quota, so that one student cannot exhaust it for the others.
 		const totals = around.filter((each) => each !== this.#download).map((each) => this.#totals.get(each)!);
 		charge(totals, "innerBytes", innerBytes, LIMITS.innerBytes, `${inMb(LIMITS.innerBytes)} of inner archives`);
 

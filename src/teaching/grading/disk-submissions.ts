@@ -44,7 +44,9 @@ export async function readDownload(download: string): Promise<Download> {
 	return found;
 }
 
-/** openAsBlob() would not do: on Node 24 it gives a wrong size to a file above 4 GiB. */
+/**
+ * Opens a file for random access. openAsBlob() is unsuitable, because on Node 24 it reports a wrong size above 4 GiB.
+ */
 async function openBytes(path: PathLike): Promise<Bytes> {
 	const stats = statSync(path);
 	if (!stats.isFile()) throw new Error("it is not a regular file");
@@ -54,12 +56,15 @@ async function openBytes(path: PathLike): Promise<Bytes> {
 		const { bytesRead } = await file.read(data, 0, data.length, offset).finally(() => file.close());
 		return data.subarray(0, bytesRead);
 	};
-	// A file without the right to read it must not be called damaged.
+	// Read a byte now, so that a permission error is not later reported as a damaged archive.
 	await read(0, 1);
 	return { size: stats.size, read };
 }
 
-/** A lecturer's link may lead to any folder. A student's must not lead to other people's work, or in a circle. */
+/**
+ * Whether to follow a symbolic link to a folder. A lecturer's top-level link may point anywhere, but a student's must
+ * not lead to other people's work. Cycles are never followed.
+ */
 function isFollowed(link: Buffer, parent: Buffer, isAtTop: boolean): boolean {
 	return attempt(() => {
 		if (!statSync(link).isDirectory()) return false;

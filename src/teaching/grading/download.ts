@@ -1,4 +1,5 @@
-// Reads a folder or a zip archive into the rows of the table, for the command and for the page alike.
+// Reads a class's submissions (the "download", a folder or zip archive) into rows to grade. Both the CLI and the
+// grading page use it.
 import { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { type FileSource, isOtherArchive, isRoster, isZip, NOT_A_ZIP } from "./file-source.ts";
@@ -15,11 +16,11 @@ import { applyTemplate, normalize, type Template } from "./template.ts";
 export interface ClassWork {
 	readonly studentCount: number;
 	readonly works: readonly Work[];
-	/** What was assumed. */
+	/** Notes for the lecturer about the assumptions that were made. */
 	readonly notes: readonly string[];
 }
 
-/** What was chosen cannot be read at all, so nobody knows which students are in it. */
+/** Thrown if the chosen folder or archive cannot be read at all, so its students are unknown. */
 export class DownloadError extends Error {
 	override readonly name = "DownloadError";
 	readonly path: string;
@@ -42,8 +43,8 @@ export interface Download {
 }
 
 /**
- * The path of a folder ends with a slash, or is "". The names of the submissions begin with it.
- * Rejects with a DownloadError.
+ * Opens a folder (whose path is "" or ends with a slash) or a zip archive. `path` prefixes the names of its
+ * submissions. Rejects with a DownloadError.
  */
 export async function openDownload(path: string, source: FileSource): Promise<Download> {
 	const files = new FilesWithArchives(source, path);
@@ -52,7 +53,10 @@ export async function openDownload(path: string, source: FileSource): Promise<Do
 	return { tree, files };
 }
 
-/** All downloads form one class, because names, and handouts without a template, are found by comparing students. */
+/**
+ * Reads all downloads as one class, because students are compared with each other to infer their names and, without a
+ * template, the handouts.
+ */
 export async function readClass(
 	downloads: readonly Download[],
 	layout: Layout,
@@ -93,7 +97,9 @@ export async function readClass(
 	return { studentCount: allStudents.length, works, notes };
 }
 
-/** A starter that imports the student's own code counts as changed. */
+/**
+ * Whether a submission is unchanged from the template. A starter that imports the student's own code counts as changed.
+ */
 function isUnchanged(submission: Download["submission"], template: Template | undefined): boolean {
 	if (template === undefined || submission === undefined || "reason" in submission) return false;
 	const { file, code, helpers } = submission;
@@ -101,7 +107,9 @@ function isUnchanged(submission: Download["submission"], template: Template | un
 	return [code, ...(isStarter ? Object.values(helpers) : [])].every((text) => template.contents.has(normalize(text)));
 }
 
-/** A count of 0 tells the lecturer that the template may be the wrong one. */
+/**
+ * Reports how many files match the template. A count of 0 tells the lecturer that the template may be the wrong one.
+ */
 function describeTemplate(trees: readonly Entry[], downloads: readonly Download[], template: Template): string {
 	const inFolders = trees.flatMap(leavesOf).filter(({ unchanged }) => unchanged);
 	const count = inFolders.length + downloads.filter(({ submission }) => isUnchanged(submission, template)).length;
@@ -148,7 +156,9 @@ export function refuseUnknownFile(path: string): void {
 	);
 }
 
-/** A folder or zip that has nothing but an unreadable archive is only the wrapper of the download. */
+/**
+ * Throws DownloadError if the download is unreadable, or merely wraps one unreadable archive that is not a student's.
+ */
 function refuseUnreadable(tree: Entry): void {
 	const [only, second] = leavesOf(tree);
 	if (only?.problem === undefined || second !== undefined || isSource(only)) return;

@@ -8,13 +8,13 @@ import type { Row } from "./report.ts";
 
 type Files = Map<string, string | Uint8Array>;
 
-/** File systems allow 255 bytes, and a character may take four. */
+/** Limits a feedback file's name: file systems allow 255 bytes, and a character may take four. */
 const MAX_NAME_CHARACTERS = 55;
 
 /**
- * The texts by the names of their files, which are valid and distinct on every system. Those of
- * students with the same name end with the path of their submission, which tells them apart.
- * Students from Moodle or Canvas get a second copy in a subfolder, named for the bulk upload.
+ * Returns the feedback texts by file name. The names are valid and unique on every system. If students share a name,
+ * their feedback ends with the path of their submission. Students from Moodle or Canvas get a second copy in a
+ * subfolder, named for the bulk upload.
  */
 export async function feedbackFiles(rows: readonly Row[]): Promise<Files> {
 	const files: Files = new Map();
@@ -54,7 +54,7 @@ export function describeUpload(rows: readonly Row[]): string[] {
 	];
 }
 
-/** Feedback files are small, so they are stored uncompressed. */
+/** Zips the feedback files. They are small, so they are stored uncompressed. */
 export async function zipFiles(files: Files): Promise<Uint8Array<ArrayBuffer>> {
 	const zip = new ZipWriter(new Uint8ArrayWriter(), { level: 0, dataDescriptor: false, useWebWorkers: false });
 	for (const [path, content] of files) {

@@ -1,11 +1,11 @@
-// The text that a lecturer hands back to a student: a tick for each rule, and the advice that the
-// student would have seen. It names files only by their paths within the student's own work.
+// The text that a lecturer hands back to a student: a tick for each rule, and the advice that the student would have
+// seen. It names files only by their paths within the student's own work.
 import { sanitize } from "../../common/printable-name.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Rule, type Status } from "../exercise/rules.ts";
 import { formatIdentity } from "./identity.ts";
 import { headingOf, type Row, verdictOf } from "./report.ts";
 
-/** A rule that "waits" was not checked, because it needs one that fails. */
+/** The mark for each status. A rule that "waits" was not checked, because it needs one that fails. */
 export const TICKS: Readonly<Record<Status, string>> = {
 	holds: "\u2713",
 	fails: "\u2717",

@@ -1,11 +1,13 @@
 // What the name of a file or folder says about its owner and its version.
 
 /**
- * A Canvas group such as group_7. An original file name can start with a number too, so a number belongs to
- * the group's name only if it follows a word for "group", or is much shorter than the two ids after it.
+ * A Canvas group such as group_7. An original file name can start with a number too, so a number belongs to the group's
+ * name only if it follows a word for "group", or is much shorter than the two ids after it.
  */
 const NUMBERED_GROUP = String.raw`(?:(?!_\d+_).)*?(?:(?:group|team|pair)_\d{1,3}|_\d\d?(?=_\d{3,}_(?:\d{5,}_|(?:text|link)\.html$)))`;
-/** NAME_[LATE_]USER_UPLOAD_ORIGINAL; with anonymous grading, anon_ID stands for the name and user. */
+/**
+ * Canvas names a file NAME_[LATE_]USER_UPLOAD_ORIGINAL; with anonymous grading, anon_ID stands for the name and user.
+ */
 const CANVAS = new RegExp(
 	String.raw`^(?:(?:late_)?anon_(?<alias>[^_]+)|(?<name>${NUMBERED_GROUP}|.*?)_(?:late_)?(?<id>\d+))_(?:(?<upload>\d+)_(?<original>.+)|(?:text|link)\.html)$`,
 	"is",
@@ -31,14 +33,20 @@ const COMMON_WORDS = [
 	"readme|report|write-?up|essay|notes?|answers|explanation|docs?|screenshots?|images?|output",
 	"license|makefile|requirements|grades|roster|rubric|feedback|comments|metadata",
 ].join("|");
-/** With a short number, as in "hw2" or "respond (1)". A longer one may be a student's. */
+/**
+ * Matches one of COMMON_WORDS with an optional short number, as in "hw2" or "respond (1)". A longer number may be a
+ * student id.
+ */
 const COMMON_WORD = new RegExp(String.raw`(?<![\p{L}\p{N}])(?:${COMMON_WORDS})(?:[ _(-]*\d\d?)?(?![\p{L}\p{N}])`, "gu");
 const BACKUP_WORD = new RegExp(String.raw`(?<!\p{L})(?:${BACKUP_WORDS})(?!\p{L})`, "iu");
 /** What browsers and Canvas add to a name that is taken: " (1)", "-1", and from the ninth upload a UUID. */
 const COPY_MARK = /(?:-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|-(\d\d?)| ?\((\d+)\)){1,4}(?=(?:\.\w+)+(?:$|\/))/;
 const VERSION_NUMBER = /[ _-]?(?<![a-z])(?:attempt|version|v)[ _-]?(\d\d?)(?!\d)/i;
 
-/** `original` is the name that the student gave. `attempt` and `upload` grow with time, or are 0. */
+/**
+ * Parses a file name that a learning platform has generated. `original` is the name that the student gave. `attempt`
+ * and `upload` grow with time, or are 0.
+ */
 export function parsePlatformName(text: string, platforms: readonly Platform[]) {
 	const platform = platforms.find((each) => PATTERNS[each].test(text));
 	if (platform === undefined) return undefined;
@@ -63,20 +71,23 @@ export function ownerIn(path: string): string {
 	return rest.replaceAll(/[\s\p{P}]+/gu, " ").trim();
 }
 
-/** The path without what uploads and Notepad add, in lower case: "util.py" for "Util-1.py.txt". */
+/** Lowercases a path, and removes any copy suffix and Notepad's .txt: "util.py" for "Util-1.py.txt". */
 export function plainPath(path: string): string {
 	const unmarked = path.replace(COPY_MARK, "").replace(/\.txt$/i, "");
 	return unmarked.normalize().toLowerCase();
 }
 
-/** All versions of a file have the same `series`. `version` is 0 if the path has no number. */
+/**
+ * Parses the version from a file name. All versions of a file have the same `series`. `version` is 0 if the path has no
+ * number.
+ */
 export function versionIn(path: string): { readonly series: string; readonly version: number } {
 	const [, first, second] = VERSION_NUMBER.exec(path) ?? COPY_MARK.exec(path) ?? [];
 	const series = plainPath(path).replace(VERSION_NUMBER, "");
 	return { series: series.replace(/\.\w+$/, ""), version: Number(first ?? second ?? 0) };
 }
 
-/** The names that this course and the original give the solution. */
+/** Whether a file has the solution's standard name: respond.* in this course, or node.py in the original exercise. */
 export function hasStandardName(path: string): boolean {
 	return /(^|\/)(respond\.(py|[cm]?[jt]s)|node\.py)$/.test(plainPath(path));
 }
@@ -85,7 +96,7 @@ export function isBackup(path: string): boolean {
 	return BACKUP_WORD.test(path);
 }
 
-/** The names that pytest and JavaScript's test runners look for. */
+/** Whether a file has a name that pytest or JavaScript test runners look for. */
 export function isTestFile(path: string): boolean {
 	return /(^|\/)test_[^/]*\.py$|_test\.py$|\.(test|spec)\.[cm]?[jt]s$/i.test(path);
 }

@@ -1,20 +1,20 @@
-// How grading reaches the disk, or the files that a browser was given.
+// The interface through which grading reads files, from the disk or in a browser, and helpers that classify paths.
 import type { Bytes } from "./archive-bytes.ts";
 
-/** What tools and archives leave in a folder. */
+/** Matches the names of files and folders that tools leave behind, which grading ignores. */
 const CLUTTER =
 	/^(\.(?![ ,])|(__MACOSX|__pycache__|node_modules|site-packages|venv|gimps-data|gimps-class|pyodide\.js|Thumbs\.db|desktop\.ini)$)|\.d\.ts$/;
 
-/** The path of a folder ends with a slash. */
+/** A read-only file system. Folder paths end with a slash. */
 export interface FileSource {
 	/** Returns the names in a folder; those of folders end with a slash. */
 	readonly list: (folder: string) => readonly string[];
 	readonly read: (path: string) => Promise<Uint8Array | null>;
-	/** For an archive, which may be too large to read at once. */
+	/** Opens an archive for random access, because it may be too large to read whole. */
 	readonly open: (path: string) => Promise<Bytes>;
 }
 
-/** The names in each folder that these paths lead through. */
+/** Builds directory listings from a flat list of paths: maps each folder to the names in it. */
 export function foldersOf(paths: Iterable<string>): ReadonlyMap<string, ReadonlySet<string>> {
 	const folders = new Map<string, Set<string>>();
 	for (const path of paths) {
@@ -26,7 +26,7 @@ export function foldersOf(paths: Iterable<string>): ReadonlyMap<string, Readonly
 	return folders;
 }
 
-/** With the final slash; "" for a plain name. */
+/** A path's folder, including the trailing slash; "" for a bare file name. */
 export function folderOf(path: string): string {
 	return path.slice(0, path.lastIndexOf("/") + 1);
 }

@@ -1,6 +1,6 @@
-// Reads the download that a lecturer has chosen into a tree, and marks the files that may be
-// solutions. The tree has neither clutter nor the files that came with a cloned repository. A zip
-// archive is a folder whose path has no final slash.
+// Reads the download that a lecturer has chosen into a tree, and marks the files that may be solutions. The tree has
+// neither clutter nor the files that came with a cloned repository. A zip archive is a folder whose path has no final
+// slash.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { starterOf } from "../exercise/functions.ts";
 import type { Code, Language } from "../exercise/languages.ts";
@@ -14,31 +14,31 @@ import { languageOf, type ReadFile, readSubmission, type Submission, type Unread
 export interface Entry {
 	readonly name: string;
 	readonly path: string;
-	/** null for a file. */
+	/** A folder's or archive's entries; null for a file. */
 	readonly children: readonly Entry[] | null;
 	readonly isClone?: true;
 	/** Whether this is an extra file or subfolder of the template, and so must not be mistaken for a student. */
 	readonly isFromTemplate?: boolean;
-	/** Set if the template that the lecturer has named has a source file with the same content. */
+	/** Set if this file has the same content as a source file of the lecturer's template. */
 	readonly unchanged?: "starter" | "handout" | undefined;
-	/** Why the contents are missing. */
+	/** Why the file or folder could not be read. */
 	readonly problem?: string;
 	/** What a source file does with `respond`. A file that "exports" it has it by another name, or from an import. */
 	readonly respond?: "defines" | "exports" | "starter" | undefined;
 	readonly source?: Code;
 }
 
-/** A file of a student. A platform has often renamed it, and added the numbers below to its name. */
+/** A student's file, with the details parsed from the name that a learning platform may have given it. */
 export interface OwnFile extends Entry {
-	/** Its path within the student's work, as it was before the upload. */
+	/** The file's path within the student's work, as it was before the upload. */
 	readonly name: string;
-	/** That path in lower case, without the mark of a copy such as " (2)". */
+	/** `name` in lower case, without a copy suffix such as " (2)". */
 	readonly plain: string;
 	/** What the names of all versions of a file have in common: "respond" for respond_v2.py. */
 	readonly series: string;
-	/** The number in such a name, or 0. */
+	/** The version number in the file's name (2 for respond_v2.py), or 0. */
 	readonly version: number;
-	/** Whom the platform names as its owner. */
+	/** The student whom the platform names as the file's owner. */
 	readonly student: string | undefined;
 	/** Higher for a later attempt. 0 unless the platform dates attempts, as Blackboard does. */
 	readonly attempt: number;
@@ -57,7 +57,10 @@ const EXPORTS_RESPOND: Readonly<Record<Language, RegExp>> = {
 	js: /\bexport\s+default\b|\bexport\s*(\*|\{[^{}]*\b(default|respond)\b)|\bmodule\.exports\s*=/,
 };
 
-/** A JavaScript solution needs no name, but it reads its message and returns actions. */
+/**
+ * Patterns that recognize an anonymous JavaScript solution: an exported function that reads its message and returns
+ * actions.
+ */
 const UNNAMED_RESPOND = [
 	/\b(export\s+default|module\.exports\s*=)\s*(function\b[\w ]*)?\([^(),]+,/,
 	/\bmsg_type\b/,
@@ -66,7 +69,7 @@ const UNNAMED_RESPOND = [
 
 export async function readTree(path: string, files: FilesWithArchives): Promise<Entry> {
 	const root = await inspectAll(await listFolder({ name: "", path }, files, 0), files.read);
-	// The archive of a folder stands for that folder, unless it is the only student's.
+	// Unwrap a zip that contains just one folder, unless a platform has named that folder after a student.
 	const [first, second] = root.children!;
 	const isWrapper = isZip(path) && first?.path.endsWith("/") === true && second === undefined;
 	return isWrapper && parsePlatformName(first.name, PLATFORMS) === undefined ? first : root;
@@ -117,7 +120,7 @@ export async function explainMissingWork(entries: readonly Entry[], read: ReadFi
 	return { file: entry.path, reason: sentences.join(" ") };
 }
 
-/** The start of all paths in a folder or archive. */
+/** The common prefix of all paths in a folder or archive. */
 function insideOf({ path }: Pick<Entry, "path">): string {
 	return isZip(path) ? `${path}/` : path;
 }
@@ -165,13 +168,13 @@ async function inspectAll(entry: Entry, read: ReadFile): Promise<Entry> {
 	return { ...entry, children: children.filter((child) => !isZip(child.path) || !isUnpacked(child, codes)) };
 }
 
-/** Whether all code of an archive also lies beside it, or in a folder of its name. */
+/** Whether all of an archive's code has been extracted next to it, or into a folder of the same name. */
 function isUnpacked(archive: Entry, codes: ReadonlyMap<string, string | undefined>): boolean {
 	const files = leavesOf(archive).flatMap(({ path, source }) =>
 		source ? { name: path.slice(insideOf(archive).length), ...source } : [],
 	);
 	const isIn = (folder: string): boolean => files.every(({ name, code }) => codes.get(folder + name) === code);
-	// A single file beside it may be another student's equal solution.
+	// A single matching file next to the archive could be another student's identical solution.
 	const isDistinctive = files.length > 1 || files.some(({ name }) => name.startsWith(archive.name.slice(0, -4)));
 	return (
 		files.length > 0 && (isIn(archive.path.replace(/\.zip$/i, "/")) || (isDistinctive && isIn(folderOf(archive.path))))

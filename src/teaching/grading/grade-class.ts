@@ -1,17 +1,17 @@
-// Grades a class, several students at a time, for the command and for the page alike. A student's
-// row has the best of their solutions. The order of the rows does not depend on which ends first.
+// Grades a class, several students at a time, for both the CLI and the grading page. A student's row has the best of
+// their solutions. The order of the rows does not depend on which student finishes first.
 import { isFinished, REQUIRED_RULES } from "../exercise/rules.ts";
 import { countHeld, failureReport, notGradedReport, type Report, type Row } from "./report.ts";
 import type { Solution, Work } from "./student-work.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 
-/** Gets one call at a time. Rejects with a GradingError. */
+/** Grades one submission. Calls must not overlap. Rejects with a GradingError. */
 export type Grade = (submission: Submission | Unreadable) => Promise<Report>;
 
 interface Dependencies {
-	/** One for each student that is graded at the same time. */
+	/** One grader for each student that is graded concurrently. */
 	readonly graders: readonly Grade[];
-	/** Ends the grading at once. The students without a result then count as not graded. */
+	/** Stops grading immediately. Students without a result then count as not graded. */
 	readonly signal: AbortSignal;
 	/** Gets the rows so far, in their final order. */
 	readonly onProgress: (rows: readonly Row[]) => void;
@@ -70,7 +70,7 @@ function interruptedRow({ student, solutions }: Work): Row {
 	return { ...notGradedReport(submission.file, cause), student, name, others: [], notice: "" };
 }
 
-/** A solution that was not graded may be better than one in which no rule holds. */
+/** Compares two reports by score. An ungraded solution ranks above one that passes no rule, since it may be better. */
 function compareScores(a: Report, b: Report): number {
 	const [heldByA, heldByB] = [countHeld(a), countHeld(b)];
 	return (

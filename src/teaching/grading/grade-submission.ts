@@ -1,5 +1,5 @@
-// The side of grading that runs in a worker, together with the student's code: a thread of a
-// command, or a Web Worker of the page. supervise.ts is the other side.
+// The side of grading that runs in a worker, together with the student's code: a thread of a command, or a Web Worker
+// of the page. supervise.ts is the other side.
 import { evaluate, type Outcome } from "../exercise/evaluate.ts";
 import { feedbackOn } from "../exercise/feedback.ts";
 import type { loadJavaScript } from "../exercise/load-javascript.ts";
@@ -16,28 +16,28 @@ import type { Submission } from "./submissions.ts";
 
 export interface Job {
 	readonly submission: Submission;
-	/** Hints need experiments on the code, which take up to some seconds. */
+	/** Whether to compute hints, which needs experiments on the code and can take several seconds. */
 	readonly wantsHints: boolean;
-	/** These had to be stopped in an earlier job. They are not run again, and their rules fail. */
+	/** The routines that had to be stopped in an earlier job. They are not run again, and their rules fail. */
 	readonly failedRoutines: readonly Routine[];
 }
 
 export type WorkerMessage =
-	/** The student's code is entered. `call` is null while its file is loaded. */
+	/** The student's code is about to run. `call` is null while its file is loaded. */
 	| { readonly type: "calling"; readonly call: CallInput | null }
 	| {
 			readonly type: "findings";
 			readonly findings: Partial<Findings>;
 			readonly hasTimedOut: boolean;
 	  }
-	/** The worker cannot go on. That is the submission's fault only if its code has been entered. */
+	/** The worker cannot go on. That is the submission's fault only if its code has started to run. */
 	| { readonly type: "broken"; readonly reason: string };
 
 interface Dependencies {
 	readonly startInterpreter: () => Promise<Pyodide>;
 	readonly loadJavaScript: typeof loadJavaScript;
 	readonly post: (message: WorkerMessage) => void;
-	/** The processor time of this thread. A browser does not tell it. */
+	/** Reads this thread's CPU time. Browsers do not provide it. */
 	readonly readUsage?: ReadUsage;
 	/** Finds a JavaScript syntax error for which the engine has named no line. */
 	readonly findSyntaxErrorLine?: (code: string) => number | null;
@@ -58,7 +58,7 @@ export class SubmissionChecker {
 		this.#dependencies = dependencies;
 	}
 
-	/** Ends with the message "findings" or "broken". */
+	/** Checks a job, and ends by posting either "findings" or "broken". */
 	async check(job: Job): Promise<void> {
 		const { post, findSyntaxErrorLine } = this.#dependencies;
 		const { code, language } = job.submission;
@@ -80,7 +80,8 @@ export class SubmissionChecker {
 		const { code, language } = submission;
 		const loadText = await this.#prepareLanguage(submission);
 		const onCall = (call: CallInput | null): void => {
-			// Each case imports the file again. The variables of earlier cases must not count as its memory.
+			// Each case imports the file again, so collect the garbage of earlier cases before it counts against the memory
+			// limit.
 			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
 			this.#dependencies.post({ type: "calling", call });
 		};
@@ -152,7 +153,10 @@ function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Fin
 	};
 }
 
-/** The language's own words for an exceeded limit would send the student on a wrong search. */
+/**
+ * Adds the real cause to an error that one of our limits has triggered, since the language's own message would mislead
+ * the student.
+ */
 function withCause(title: string, { omission }: Submission): string {
 	if (omission !== "" && /No module named|cannot import/.test(title)) return omission;
 	return /\bMemoryError\b/.test(title) ? `${title}. ${OUT_OF_MEMORY}` : title;

@@ -1,6 +1,6 @@
-// Grades submissions for the commands, one at a time, in a child process for each language
-// (grading-process.ts). A thread alone would not do: it cannot be stopped inside a built-in function,
-// and some failed allocations abort its whole process. Either costs only one submission's grade.
+// Grades submissions for the commands, one at a time, in a child process for each language (grading-process.ts). A
+// thread alone would not do: it cannot be stopped inside a built-in function, and some failed allocations abort its
+// whole process. Either costs only one submission's grade.
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -13,9 +13,12 @@ import type { Submission, Unreadable } from "./submissions.ts";
 import { GradingError, gradeWith, type Run } from "./supervise.ts";
 
 const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta.url);
-/** Code that finds a way to Node's modules still cannot leave files or processes for later submissions. */
+/**
+ * Node's permission flags. Even code that gains access to Node's modules cannot leave files or processes behind for
+ * later submissions.
+ */
 const READ_ONLY = ["--permission", "--allow-fs-read=*", "--allow-worker", "--no-warnings"];
-/** Python's threads end too soon to gain from optimized JavaScript. */
+/** V8's optimizers are turned off for Python, whose threads are too short-lived to benefit. */
 const FLAGS = { js: READ_ONLY, py: [...READ_ONLY, "--no-opt", "--no-maglev", "--min-semi-space-size=16"] };
 /** What V8 prints before it aborts for lack of memory. */
 const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
@@ -23,14 +26,14 @@ const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
 export class Grader {
 	readonly #processes = new Map<Language, ChildProcess>();
 
-	/** One call at a time. Rejects with a GradingError. */
+	/** Grades one submission. Calls must not overlap. Rejects with a GradingError. */
 	grade(submission: Submission | Unreadable): Promise<Report> {
 		return gradeWith(submission, (job) => this.#run(job));
 	}
 
 	/**
-	 * Hints come from experiments on changed copies of the code, which are slow and may hang. So they
-	 * get a run of their own, which cannot change the verdict.
+	 * Adds hints to a report. They come from experiments on changed copies of the code, which are slow and may hang. So
+	 * they get a run of their own, which cannot change the verdict.
 	 */
 	async withHints(submission: Submission | Unreadable, report: Report): Promise<Report> {
 		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;
@@ -82,7 +85,7 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 		const { file } = job.submission;
 		if (isOutOfMemory) resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
 		else {
-			// Somebody else may have ended the process, such as a system that is short of memory.
+			// The process may have been killed from outside, for example by the OS when memory is low.
 			const report = notGradedReport(file, `The check was cut short: ${ending}.`);
 			resolve({ report, stoppedIn: null, isReusable: false });
 		}

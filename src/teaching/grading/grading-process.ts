@@ -1,6 +1,6 @@
-// The child process in which a command grades the submissions of one language (grader.ts). Their
-// code runs in a thread (grading-thread.ts), while the main thread watches its time and memory.
-// Each job gets a new thread, which has ended before the next one starts.
+// The child process in which a command grades the submissions of one language (grader.ts). Their code runs in a thread
+// (grading-thread.ts), while the main thread watches its time and memory. Each job gets a new thread, which has ended
+// before the next one starts.
 import { once } from "node:events";
 import { extname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -19,9 +19,15 @@ export type ProcessMessage =
 	| { readonly type: "broken"; readonly reason: string };
 
 const THREAD = new URL(`./grading-thread${extname(import.meta.url)}`, import.meta.url);
-/** What the process may need beside a submission: Node, Python and garbage. Above it, it is replaced. */
+/**
+ * The memory that the process may use for Node, Python and garbage, excluding a submission. Above this, the process is
+ * replaced.
+ */
 const OWN_BYTES = 384 * 2 ** 20;
-/** Catches what the limits of the two heaps do not count, such as typed arrays and Python's files. */
+/**
+ * A thread's total memory limit. It covers what the JavaScript and Python heap limits miss, such as typed arrays and
+ * Python's files.
+ */
 const MAX_THREAD_BYTES = (MAX_MEMORY_MIB + 256) * 2 ** 20;
 /** A thread that is stuck in a built-in function cannot be ended. The parent then ends this process. */
 const THREAD_END_TIMEOUT_MS = 2_000;
@@ -84,7 +90,7 @@ function startThread(workerData: ThreadData): Worker {
 		workerData,
 		transferList: python === undefined ? [] : buffersOf(python),
 		env: {},
-		// What the student's code writes is not taken for this process's output.
+		// Keeps the output of the student's code separate from this process's output.
 		stdout: true,
 		stderr: true,
 		resourceLimits: { maxOldGenerationSizeMb: MAX_MEMORY_MIB },

@@ -1,5 +1,5 @@
-// The thread in which a command grades one submission (grading-process.ts), or makes the snapshot
-// of Python. The code finds what it would in the page, which keeps the verdicts equal.
+// The thread in which a command grades one submission (grading-process.ts), or makes the snapshot of Python. The
+// student's code sees the same environment as on the grading page, so both give the same verdict.
 import { Script } from "node:vm";
 import { parentPort, workerData } from "node:worker_threads";
 import { type Job, SubmissionChecker } from "./grade-submission.ts";
@@ -22,7 +22,7 @@ const javaScript =
 
 if (job === undefined) giveBack(await makeSnapshot());
 else {
-	// A browser ignores a promise that the student's code has left rejected.
+	// Ignore unhandled rejections in the student's code, as a browser does.
 	process.on("unhandledRejection", () => {});
 	const readUsage = process.threadCpuUsage.bind(process);
 	hideNode();

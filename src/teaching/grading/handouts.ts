@@ -1,6 +1,6 @@
-// Infers which files came with the class template, such as an example from the lecture, if the lecturer
-// has not named it (template.ts). They must neither earn a grade nor be mistaken for students. A main
-// answer is never a handout: students who follow the starter often end up with identical files.
+// Infers which files came with the class template, such as an example from the lecture, if the lecturer has not named
+// it (template.ts). They must neither earn a grade nor be mistaken for students. A main answer is never a handout:
+// students who follow the starter often end up with identical files.
 import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
 import { type Entry, hasOnlyTemplateSolutions, isSolution, leavesOf, type OwnFile } from "./folder-tree.ts";
@@ -42,8 +42,8 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 }
 
 /**
- * Flags the files that accompany a respond file, with the same name and content, in several folders.
- * This runs before the students are known, so that such files do not look like other people's work.
+ * Flags the files that accompany a respond file, with the same name and content, in several folders. This runs before
+ * the students are known, so that such files do not look like other people's work.
  */
 export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
 	const extras = trees.flatMap(foldersIn).flatMap((folder) => {

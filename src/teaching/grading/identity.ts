@@ -4,7 +4,7 @@ import { isOtherArchive, isZip } from "./file-source.ts";
 import type { Rosters } from "./rosters.ts";
 import { languageOf } from "./submissions.ts";
 
-/** A field is "" if the download does not provide it. */
+/** A student's identity. A field is "" if the download does not provide it. */
 export interface Identity {
 	readonly name: string;
 	/** The id that the platform's gradebook uses. */
@@ -26,7 +26,7 @@ interface Upload {
 export interface Origin {
 	/** The student's top-level files and folders. */
 	readonly paths: readonly string[];
-	/** The platforms that may have named them. */
+	/** The platforms that may have named `paths`. */
 	readonly platforms: readonly Platform[];
 	readonly rosters: Rosters;
 }
@@ -37,7 +37,7 @@ type Label = NonNullable<ReturnType<typeof parsePlatformName>> & {
 	readonly isFolder: boolean;
 };
 
-/** File systems allow 255 bytes, and a character can take four. */
+/** Limits the student's name in a file name: file systems allow 255 bytes, and a character can take four. */
 const MAX_NAME_CHARACTERS = 45;
 
 export function named(name: string): Identity {
@@ -56,8 +56,8 @@ export function formatIdentity({ name, id }: Pick<Identity, "name" | "id">): str
 }
 
 /**
- * Returns an identity for each origin. `isPathList` means that the user listed several paths, such as
- * ann/respond.py and bob/respond.py, so a parent folder may be what identifies a student.
+ * Returns an identity for each origin. `isPathList` means that the user listed several paths, such as ann/respond.py
+ * and bob/respond.py, so a parent folder may be what identifies a student.
  */
 export async function identify(origins: readonly Origin[], isPathList: boolean): Promise<Identity[]> {
 	const allSegments = origins.map(({ paths }) => segmentsOf(paths[0]!));
@@ -105,9 +105,8 @@ async function fromLabels(
 }
 
 /**
- * Moodle's importer (mod/assign/feedback/file/importziplib.php) splits a name at underscores and
- * expects the participant id second, so the student's name must not contain one. It skips names
- * that start with "." or "~".
+ * Moodle's importer (mod/assign/feedback/file/importziplib.php) splits a name at underscores and expects the
+ * participant id second, so the student's name must not contain one. It skips names that start with "." or "~".
  */
 function fromMoodle(label: Label): Identity {
 	const [, name, id] = /^(.+)_(\d+)$/s.exec(label.name) ?? [];
@@ -118,9 +117,9 @@ function fromMoodle(label: Label): Identity {
 }
 
 /**
- * Canvas's importer (infer_comment_context_from_filename) needs the user id, or the anonymous id,
- * followed by the id of an uploaded file. It takes the first numbers between underscores for these ids,
- * so the name must not contain one. A text or link submission has no uploaded file.
+ * Canvas's importer (infer_comment_context_from_filename) needs the user id, or the anonymous id, followed by the id of
+ * an uploaded file. It takes the first numbers between underscores for these ids, so the name must not contain one. A
+ * text or link submission has no uploaded file.
  */
 function fromCanvas(labels: readonly Label[]): Identity {
 	const { name, id, text } = labels[0]!;

@@ -1,5 +1,5 @@
-// Limits the memory of Python in a worker that grades. Pyodide has no option for that, but its heap
-// can grow only through WebAssembly.Memory.grow(), which is replaced here for the whole worker.
+// Limits the memory of Python in a worker that grades. Pyodide has no option for that, but its heap can grow only
+// through WebAssembly.Memory.grow(), which is replaced here for the whole worker.
 import { MAX_MEMORY_MIB } from "./limits.ts";
 
 interface Memory {
@@ -12,11 +12,11 @@ const MIB = 2 ** 20;
 const PAGE_BYTES = 2 ** 16;
 /** Emscripten asks for up to this much more than it needs. */
 const RESERVE_MIB = 96;
-/** Several times what the interpreter needs for an ordinary solution. */
+/** A heap above this size counts as large. It is several times what the interpreter needs for an ordinary solution. */
 const LARGE_MIB = 100;
 
 export class PythonMemory {
-	/** The heap has grown so far that collecting garbage is worth its time. */
+	/** Whether the heap has grown enough to make garbage collection worthwhile. */
 	isLarge = false;
 
 	constructor(onExceeded: () => void) {

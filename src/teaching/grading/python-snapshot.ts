@@ -1,6 +1,6 @@
-// Starts Python in a grading thread from a snapshot of its memory, so that each submission can have a
-// new interpreter. Pyodide is made to take the thread for a browser's worker, as in the page: under
-// Node it would give the code this machine's shell and files, which all submissions share.
+// Starts Python in a grading thread from a snapshot of its memory, so that each submission can have a new interpreter.
+// Pyodide is made to treat the thread as a browser worker, as on the grading page: under Node it would give the code
+// this machine's shell and files, which all submissions share.
 import { readFile } from "node:fs/promises";
 import { Script } from "node:vm";
 import { locatePython } from "../../daemon/respond/interpreter.ts";
@@ -12,11 +12,11 @@ declare const WebAssembly: {
 };
 
 interface PythonFiles {
-	/** The URL of the package's folder. */
+	/** The URL of the pyodide package's folder. */
 	readonly folder: string;
 	/** Compiled WebAssembly is immutable, so threads can share it. */
 	readonly module: object;
-	/** The JavaScript around it, as a script. */
+	/** The JavaScript glue code for `module`, converted to a classic script. */
 	readonly glue: string;
 	readonly library: ArrayBuffer;
 	readonly lock: object;
@@ -24,11 +24,14 @@ interface PythonFiles {
 
 export interface PythonSnapshot extends PythonFiles {
 	readonly memory: ArrayBuffer;
-	/** V8's bytecode for `glue`. Only a script can have one, not a module. */
+	/** V8's code cache for `glue`. Only scripts support a code cache, not modules. */
 	readonly codeCache: ArrayBuffer;
 }
 
-/** Rejects with a message for the user if Python is not installed or not built. */
+/**
+ * Starts Python once, and captures its memory. Rejects with a message for the user if Python is not installed or not
+ * built.
+ */
 export async function makeSnapshot(): Promise<PythonSnapshot> {
 	const { folder, libraryFile } = await locatePython();
 	const read = (name: string) => readFile(new URL(name, folder));
@@ -47,17 +50,20 @@ export async function makeSnapshot(): Promise<PythonSnapshot> {
 	return { ...files, memory, codeCache: new Uint8Array(glue.createCachedData()).buffer };
 }
 
-/** Removes the globals that the page does not have, and by which Pyodide recognizes Node. */
+/** Removes the globals that browsers lack, and by which Pyodide detects Node. */
 export function hideNode(): void {
 	for (const name of ["process", "Buffer"]) Reflect.deleteProperty(globalThis, name);
 }
 
-/** Call hideNode() first. The interpreter does not need the snapshot's buffers afterwards. */
+/**
+ * Starts an interpreter from a snapshot. Call hideNode() first. The interpreter does not need the snapshot's buffers
+ * afterwards.
+ */
 export function startFromSnapshot(snapshot: PythonSnapshot): Promise<Pyodide> {
 	return start(snapshot, compileGlue(snapshot, new Uint8Array(snapshot.codeCache)), { _loadSnapshot: snapshot.memory });
 }
 
-/** What is moved between threads instead of being copied. */
+/** The snapshot's buffers, which are transferred between threads instead of being copied. */
 export function buffersOf({ memory, library, codeCache }: PythonSnapshot): ArrayBuffer[] {
 	return [memory, library, codeCache];
 }
@@ -67,8 +73,8 @@ function compileGlue({ glue }: PythonFiles, cachedData?: Uint8Array): Script {
 }
 
 async function start({ folder, module, library, lock }: PythonFiles, glue: Script, options: object): Promise<Pyodide> {
-	// loadPyodide() has no options for the library's bytes and a compiled module, so its two requests
-	// are answered from memory.
+	// loadPyodide() has no options for the library's bytes and a compiled module, so its two requests are answered from
+	// memory.
 	const fetch = async () => ({ ok: true, arrayBuffer: async () => library });
 	const instantiateStreaming = async (_: unknown, imports: object) => ({
 		module,

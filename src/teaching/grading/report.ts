@@ -1,5 +1,5 @@
-// The report on one file: which rules hold, and the advice that the page would give. It is plain
-// data, from which the terminal, the dashboard, the page's table and the CSV are all made.
+// The report on one file: which rules hold, and the advice that the page would give. It is plain data, from which the
+// terminal, the dashboard, the page's table and the CSV are all made.
 import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -8,14 +8,14 @@ import { ALL_RULES, isFinished, REQUIRED_RULES, type Status, type Statuses } fro
 import type { Identity } from "./identity.ts";
 
 const ADVICE = s.object({
-	/** The file does not load, throws or hangs. The title is then the error. */
+	/** Whether the file fails to load, throws or hangs. The title is then the error. */
 	isError: s.boolean(),
 	title: s.text(),
 	/** The line of the error, in the main file. */
 	line: s.numberOrNull(),
 	/** The call that shows the problem, and what to do. */
 	details: s.list(s.object({ label: s.text(), text: s.text() })),
-	/** The mildest first. */
+	/** The hints, from least to most revealing. */
 	hints: s.list(s.text()),
 });
 const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
@@ -30,7 +30,7 @@ export type Report = Findings & {
 /** A student's row: the report on the best of their solutions. */
 export type Row = Report & {
 	readonly student: Identity;
-	/** The path of that solution within the student's work; "" if there is none. */
+	/** The path of the best solution within the student's work; "" if there is none. */
 	readonly name: string;
 	/** The other solutions that were graded. */
 	readonly others: readonly (Report & { readonly name: string })[];
@@ -38,7 +38,7 @@ export type Row = Report & {
 	readonly notice: string;
 };
 
-/** The findings come from a thread in which the student's code has run, so any input is accepted. */
+/** Builds a report from a worker's findings. The student's code has run in that worker, so the input is untrusted. */
 export function parseReport(file: string, findings: unknown): Report {
 	const given = fieldsOf(fieldsOf(findings)["statuses"]);
 	const statuses = ALL_RULES.map(({ id, routine }) => {
@@ -65,7 +65,7 @@ export function countHeld({ statuses }: Report): { readonly required: number; re
 
 const BONUS_COUNT = ALL_RULES.length - REQUIRED_RULES.length;
 
-/** For example "3 of 8 rules pass". */
+/** A one-line verdict, such as "3 of 8 rules pass". */
 export function verdictOf(report: Report): string {
 	return report.isGraded ? `${countHeld(report).required} of ${REQUIRED_RULES.length} rules pass` : "not graded";
 }
@@ -96,8 +96,8 @@ export function nextStepOf({ statuses, isGraded, isError, title, line }: Report)
 }
 
 /**
- * A rule's column has 1 if it holds, so that a spreadsheet can weigh them. A student who was not
- * graded has empty cells, which a spreadsheet does not take for a grade.
+ * Formats the grades as CSV. Each rule's column is 1 if the rule passes, so that a spreadsheet can weight the rules. An
+ * ungraded student has empty cells, which cannot be mistaken for a grade.
  */
 export function formatRowsAsCsv(reports: readonly Row[]): string {
 	const rows = reports.map((report) => {

@@ -1,20 +1,20 @@
-// Recognizes a clone of this repository or of the original exercise, and the files that came with
-// it. It goes by paths, so that it works for every release, and without a .git folder.
+// Recognizes a clone of this repository or of the original exercise, and the files that came with it. It goes by paths,
+// so that it works for every release, and without a .git folder.
 import { type Code, withoutComments } from "../exercise/languages.ts";
 
-/** All paths are relative to the clone's root. */
+/** How to recognize a repository's files. All paths are relative to the clone's root. */
 export interface Repository {
 	/** A folder with any of these paths is a clone. */
 	readonly landmark: RegExp;
 	readonly cameWithIt: (path: string) => boolean;
-	/** A file that came with it, but which students may fill in. */
+	/** The repository's file that students may fill in. */
 	readonly skeleton: string;
 }
 
 const OUR_FILES = /^(archives|bin|coverage|dist|docs|src\/[^/]+|test)\/|^vitest\.config\.ts$/;
 const OUR_SOLUTIONS = /(^|\/)test\/(\w+\/)?judge\/solutions\//;
 const RESPOND_FILE = /\/respond\.\w+$/;
-/** Any other respond file is a student's, even in one of our folders. */
+/** The respond files that come with this repository. Any other is a student's, even in one of our folders. */
 const OUR_RESPOND_FILES = /^(archives|coverage|dist|test\/[^/]+)\/|^src\/protocol\/respond\.ts$/;
 
 export const REPOSITORIES: readonly Repository[] = [

@@ -1,5 +1,5 @@
-// Reads the student details that Gradescope and Blackboard include in a download. If such a file is
-// missing or unreadable, students keep the names of their files.
+// Reads the student details that Gradescope and Blackboard include in a download. If such a file is missing or
+// unreadable, students keep the names of their files.
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { ReadFile } from "./submissions.ts";
 
@@ -29,7 +29,10 @@ export class Rosters {
 		return [];
 	}
 
-	/** A receipt starts with "Name: Ann Lee (ann_lee)". Returns "" if this one does not. */
+	/**
+	 * Reads the user name from a Blackboard receipt, which starts with "Name: Ann Lee (ann_lee)". Returns "" for any
+	 * other format.
+	 */
 	async blackboardUser(receipt: string): Promise<string> {
 		const [firstLine = ""] = (await this.#readText(receipt)).split("\n", 1);
 		return /\(([^()]+)\)\s*$/.exec(firstLine)?.[1] ?? "";

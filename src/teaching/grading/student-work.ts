@@ -1,6 +1,6 @@
-// Collects the solutions among the files of one student, and reads each with the files that it
-// imports, by the names that they had before the upload. Names do not decide which solution counts:
-// all that differ are graded (grade-class.ts). Every other solution is named in the student's row.
+// Collects the solutions among the files of one student, and reads each with the files that it imports, by the names
+// that they had before the upload. Names do not decide which solution counts: all that differ are graded
+// (grade-class.ts). Every other solution is named in the student's row.
 import {
 	hasStandardName,
 	isBackup,
@@ -32,15 +32,15 @@ export interface Student {
 	readonly platforms: readonly Platform[];
 	readonly entries: readonly Entry[];
 	readonly files: readonly OwnFile[];
-	/** Files beside the student's that anybody may import. */
+	/** Shared files next to the student's own, which any student may import. */
 	readonly helpers: readonly OwnFile[];
 }
 
 export interface Solution {
 	readonly submission: Submission | Unreadable;
-	/** Its path within the student's work. */
+	/** The solution's path within the student's work. */
 	readonly name: string;
-	/** false for a file that only may be a solution. That is mentioned only if it has the best score. */
+	/** Whether the file is clearly meant as a solution. Other files are mentioned only if they have the best score. */
 	readonly isMeant: boolean;
 	/** true for an unchanged file of the template, which scores 0 without being run. */
 	readonly isUnchanged?: boolean;
@@ -48,10 +48,10 @@ export interface Solution {
 	readonly caveats?: readonly string[];
 }
 
-/** What becomes one row of the table. */
+/** A student's submitted work, which becomes one row of the grade table. */
 export interface Work {
 	readonly student: Identity;
-	/** There is at least one. Among equal scores the first counts. */
+	/** The solutions to grade; never empty. If scores tie, the first one wins. */
 	readonly solutions: readonly Solution[];
 	/** The paths of solutions that are not graded: earlier attempts, untouched starters, and copies. */
 	readonly passedOver: readonly string[];
@@ -63,10 +63,13 @@ export interface Work {
 
 const MAX_NAMED_PROBLEMS = 10;
 
-/** Higher is better. Each decides only among the files that are equal by those before it. */
+/** Sort criteria in order of priority: each breaks the ties of those before it. Higher values are better. */
 type Ranking = readonly ((file: OwnFile) => number | boolean)[];
 
-/** Decides only between equal scores, and which solutions are left out if there are too many. */
+/**
+ * Ranks files by how likely they are to be the solution. It only breaks ties in score, and selects the files to skip if
+ * there are too many.
+ */
 const LIKELIEST_FIRST: Ranking = [
 	isSolution,
 	({ name }) => !isBackup(name),
@@ -84,7 +87,10 @@ const MAIN_FIRST: Ranking = [
 	({ name }) => -name.split("/").length,
 ];
 
-/** A file's `name` becomes its path within the student's work, without what a platform has added. */
+/**
+ * Lists a student's files. Each file's `name` becomes its path within the student's work, without what a platform has
+ * added.
+ */
 export function filesOf(entries: readonly Entry[], platforms: readonly Platform[], folderName = ""): OwnFile[] {
 	const files = entries.flatMap((entry) => {
 		const ownName = entry.children === null ? entry.name : folderName;
@@ -96,7 +102,8 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 	});
 	const series = Map.groupBy(files.filter(isSource), (file) => file.series);
 	return files.map((file) => {
-		// Canvas never gives two uploads the same name, so those may be different people's.
+		// Files with identical names are not versions of each other: Canvas renames repeated uploads, so they may belong to
+		// different people.
 		const others = series
 			.get(file.series)
 			?.filter(({ name, attempt }) => name !== file.name && attempt === file.attempt);
@@ -255,7 +262,10 @@ function describeAssumptions(current: readonly OwnFile[], passedOver: readonly O
 	return notes;
 }
 
-/** The files that may have the function. A student's only source file does: the checker can say what it lacks. */
+/**
+ * The files that may define `respond`. A student's only source file always qualifies, so that the checker can say what
+ * it lacks.
+ */
 function candidatesAmong(files: readonly OwnFile[]): readonly OwnFile[] {
 	const sources = files.filter((file) => isSolution(file) || (isSource(file) && !isTestFile(file.name)));
 	const candidates = sources.filter(
@@ -295,7 +305,7 @@ function readMain(main: OwnFile, { entries, files, helpers }: Student, read: Rea
 	});
 }
 
-/** The files that `main` imports, also through other files. */
+/** The files that `main` imports, directly or indirectly. */
 export function importsOf(main: OwnFile, files: readonly OwnFile[]): OwnFile[] {
 	const found = new Set([main]);
 	for (const { name, source } of found) {
@@ -317,7 +327,7 @@ function findImport(main: OwnFile, relativePath: string, files: readonly OwnFile
 	])[0];
 }
 
-/** The best first. */
+/** Sorts files by a ranking, best first. */
 export function ranked(files: readonly OwnFile[], ranking: Ranking): readonly OwnFile[] {
 	const compare = (a: OwnFile, b: OwnFile): number => {
 		const decisive = ranking.find((score) => score(a) !== score(b));

@@ -1,6 +1,6 @@
-// Finds the students of a download, for the command and for the page alike. A student is all that a
-// learning platform has named after one person, or else a file or a folder. Whatever is assumed here,
-// each solution belongs to one student, and so appears in the table (student-work.ts).
+// Divides a download into students, for both the CLI and the grading page. A student's work is everything that a
+// learning platform has named after one person, or else one file or folder. Even if a guess here is wrong, each
+// solution belongs to exactly one student, and so appears in the table (student-work.ts).
 import {
 	hasStandardName,
 	isBackup,
@@ -24,9 +24,9 @@ const TWO_READINGS =
 	"It is unclear whether these are Canvas file names, so every solution has its own row. Choose a layout to override this.";
 
 /**
- * First takes the entries that a platform has named, grouped by person. Each remaining file or folder
- * is one student, unless it is an extra (withoutExtras) or a folder of several students (holdsStudents).
- * With a template, a student must get the same row alone as in a class, so their own files decide more.
+ * First takes the entries that a platform has named, grouped by person. Each remaining file or folder is one student,
+ * unless it is an extra (withoutExtras) or a folder of several students (holdsStudents). With a template, a student
+ * must get the same row alone as in a class, so the student's own files carry more weight.
  */
 export function findStudents(
 	root: Entry,
@@ -98,17 +98,17 @@ function labelledIn({ children }: Entry, platforms: readonly Platform[]): { plat
 			const people = inside.filter((each) => each.entries.some(hasWork)).length;
 			const isWhole = inside.flatMap((each) => each.entries.flatMap(leavesOf)).length > leavesOf(entry).length / 2;
 			if (people === 0 && hasWork(entry)) return [];
-			// The names inside another folder count if two people have work there, or if they cover most of its
-			// files and it has no solution of its own.
+			// Platform names in a subfolder count if they show work by at least two people, or if they cover most of its
+			// files and the subfolder has no solution of its own.
 			return people > 1 || (isWhole && !entry.children?.some(isStandardSolution)) ? inside : [];
 		});
 	});
 }
 
 /**
- * Whether these files really are a download from Canvas. Unlike the patterns of other platforms, that
- * of Canvas also matches ordinary names, such as cs_101_1001_ann.py or 2026_01_15_ann.py. In a real
- * download the first part varies or the last repeats, and a user has one name and mostly one solution.
+ * Whether these files really are a download from Canvas. Unlike the patterns of other platforms, that of Canvas also
+ * matches ordinary names, such as cs_101_1001_ann.py or 2026_01_15_ann.py. In a real download the first part varies or
+ * the last repeats, and a user has one name and mostly one solution.
  */
 function fitsCanvas(groups: readonly Entry[][], hasTemplate: boolean): boolean {
 	const labels = groups.map(([first]) => parsePlatformName(first!.name, ["Canvas"])!);
@@ -141,7 +141,7 @@ function areRenamings(files: readonly OwnFile[]): boolean {
 	return names.size === files.length && files.every(({ name }) => ownerIn(name.split("/")[0]!) === "");
 }
 
-/** The chosen folder is a clone, or has one respond file and nothing that could be someone else's. */
+/** Whether the chosen folder is a clone, or has one respond file and nothing that could be someone else's. */
 function isOneStudent(root: Entry): boolean {
 	if (root.isClone === true || root.problem !== undefined) return true;
 	const main = root.children!.find(isStandardSolution);
@@ -152,8 +152,8 @@ function isOneStudent(root: Entry): boolean {
 }
 
 /**
- * Whether the chosen folder is one student's copy of the template, even if it has further solutions. Numbered
- * copies such as "respond (1).js" may be downloads from different students, and so may files named after people.
+ * Whether the chosen folder is one student's copy of the template, even if it has further solutions. Numbered copies
+ * such as "respond (1).js" may be downloads from different students, and so may files named after people.
  */
 function isOneProject(root: Entry): boolean {
 	const children = root.children!;
@@ -170,8 +170,9 @@ function isOneProject(root: Entry): boolean {
 }
 
 /**
- * Leaves out helpers, tests, and files without a solution that name nobody, or somebody who has a row.
- * Files that lie side by side may share a helper, but none may import another student's work.
+ * Removes the entries that are not students: helpers, tests, and non-solutions that are named after nobody or after a
+ * student who already has a row. Files that lie side by side may share a helper, but none may import another student's
+ * work.
  */
 function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: Entry[]; helpers: OwnFile[] } {
 	const isBaseCode = (entry: Entry): boolean =>
@@ -195,9 +196,9 @@ function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: E
 }
 
 /**
- * Whether this folder holds several students, and is not one student's own. It does if it has solutions
- * under two people's names, or a subfolder that holds students. If such a folder is expected here
- * (`isLikely`, or a name such as "section"), less evidence is enough.
+ * Whether this folder holds several students, and is not one student's own. It does if it has solutions under two
+ * people's names, or a subfolder that holds students. If such a folder is expected here (`isLikely`, or a name such as
+ * "section"), less evidence is enough.
  */
 function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolean, hasTemplate: boolean): boolean {
 	if (all === null || isClone === true) return false;
@@ -216,14 +217,17 @@ function holdsStudents({ name, children: all, isClone }: Entry, isLikely: boolea
 	return inner.some((entry) => !isBackup(entry.name));
 }
 
-/** Those entries of a folder from which these files in it import. */
+/** Returns the `entries` from which any of `importers` imports a file. */
 function importedBy(importers: readonly Entry[], entries: readonly Entry[]): Entry[] {
 	const files = looseFiles(entries);
 	const paths = new Set(looseFiles(importers).flatMap((main) => importsOf(main, files).map(({ path }) => path)));
 	return entries.filter((entry) => leavesOf(entry).some(({ path }) => paths.has(path)));
 }
 
-/** A name that may be Canvas's still finds its helpers, so that doubt costs nobody a grade. */
+/**
+ * Lists the files in `entries`, removing anything that looks like a Canvas prefix. Imports then resolve even if the
+ * layout is uncertain.
+ */
 function looseFiles(entries: readonly Entry[]): OwnFile[] {
 	return entries.flatMap((entry) => filesOf([entry], ["Canvas"], entry.name));
 }

@@ -1,6 +1,5 @@
-// Reads one solution as a student hands it in: in any common encoding, with any line ends, and with
-// the files that it imports. It reaches files only through functions, so the page and the commands
-// read the same.
+// Reads one solution as a student hands it in: in any common encoding, with any line ends, and with the files that it
+// imports. File access is injected, so the grading page and the CLI share this code.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { type Code, type Language, withoutComments } from "../exercise/languages.ts";
 import { type Helpers, pathsImportedBy } from "../../daemon/respond/link.ts";
@@ -9,12 +8,12 @@ import { MAX_IMPORTED_FILES } from "./limits.ts";
 import { isOurSolution } from "./repositories.ts";
 
 export interface Submission extends Code {
-	/** The path of its main file. */
+	/** The path of the submission's main file. */
 	readonly file: string;
 	readonly helpers: Helpers;
-	/** Why a file that it imports is not among the helpers, although it exists; "" if none is left out. */
+	/** Why an existing imported file is missing from `helpers`; "" if none is missing. */
 	readonly omission: string;
-	/** That file could not be read, so the code may be right although it fails. */
+	/** Whether an imported file could not be read, in which case failing code may still be correct. */
 	readonly isIncomplete: boolean;
 }
 
@@ -25,22 +24,27 @@ export interface Unreadable {
 }
 
 /**
- * Paths have forward slashes. Returns null if there is no such file, and rejects with an Error whose
+ * Reads a file whose path has forward slashes. Returns null if there is no such file, and rejects with an Error whose
  * message says why one cannot be read.
  */
 export type ReadFile = (path: string) => Promise<Uint8Array | null>;
 
-/** The groups are the leading dots and the module after `from`, and the list after `import`. */
+/**
+ * Matches a Python import. The groups are the leading dots and the module after `from`, and the list after `import`.
+ */
 const PYTHON_IMPORT = /\b(?:from +(\.*)([^\s.]\S*|) +)?import\b *(\([^()]*|[^\n;]+)/g;
 const NO_SOURCE = "This is not a Python, TypeScript or JavaScript file (.py, .ts, .js).";
 
-/** Notepad adds .txt to a name. */
+/** A file's language, by its extension; null if it is unsupported. A trailing .txt, which Notepad adds, is ignored. */
 export function languageOf(file: string): Language | null {
 	if (/\.py(\.txt)?$/i.test(file)) return "py";
 	return /\.[cm]?[jt]s(\.txt)?$/i.test(file) ? "js" : null;
 }
 
-/** `readImport` gets paths that are relative to the solution's folder, and never lead out of it. */
+/**
+ * Reads a solution and the files that it imports. `readImport` gets paths that are relative to the solution's folder,
+ * and never lead out of it.
+ */
 export async function readSubmission(
 	file: string,
 	read: ReadFile,
@@ -73,7 +77,7 @@ export async function readSubmission(
 	return { file, language, code, helpers, omission: unread || refused, isIncomplete: unread !== "" };
 }
 
-/** The files that the code may import. Those that do not exist cost nothing. */
+/** The paths that the code may import. The list may include files that do not exist. */
 export function importedPaths({ code, language }: Code, importer: string): string[] {
 	if (language === "js") return pathsImportedBy(code, importer);
 	const statements = withoutComments({ code, language }).replaceAll("\\\n", " ");

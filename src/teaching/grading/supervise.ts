@@ -1,6 +1,5 @@
-// Waits for the report of the worker that grades one submission (grade-submission.ts). Whatever the
-// student's code does, there is a report within a bounded time: the worker may loop, crash, or send
-// anything at all.
+// Waits for the report of the worker that grades one submission (grade-submission.ts). Whatever the student's code
+// does, there is a report within a bounded time: the worker may loop, crash, or send anything at all.
 import { fieldsOf, textOf } from "../../common/loose-json.ts";
 import { HARD_RULES, isFinished, type Routine } from "../exercise/rules.ts";
 import type { Language } from "../exercise/languages.ts";
@@ -10,15 +9,15 @@ import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { failureReport, notGradedReport, parseReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 
-/** For one call. Python stops a long call itself and names the line, unless it is stuck in C. */
+/** The time limit for one call. Python stops a long call itself and names the line, unless it is stuck in C. */
 const CALL_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: 4_000 };
 const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 4_000, py: LOAD_TIMEOUT_MS + 4_000 };
-/** For all calls of a submission together. */
+/** The time limit for all calls of a submission together. */
 const TOTAL_LIMIT_MS = 30_000;
-/** For the start of the worker and of Python, on a slow machine. */
+/** The time limit for starting the worker and Python, which allows for a slow machine. */
 const START_LIMIT_MS = 120_000;
 const POLL_INTERVAL_MS = 100;
-/** The errors for a Python module and for a JavaScript package. */
+/** Matches the error for a missing Python module or JavaScript package, and captures its name. */
 const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
 
 /** Grading cannot go on, whatever the submission is. The message is for the user. */
@@ -33,12 +32,12 @@ export interface WorkerListener {
 	readonly onOutOfMemory: () => void;
 }
 
-/** What came of one job. */
+/** The outcome of one job. */
 export interface Run {
 	readonly report: Report;
 	/** The function in which the code was stopped: "" if that was while it loaded, null if it was not. */
 	readonly stoppedIn: string | null;
-	/** The worker has ended its job, so the process or frame around it can start another worker. */
+	/** Whether the worker has finished its job, so the process or frame around it can start another worker. */
 	readonly isReusable: boolean;
 }
 
@@ -47,13 +46,13 @@ interface Dependencies {
 	readonly start: (listener: WorkerListener) => void;
 	/** Returns how much time the worker has had since the last call. */
 	readonly elapsedMs: () => number;
-	/** The worker has gone on to another of the student's functions; "" stands for loading the file. */
+	/** Called when the worker enters another of the student's functions; "" stands for loading the file. */
 	readonly onEnter?: (name: string) => void;
 }
 
 /**
- * Grades a submission in as many jobs as it needs. If the code is stopped in a routine of hard mode,
- * it is checked again without running that routine, which therefore costs only its own bonus.
+ * Grades a submission in as many jobs as it needs. If the code is stopped in a routine of hard mode, it is checked
+ * again without running that routine, which therefore costs only its own bonus.
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
@@ -76,16 +75,19 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 	}
 }
 
-/** Code that needs a module we lack may well be correct. An import in a bonus routine costs only the bonus. */
+/**
+ * Returns the unavailable module that made a submission fail, since such code may well be correct. Imports in bonus
+ * routines are ignored: they cost only the bonus.
+ */
 function missingModuleIn({ isError, title, statuses }: Report): string | undefined {
 	const isInBonus = isFinished(statuses) || HARD_RULES.some(({ routine }) => title.endsWith(`(in ${routine})`));
 	return isError && !isInBonus ? MISSING_MODULE.exec(title)?.[1] : undefined;
 }
 
-/** The caller must end the worker. Rejects with a GradingError. */
+/** Runs one job within the time limits. The caller must terminate the worker. Rejects with a GradingError. */
 export function supervise({ file, language }: Submission, { start, elapsedMs, onEnter }: Dependencies): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
-	/** undefined until the student's code runs; null while its file is loaded. */
+	/** The current call: undefined until the student's code runs, and null while its file is loading. */
 	let call: unknown;
 	let callMs = 0;
 	let totalMs = 0;

@@ -1,5 +1,5 @@
-// The class template, or base code: the files that the lecturer gave to every student. A student's
-// copy is recognized by its content alone, so the result does not depend on the rest of the class.
+// The class template, or base code: the files that the lecturer gave to every student. A student's copy is recognized
+// by its content alone, so the result does not depend on the rest of the class.
 import { decodeSource } from "../../common/text-encoding.ts";
 import type { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isBackup, plainPath } from "./file-names.ts";
@@ -16,7 +16,10 @@ export interface Template {
 	readonly names: ReadonlySet<string>;
 }
 
-/** Git and editors change line endings and trailing spaces without the student touching the file. */
+/**
+ * Normalizes code for comparison, because Git and editors change line endings and trailing spaces without the student
+ * touching the file.
+ */
 export function normalize(code: string): string {
 	return code
 		.split("\n")
@@ -26,7 +29,10 @@ export function normalize(code: string): string {
 		.trim();
 }
 
-/** Rejects with a GradingError unless all its code is readable, because a missed file would earn points. */
+/**
+ * Reads the template. Rejects with a GradingError unless all its code is readable, because a missed file would earn
+ * points.
+ */
 export async function readTemplate({
 	tree,
 	files,
@@ -48,7 +54,7 @@ export async function readTemplate({
 	}
 	files.release();
 	const pathOf = ({ path, name }: Entry): string => path.slice(tree.path.length) || name;
-	// respond.js is a likelier starter than lecture/respond.js, and that a likelier one than flooding.js.
+	// Rank the likely starters: respond.js first, then lecture/respond.js, then other names such as flooding.js.
 	const rankOf = (file: Entry): number =>
 		hasStandardName(file.name) ? pathOf(file).split("/").length + (isBackup(pathOf(file)) ? 0.5 : 0) : Infinity;
 	const solutions = tree.children === null ? leaves : leaves.filter(isSolution);

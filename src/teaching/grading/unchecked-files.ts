@@ -13,7 +13,7 @@ export interface UncheckedFiles {
 	readonly documents: readonly OwnFile[];
 }
 
-/** For each student. It bounds the time for reading, and the length of the remark. */
+/** The most files examined per student, which bounds the reading time and the length of the remark. */
 const MAX_FILES = 20;
 const SOLUTION_NAME = /respond|solution/i;
 const SOLUTION_TEXT = /\b(def|function|const)\s+respond\b|\bexport\s+default\b|\bmodule\.exports\b/;

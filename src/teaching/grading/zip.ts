@@ -1,5 +1,5 @@
-// Reads one zip archive with zip.js: its directory, its files, and the archives inside it. Every
-// failure becomes an ArchiveError that names the cause.
+// Reads one zip archive with zip.js: its directory, its files, and the archives inside it. Every failure becomes an
+// ArchiveError that names the cause.
 import { type FileEntry, Reader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
 import { foldersOf, isClutter, isRoster, isZip, mayContainCode } from "./file-source.ts";
@@ -8,7 +8,7 @@ import { languageOf } from "./submissions.ts";
 
 export interface Archive {
 	readonly bytes: Bytes;
-	/** Only those that grading may read, since an entry takes 8 KB of memory. */
+	/** Only the files that grading may read, since an entry takes 8 KB of memory. */
 	readonly files: ReadonlyMap<string, FileEntry>;
 	readonly folders: ReturnType<typeof foldersOf>;
 	/** Where each entry begins, in ascending order. */
@@ -16,14 +16,14 @@ export interface Archive {
 	/** Where the data of the last entry ends, or a little earlier. The directory follows. */
 	readonly dataEnd: number;
 	readonly hasUnknownCodePage: boolean;
-	/** For an archive that had to be unpacked and was too large to keep: how much of it is in memory. */
+	/** How many bytes are held in memory, if the archive had to be unpacked but was too large to keep whole. */
 	readonly keptBytes?: number;
 }
 
 /** The message says why an archive, or a file in it, cannot be read. */
 export class ArchiveError extends Error {}
 
-/** No file system has longer paths. */
+/** Entries with longer paths are skipped, since no file system supports them. */
 const MAX_PATH_CHARACTERS = 4_096;
 /** The end of an archive that is kept to read its directory. A smaller archive is kept whole. */
 const TAIL_BYTES = 32e6;
@@ -37,13 +37,13 @@ const DAMAGED = "the archive is damaged";
 const READER_OPTIONS = {
 	useWebWorkers: false,
 	checkCrc32: true,
-	// No name can do harm, since nothing is written.
+	// Unsafe file names are harmless here, because nothing is written to disk.
 	filenameValidation: "tolerant",
 	// Windows PowerShell writes backslashes.
 	normalizeFilename: (name: string) => name.replaceAll("\\", "/"),
 } as const;
 
-/** The paths of its files begin with `path`. */
+/** Opens a zip archive. The paths of its files are prefixed with `path`. */
 export async function openArchive(bytes: Bytes, path: string): Promise<Archive> {
 	const archive = await listFiles(bytes, path).catch(explain);
 	const obstacles = [...archive.files.values()].map(obstacleOf);
@@ -86,7 +86,7 @@ export function inMb(bytes: number): string {
 	return `${bytes / 1e6} MB`;
 }
 
-/** Clutter is left out, but not its folder. */
+/** Reads an archive's directory. Clutter such as node_modules is skipped, but its parent folder is still listed. */
 async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 	const paths = new Set<string>();
 	const files = new Map<string, FileEntry>();
@@ -110,7 +110,8 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
 	}
 	offsets.sort((a, b) => a - b);
-	// A download that was cut off may end soon after a student's archive, whose directory is then found instead.
+	// A truncated download may end just after a student's nested archive, whose directory zip.js then mistakes for the
+	// outer one.
 	if (offsets[0] !== 0 && (await beginsWithFile(bytes))) throw new ArchiveError(DAMAGED);
 	return { bytes, files, folders: foldersOf(paths), offsets, dataEnd, hasUnknownCodePage };
 }
@@ -127,7 +128,7 @@ async function storedBytesOf({ offset, compressedSize }: FileEntry, outer: Bytes
 	return sliceOf(outer, offset + headerBytes, compressedSize);
 }
 
-/** Where the files are that grading may read: the code, and then as many others as the limit allows. */
+/** The byte ranges of the files that grading may read: the code, and then as many others as the limit allows. */
 function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 	const nextOffsets = new Map(offsets.map((offset, index) => [offset, offsets[index + 1] ?? bytes.size]));
 	const archives = [...files.values()].filter(({ filename }) => isZip(filename));
@@ -147,7 +148,9 @@ function rangesOfFiles({ bytes, files, offsets }: Archive): Range[] {
 	return ranges;
 }
 
-/** Fails as soon as the data exceeds the size that the archive has declared. */
+/**
+ * Unpacks an entry, keeping only `ranges`. Fails as soon as the data exceeds the size that the archive has declared.
+ */
 async function unpackRanges(entry: FileEntry, ranges: readonly Range[]): Promise<Bytes> {
 	const obstacle = obstacleOf(entry);
 	if (obstacle !== undefined) throw new ArchiveError(obstacle);
@@ -163,7 +166,7 @@ async function unpackRanges(entry: FileEntry, ranges: readonly Range[]): Promise
 	return bytesOfPieces(await keepRanges(unpack, ranges).catch(explain), entry.uncompressedSize);
 }
 
-/** The data of a link is the path to which it leads. */
+/** Throws for a symbolic link, whose data is only the path of its target. */
 function refuseLink({ symlink }: FileEntry): void {
 	if (symlink) throw new ArchiveError("it is a link, not a file");
 }

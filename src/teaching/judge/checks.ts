@@ -1,10 +1,10 @@
-// The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the
-// course (docs/course). Each has a public id, a level, the rule that it tests, and the section of
-// docs/protocol/base.md that explains the rule. Their code is in levels/, and for "always" in judge.ts.
+// The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the course
+// (docs/course). Each has a public id, a level, the rule that it tests, and the section of docs/protocol/base.md that
+// explains the rule. Their code is in levels/, and for "always" in judge.ts.
 
 /**
- * The chapters of the course that these checks cover, in order. Each is one level, except that
- * level 5 has two parts; --level 5 includes both.
+ * The chapters of the course that these checks cover, in order. Each is one level, except that level 5 has two parts;
+ * --level 5 includes both.
  */
 export const PARTS = ["1", "2", "3", "4", "5a", "5b", "6", "7"] as const;
 export type Part = (typeof PARTS)[number];
@@ -30,8 +30,8 @@ export interface Check {
 }
 
 /**
- * The checks, grouped by trial: the function of the same name in levels/ runs them against one copy
- * of the node. "always" applies to all trials.
+ * The checks, grouped by trial: the function of the same name in levels/ runs them against one copy of the node.
+ * "always" applies to all trials.
  */
 export const TRIALS = {
 	answering: checksOf("1", {

@@ -1,12 +1,10 @@
-// The transcript of one test scenario of the judge (a "trial", see trial.ts): the lines between the
-// node under test and the judge's fake peers, in order and with their times. Checks search it for
-// the messages that they expect, and a failed check shows the relevant entries to the user.
+// The transcript of one test scenario of the judge (a "trial", see trial.ts): the lines between the node under test and
+// the judge's fake peers, in order and with their times. Checks search it for the messages that they expect, and a
+// failed check shows the relevant entries to the user.
 import type { AnyMessage, PrimeMessage } from "../../protocol/messages/kinds.ts";
 import { mistakeIn, type Received } from "../../protocol/messages/parse.ts";
 
-/**
- * One event on a link. All fields but `parsed` are public, as part of the report of `judge --json`.
- */
+/** One event on a link. All fields but `parsed` are public, as part of the report of `judge --json`. */
 export interface Entry {
 	/** Milliseconds since the trial began. */
 	readonly at: number;
@@ -43,7 +41,7 @@ export class Conversation {
 	}
 }
 
-/** Returns null unless the entry is a valid message from the node. */
+/** Returns the entry's message if it is a valid one from the node, otherwise null. */
 export function messageOf(entry: Entry): AnyMessage | null {
 	return entry.parsed?.kind === "message" ? entry.parsed.message : null;
 }

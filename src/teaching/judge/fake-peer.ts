@@ -1,6 +1,6 @@
-// The peers that the judge impersonates in order to test a user's node, and their links to that
-// node. By default a fake peer answers PINGs, and otherwise sends only what a check asks it to
-// send. What happens on a link is recorded in the transcript (conversation.ts).
+// The peers that the judge impersonates in order to test a user's node, and their links to that node. By default a fake
+// peer answers PINGs, and otherwise sends only what a check asks it to send. What happens on a link is recorded in the
+// transcript (conversation.ts).
 import { attempt } from "../../common/attempt.ts";
 import { mistakeIn, mistakeInRest, parseMessage } from "../../protocol/messages/parse.ts";
 import { type Conversation, type Entry, messageOf } from "./conversation.ts";
@@ -9,10 +9,7 @@ import type { Connection, TrialDependencies } from "./dependencies.ts";
 /** A longer line closes its link, so that an endless line cannot fill the judge's memory. */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
-/**
- * A peer's msg_ids start at its id times this, so that two peers rarely use the same msg_id by
- * accident.
- */
+/** A peer's msg_ids start at its id times this, so that two peers rarely use the same msg_id by accident. */
 const MESSAGE_IDS_PER_PEER = 1_000;
 
 /** Some or all fields of a message. */
@@ -100,10 +97,7 @@ export class FakeLink {
 		return this.closedAt === null;
 	}
 
-	/**
-	 * Describes a common beginner's mistake, such as a missing newline, if the node has made one on
-	 * this link.
-	 */
+	/** Describes a common beginner's mistake, such as a missing newline, if the node has made one on this link. */
 	get mistake(): string | undefined {
 		const mistakes = this.received
 			.filter(({ parsed }) => parsed?.kind === "fault")
@@ -112,16 +106,15 @@ export class FakeLink {
 	}
 
 	/**
-	 * Returns the messages of this type that the node has sent on this link, optionally only those
-	 * after a given time.
+	 * Returns the messages of this type that the node has sent on this link, optionally only those after a given time.
 	 */
 	messages(type: "PING" | "PONG", after = 0): Entry[] {
 		return this.received.filter((entry) => entry.at > after && messageOf(entry)?.msg_type === type);
 	}
 
 	/**
-	 * Builds the peer's next message. `fields` override the defaults, and a field that is undefined
-	 * is left out of the JSON.
+	 * Builds the peer's next message. `fields` override the defaults, and a field that is undefined is omitted of the
+	 * JSON.
 	 */
 	createMessage(msg_type: string, fields?: Fields): Fields {
 		const { id } = this.#peer;

@@ -1,7 +1,7 @@
-// `gimps-node judge`: a black-box conformance test for a node that a user has written, in any
-// language. The rules are listed in checks.ts. They are grouped into trials: test scenarios
-// (levels/) that run in parallel, each against its own copy of the node, over TCP. Whatever the
-// node does, each trial ends within a fixed time, and then stops its copy of the node.
+// `gimps-node judge`: a black-box conformance test for a node that a user has written, in any language. The rules are
+// listed in checks.ts. They are grouped into trials: test scenarios (levels/) that run in parallel, each against its
+// own copy of the node, over TCP. Whatever the node does, each trial ends within a fixed time, and then stops its copy
+// of the node.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -31,8 +31,8 @@ type InvariantId = keyof typeof TRIALS.always;
 const SCENARIOS: Readonly<Record<TrialName, Scenario>> = { ...messages, ...peers, ...primes };
 
 /**
- * The checks that have no trial of their own. They apply to the lines that the node has sent in
- * each trial, and are evaluated at the end.
+ * The checks that have no trial of their own. They apply to the lines that the node has sent in each trial, and are
+ * evaluated at the end.
  */
 const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: number) => void>> = {
 	lines: (sent) => {
@@ -43,8 +43,8 @@ const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: 
 			assert((messageOf(entry)?.msg_forwarder ?? id) === id, `msg_forwarder is not ${id}, its port`, entry);
 		}
 	},
-	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is
-	// known only within one link.
+	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is known only within
+	// one link.
 	counter: (sent) => {
 		const pingsAndPongs = sent.filter((entry) => ["PING", "PONG"].includes(messageOf(entry)?.msg_type ?? ""));
 		for (const entries of Map.groupBy(pingsAndPongs, ({ link }) => link).values()) {
@@ -88,8 +88,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 		while (firstPorts.length < names.length) firstPorts.push(await ports.row());
 		const running = names.map(async (name, index) => {
 			const ids = wantedChecks(name);
-			// A trial ends early once its wanted checks have an outcome, unless the invariants need all
-			// its messages.
+			// A trial ends early once its wanted checks have an outcome, unless the invariants need all its messages.
 			const done = new AbortController();
 			const onOutcome = (id: CheckId, outcome: Outcome): void => {
 				setOutcome(id, outcome);
@@ -106,8 +105,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 			for (const id of ids) setOutcome(id, { is: "not reached", reason });
 			return trial;
 		});
-		// Even if one trial rejects, the others must have stopped their nodes before this function
-		// returns.
+		// Even if one trial rejects, the others must have stopped their nodes before this function returns.
 		await Promise.allSettled(running);
 		const trials = await Promise.all(running);
 		for (const id of invariants) setOutcome(id, checkInvariant(id, trials));
@@ -122,7 +120,10 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 	}
 }
 
-/** If only invariants are wanted, all trials are needed, so that there are messages to examine. */
+/**
+ * Selects the trials to run. If only invariants are wanted, all trials are needed, so that there are messages to
+ * examine.
+ */
 function trialsNeededFor(checks: readonly CheckId[]): TrialName[] {
 	const all = Object.keys(SCENARIOS) as TrialName[];
 	const needed = all.filter((name) => checks.some((id) => id in TRIALS[name]));
@@ -130,8 +131,8 @@ function trialsNeededFor(checks: readonly CheckId[]): TrialName[] {
 }
 
 /**
- * Runs one trial and stops its node. The returned `reason` explains why any remaining checks were
- * not reached. Rejects if the judge is interrupted.
+ * Runs one trial and stops its node. The returned `reason` explains why any remaining checks were not reached. Rejects
+ * if the judge is interrupted.
  */
 async function runTrial(scenario: Scenario, options: JudgeOptions & TrialOptions, folder: string, done: AbortSignal) {
 	const { command, signal } = options;

@@ -1,8 +1,7 @@
-// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node
-// as a network, and measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see
-// ../classroom/relay.ts), and records for each which nodes receive it, how soon, and how many
-// messages that takes. The first phase is undisturbed. In the second, links are cut and nodes are
-// killed and restarted (churn).
+// `gimps-node judge --network`, for levels 8 to 11 of the course: runs 25 copies of a user's node as a network, and
+// measures how well they gossip. It injects test broadcasts (harmless PRIMEs, see ../classroom/relay.ts), and records
+// for each which nodes receive it, how soon, and how many messages that takes. The first phase is undisturbed. In the
+// second, links are cut and nodes are killed and restarted (churn).
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -21,49 +20,41 @@ const LINK_DELAY_MS = 100;
 /** The ttl of test broadcasts: high enough to reach every node. */
 const BROADCAST_HOPS = 12;
 /**
- * Each phase sends one broadcast from each of these nodes, which are spread around the network. The
- * numbers are indices, from 0.
+ * Each phase sends one broadcast from each of these nodes, which are spread around the network. The numbers are
+ * indices, from 0.
  */
 const ORIGINS = [3, 10, 17, 24, 6];
-/** With churn: the node that is down during each of those broadcasts. */
+/** The node that is down during each broadcast of the churn phase. */
 const VICTIMS = [1, 6, 11, 16, 21];
 /**
- * Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of
- * each other, as in a network that has run for a day.
+ * Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of each other, as in a
+ * network that has run for a day.
  */
 const WARM_UP_INTERVAL_MS = 150;
-/** How long the nodes then get to connect to the peers that they have learned of. */
+/** After the warm-up, how long the nodes get to connect to the peers that they have learned of. */
 const CONNECT_MS = 6_000;
-/**
- * How long a broadcast may take. With churn, nodes that missed it get enough time to recover it
- * after a later PING.
- */
+/** How long a broadcast may take. With churn, nodes that missed it get enough time to recover it after a later PING. */
 const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
 /** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
 const POLL_INTERVAL_MS = 20;
-/**
- * If this many nodes find the same prime within JITTER_MS, their searches have probably started at
- * the same time.
- */
+/** If this many nodes find the same prime within JITTER_MS, their searches have probably started at the same time. */
 const MIN_LOCKSTEP_NODES = 10;
-/**
- * The report names up to this many nodes that missed a broadcast, and otherwise only counts them.
- */
+/** The report names up to this many nodes that missed a broadcast, and otherwise only counts them. */
 const MAX_NAMED_NODES = 5;
 
 /** How one test broadcast spread. */
 interface Measurement {
 	readonly origin: number;
-	/** The running nodes that did not receive it. */
+	/** The running nodes that did not receive the broadcast. */
 	readonly missing: Set<number>;
-	/** The last node that received it, and how long that took. */
+	/** The last node that received the broadcast, and how long that took. */
 	lastNode: number;
 	latencyMs: number;
-	/** All messages that were sent meanwhile, except PINGs, PONGs and unrelated PRIMEs. */
+	/** All messages that were sent during the broadcast, except PINGs, PONGs and unrelated PRIMEs. */
 	messages: number;
 	/**
-	 * Other PRIMEs that were sent meanwhile. They are not part of the cost, but may have delayed the
+	 * Other PRIMEs that were sent during the broadcast. They are not part of the cost, but may have delayed the
 	 * broadcast.
 	 */
 	unrelatedPrimes: number;
@@ -74,11 +65,11 @@ interface LevelResult {
 	readonly level: number;
 	readonly sentence: string;
 	readonly passed: boolean;
-	/** The figure that the user's node reached. */
+	/** The value measured for the user's node. */
 	readonly yours: string;
 	/**
-	 * For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full
-	 * mesh (test/teaching/judge/solutions/node.py).
+	 * For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full mesh
+	 * (test/teaching/judge/solutions/node.py).
 	 */
 	readonly ours: string;
 	readonly flood: string;
@@ -105,13 +96,13 @@ interface NetworkOptions {
 }
 
 /**
- * Returns the result of each level, and in `saw` one line for each broadcast, followed by any
- * advice. Always kills the nodes that it started.
+ * Returns the result of each level, and in `saw` one line for each broadcast, followed by any advice. Always kills the
+ * nodes that it started.
  */
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
-	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its
-	// ports in the same way, so both can run at the same time.
+	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its ports in the same way,
+	// so both can run at the same time.
 	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
 	const network = new TestNetwork(options, await ports.row(), folder);
 	options.report(
@@ -249,8 +240,7 @@ class TestNetwork {
 				if (!received) result.unrelatedPrimes++;
 				return;
 			}
-			// What remains is the broadcast itself, and messages of the user's own types, which may help
-			// to spread it.
+			// What remains is the broadcast itself, and messages of the user's own types, which may help to spread it.
 			lastActivityAt = performance.now();
 			if (!received) result.messages++;
 			else if (isBroadcast && missing.delete(id)) {
@@ -266,8 +256,8 @@ class TestNetwork {
 	}
 
 	/**
-	 * Returns a line of advice if many nodes found the same prime at the same time, since they then
-	 * all flood the network with it.
+	 * Returns a line of advice if many nodes found the same prime at the same time, since they then all flood the network
+	 * with it.
 	 */
 	lockstepAdvice(): string[] {
 		for (const [exponent, timesByNode] of this.#findTimes) {

@@ -1,5 +1,5 @@
-// The real environment for the judge's test scenarios: wall-clock time, TCP on 127.0.0.1, and the
-// user's node as a child process.
+// The real environment for the judge's test scenarios: wall-clock time, TCP on 127.0.0.1, and the user's node as a
+// child process.
 import type { ChildProcess } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer, type Socket } from "node:net";

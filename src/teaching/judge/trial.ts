@@ -1,6 +1,6 @@
-// The test harness of the judge, which tests a user's node against the protocol. A trial is one
-// test scenario: it starts its own copy of the node, surrounds it with fake peers, and runs several
-// checks in a row. The scenarios are in levels/. A typical check looks like this:
+// The test harness of the judge, which tests a user's node against the protocol. A trial is one test scenario: it
+// starts its own copy of the node, surrounds it with fake peers, and runs several checks in a row. The scenarios are in
+// levels/. A typical check looks like this:
 //   await trial.check("pong", async () => {
 //     const ping = link.send("PING");
 //     await trial.eventually(() => link.messages("PONG")[0], RESPONSE_MS, "no PONG", ping);
@@ -17,44 +17,35 @@ type Periods = Readonly<Record<"ping-every" | "evict-every" | "stale-after" | "g
 /** A trial is aborted after this time, plus the time that the node may take to start. */
 export const TRIAL_TIMEOUT_MS = 110_000;
 /**
- * Most nodes listen within this time. One that is compiled first may take longer, so the judge then
- * prints a hint and keeps waiting.
+ * Most nodes listen within this time. One that is compiled first may take longer, so the judge then prints a hint and
+ * keeps waiting.
  */
 const SLOW_START_MS = 20_000;
 /** The usual timeout for what a node should do immediately: answer, forward, or close a link. */
 export const RESPONSE_MS = 3_000;
-/**
- * Once a node has answered a PING, any reaction to earlier messages is expected within this time.
- */
+/** Once a node has answered a PING, any reaction to earlier messages is expected within this time. */
 export const QUIET_MS = 300;
 /** How late a node's timers may fire on a busy machine. */
 export const SLACK_MS = 1_500;
-/**
- * The protocol lets each periodic routine of a node start after a random delay of up to this time.
- */
+/** The protocol lets each periodic routine of a node start after a random delay of up to this time. */
 export const JITTER_MS = 2_000;
-/**
- * A measured period may differ from the configured one by these factors, in addition to SLACK_MS.
- */
+/** A measured period may differ from the configured one by these factors, in addition to SLACK_MS. */
 export const PERIOD_FACTOR = { min: 0.6, max: 1.4 } as const;
 /** How long a restart waits for the killed program to release its port. */
 const PORT_RELEASE_MS = 5_000;
 
 /**
- * The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets
- * PORTS_PER_TRIAL consecutive ones.
+ * The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets PORTS_PER_TRIAL consecutive
+ * ones.
  */
 export const PORT_RANGE = { lowest: 16_000, highest: 32_000 } as const;
 export const PORTS_PER_TRIAL = 128;
-/**
- * Some rules depend on which node has the lower id, so this many ports of a trial lie below the
- * node's own.
- */
+/** Some rules depend on which node has the lower id, so this many ports of a trial lie below the node's own. */
 const LOWER_PORTS = 16;
 
 /**
- * What a failed check shows to the user: entries of the transcript, or a fake peer for all of its
- * entries. Undefined values are skipped.
+ * What a failed check shows to the user: entries of the transcript, or a fake peer for all of its entries. Undefined
+ * values are skipped.
  */
 type Evidence = Entry | FakePeer | undefined;
 
@@ -112,8 +103,7 @@ export class Trial {
 		this.conversation = new Conversation(dependencies.now);
 		this.periods = options.periods;
 		this.pingWithinMs = this.periods["ping-every"] * PERIOD_FACTOR.max + JITTER_MS + SLACK_MS;
-		// No JITTER_MS here: the eviction routine has long been running by the time a peer becomes
-		// stale.
+		// No JITTER_MS here: the eviction routine has long been running by the time a peer becomes stale.
 		this.evictWithinMs = this.periods["stale-after"] + this.periods["evict-every"] + SLACK_MS;
 		this.id = options.firstPort + LOWER_PORTS;
 		this.#highestId = this.id;
@@ -137,17 +127,12 @@ export class Trial {
 		return peer;
 	}
 
-	/**
-	 * Creates a fake peer and connects it to the node, without sending anything. Returns the link.
-	 */
+	/** Creates a fake peer and connects it to the node, without sending anything. Returns the link. */
 	connect(): Promise<FakeLink> {
 		return this.createPeer().dial(this.id);
 	}
 
-	/**
-	 * Creates a fake peer that joins the network: it connects to the node, sends a PING, and waits
-	 * for the answer.
-	 */
+	/** Creates a fake peer that joins the network: it connects to the node, sends a PING, and waits for the answer. */
 	async join(id?: number): Promise<FakePeer> {
 		const peer = this.createPeer(id);
 		await this.sync(await peer.dial(this.id));
@@ -170,8 +155,8 @@ export class Trial {
 	}
 
 	/**
-	 * Fails the current check if the node answers the message that has just been sent on the link.
-	 * It may still send the PONGs that it owes, and one for the PING of sync().
+	 * Fails the current check if the node answers the message that has just been sent on the link. It may still send the
+	 * PONGs that it owes, and one for the PING of sync().
 	 */
 	async assertUnanswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
 		const earlierPongs = link.messages("PONG").length + link.owedPongs;
@@ -181,14 +166,13 @@ export class Trial {
 	}
 
 	/**
-	 * Starts or restarts the node with these configured peers. Resolves once it accepts connections;
-	 * rejects with NotReached if it does not.
+	 * Starts or restarts the node with these configured peers. Resolves once it accepts connections; rejects with
+	 * NotReached if it does not.
 	 */
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { startWithinMs, onSlowStart } = this.#options;
 		const { now, canConnect, explainUnreachable } = this.#dependencies;
-		// A killed process may accept connections for another moment, and must not be mistaken for the
-		// new one.
+		// A killed process may accept connections for another moment, and must not be mistaken for the new one.
 		const releaseDeadline = now() + PORT_RELEASE_MS;
 		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id))) {
 			await this.wait(QUIET_MS);
@@ -255,10 +239,7 @@ export class Trial {
 		}
 	}
 
-	/**
-	 * Adds the entries in which the node closed one of these links, since that often explains a
-	 * missing answer.
-	 */
+	/** Adds the entries in which the node closed one of these links, since that often explains a missing answer. */
 	#withHangUps(evidence: readonly Entry[]): Entry[] {
 		const links = new Set(evidence.map(({ link }) => link));
 		const hangUps = this.conversation.entries.filter(
@@ -268,8 +249,8 @@ export class Trial {
 	}
 
 	/**
-	 * Polls the condition until it returns neither false nor undefined, and returns that value.
-	 * Returns undefined on a timeout or if the node exits.
+	 * Polls the condition until it returns neither false nor undefined, and returns that value. Returns undefined on a
+	 * timeout or if the node exits.
 	 */
 	async poll<T>(
 		condition: () => T | false | undefined | Promise<T | false | undefined>,

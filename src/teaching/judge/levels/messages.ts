@@ -1,8 +1,7 @@
-// The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte
-// stream into messages, and survive invalid input. Each exported function is one scenario (a
-// "trial", ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks,
-// whose rules are in ../checks.ts. assert(condition, reason, ...evidence) fails a check; the
-// evidence is the entries of the transcript that the user is then shown.
+// The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte stream into messages,
+// and survive invalid input. Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the
+// node, connects fake peers to it, and runs checks, whose rules are in ../checks.ts. assert(condition, reason,
+// ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
 import type { CheckId } from "../checks.ts";
 import { type Entry, explainInvalid, messageOf } from "../conversation.ts";
 import type { FakeLink, Fields } from "../fake-peer.ts";
@@ -41,8 +40,8 @@ async function assertAnswersEachPing(trial: Trial): Promise<void> {
 }
 
 /**
- * The protocol's limits for the nesting of JSON, and for the length of a line before and after the
- * sender's first valid message.
+ * The protocol's limits for the nesting of JSON, and for the length of a line before and after the sender's first valid
+ * message.
  */
 const MAX_DEPTH = 16;
 const MAX_FIRST_LINE_BYTES = 4_096;
@@ -66,8 +65,8 @@ const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[
 ];
 
 /**
- * Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript
- * object has a "constructor".
+ * Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript object has a
+ * "constructor".
  */
 const UNKNOWN_TYPES = ["HOLIDAY", "", "ping", "constructor", "__proto__"] as const;
 
@@ -195,10 +194,7 @@ function writeUnknownTypeThenPing(link: FakeLink, msg_type: string): void {
 	writeLines(link, `${JSON.stringify({ msg_type, msg_forwarder })}\n${pingJson(link)}\n`);
 }
 
-/**
- * Cuts a PING inside a field name, between the two bytes of a UTF-8 character, and before the
- * newline.
- */
+/** Cuts a PING inside a field name, between the two bytes of a UTF-8 character, and before the newline. */
 async function writeInPieces(link: FakeLink, trial: Trial): Promise<void> {
 	const line = Buffer.from(`${pingJson(link, { name: "caf\u00e9" })}\n`);
 	const cuts = [0, 9, line.indexOf(0xc3) + 1, line.length - 1, line.length];

@@ -1,10 +1,9 @@
-// The judge's test scenarios about PRIME messages (levels 4, 6 and 7, and one check of level 5a): a
-// user's node must forward them correctly, send its largest prime to new peers, find primes itself,
-// and verify those that others claim. The `data` of a PRIME is the exponent p of the prime 2^p - 1.
-// Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the node,
-// connects fake peers to it, and runs checks, whose rules are in ../checks.ts. assert(condition,
-// reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user
-// is then shown.
+// The judge's test scenarios about PRIME messages (levels 4, 6 and 7, and one check of level 5a): a user's node must
+// forward them correctly, send its largest prime to new peers, find primes itself, and verify those that others claim.
+// The `data` of a PRIME is the exponent p of the prime 2^p - 1. Each exported function is one scenario (a "trial",
+// ../trial.ts): it starts a copy of the node, connects fake peers to it, and runs checks, whose rules are in
+// ../checks.ts. assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript
+// that the user is then shown.
 import { attempt } from "../../../common/attempt.ts";
 import { CATCH_UP_INTERVAL_MS, PRIME_TTL } from "../../../protocol/base/limits.ts";
 import type { PrimeMessage } from "../../../protocol/messages/kinds.ts";
@@ -14,17 +13,16 @@ import type { FakePeer, Fields } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, QUIET_MS, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
 
 /**
- * The ttl of most PRIMEs at level 4. It must be above 1, so that a forwarded copy differs from the
- * largest prime that a node sends to new peers with ttl 0. It must not be above 2, because
- * gimps-node lowers higher values itself, which would hide that a user's --respond function does
- * not.
+ * The ttl of most PRIMEs at level 4. It must be above 1, so that a forwarded copy differs from the largest prime that a
+ * node sends to new peers with ttl 0. It must not be above 2, because gimps-node lowers higher values itself, which
+ * would hide that a user's --respond function does not.
  */
 const TTL = 2;
 const NEW_PEER_INTERVAL_MS = 500;
 
 /**
- * One peer passes on to the node a PRIME that a second peer has originated. The node must forward
- * it to the two remaining peers only.
+ * One peer passes on to the node a PRIME that a second peer has originated. The node must forward it to the two
+ * remaining peers only.
  */
 export async function gossiping(trial: Trial): Promise<void> {
 	await trial.start();
@@ -66,8 +64,8 @@ export async function gossiping(trial: Trial): Promise<void> {
 		await trial.sync(link);
 		await trial.assertUnanswered(link, "both are answered", ping, link.sendUnanswerable("PING", { msg_id }));
 	});
-	// Each remaining check sends one more PRIME. They come from several peers, since a node may limit
-	// how many unverified claims it accepts from each.
+	// Each remaining check sends one more PRIME. They come from several peers, since a node may limit how many unverified
+	// claims it accepts from each.
 	const checkForwarded = (id: CheckId, from: FakePeer, prime: Fields, expected: Fields = {}): Promise<void> =>
 		trial.check(id, async () => {
 			const original = from.link.send("PRIME", { ttl: TTL, ...prime });
@@ -96,23 +94,23 @@ export async function gossiping(trial: Trial): Promise<void> {
 }
 
 /**
- * Returns the copies of a PRIME that the node has forwarded to a peer. They are recognised by their
- * exponent, since any other field may be wrong.
+ * Returns the copies of a PRIME that the node has forwarded to a peer. They are recognised by their exponent, since any
+ * other field may be wrong.
  */
 function copiesOf(sent: Entry, peer: FakePeer): Entry[] {
 	const original = fieldsOf(sent);
 	return peer.received.filter((entry) => {
 		const copy = fieldsOf(entry);
 		if (copy["msg_type"] !== "PRIME" || copy["data"] !== original["data"] || entry.at < sent.at) return false;
-		// A node also sends its largest prime with ttl 0 from time to time, so ttl 0 counts as a copy
-		// only if the original had at most ttl 1.
+		// A node also sends its largest prime with ttl 0 from time to time, so ttl 0 counts as a copy only if the original
+		// had at most ttl 1.
 		return !isOwnFind(copy) && (copy["ttl"] !== 0 || Number(original["ttl"]) <= 1);
 	});
 }
 
 /**
- * Parses a line without validating it, so that even an invalid copy, for example one with a
- * negative ttl, can be examined.
+ * Parses a line without validating it, so that even an invalid copy, for example one with a negative ttl, can be
+ * examined.
  */
 function fieldsOf(entry: Entry): Fields {
 	return attempt(() => ({ ...JSON.parse(entry.text) }), {});
@@ -133,8 +131,8 @@ function assertNoCopy(peer: FakePeer, sent: Entry, reason: string): void {
 }
 
 /**
- * Fails if a field of the copy has another value than expected. An expected value of undefined
- * means that the field must be absent.
+ * Fails if a field of the copy has another value than expected. An expected value of undefined means that the field
+ * must be absent.
  */
 function assertFields(copy: Entry | undefined, expected: Fields, sent: Entry): void {
 	if (copy === undefined) throw new NotReached("it was not forwarded");
@@ -155,8 +153,8 @@ function findPrime(peer: FakePeer, predicate: (prime: PrimeMessage) => boolean):
 }
 
 /**
- * A node reveals its largest prime by sending it to each new peer. So new peers keep joining until
- * one receives a PRIME that satisfies the predicate.
+ * A node reveals its largest prime by sending it to each new peer. So new peers keep joining until one receives a PRIME
+ * that satisfies the predicate.
  */
 function waitForNewPeerToReceive(
 	trial: Trial,
@@ -171,11 +169,11 @@ function waitForNewPeerToReceive(
 }
 
 /**
- * Primes that the judge announces to make them the node's largest. It tries the next one only if
- * the node's own search has already found a larger one.
+ * Primes that the judge announces to make them the node's largest. It tries the next one only if the node's own search
+ * has already found a larger one.
  */
 const LARGEST_PRIME_EXPONENTS = [1_279, 2_281, 4_253] as const;
-/** How long the node may take to verify one of them. */
+/** How long the node may take to verify one of LARGEST_PRIME_EXPONENTS. */
 const VERIFY_LARGEST_MS = 16_000;
 
 /** A new peer receives the node's largest prime, with the original finder as its originator. */
@@ -187,8 +185,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 	let received: Entry | undefined;
 	for (const data of LARGEST_PRIME_EXPONENTS) {
 		sent = sender.link.send("PRIME", { data, ttl: TTL, msg_originator: originator });
-		// The node must have read the PRIME before another peer joins, or it would forward an ordinary
-		// copy to that peer.
+		// The node must have read the PRIME before another peer joins, or it would forward an ordinary copy to that peer.
 		await trial.sync(sender.link);
 		received = await waitForNewPeerToReceive(
 			trial,
@@ -234,8 +231,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 		requireReceivedPrime();
 		const peer = trial.createPeer();
 		const link = await peer.dial(trial.id);
-		// With ttl 0 nothing is forwarded, so a PRIME that comes back can only be the one that the node
-		// sends to new peers.
+		// With ttl 0 nothing is forwarded, so a PRIME that comes back can only be the one that the node sends to new peers.
 		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
 		await trial.sync(link);
 		const copy = findPrime(peer, ({ data }) => data === original.data);
@@ -244,8 +240,8 @@ export async function handingOver(trial: Trial): Promise<void> {
 }
 
 /**
- * Anti-entropy: at regular intervals a node sends its largest prime to one peer from which it has
- * not received that prime.
+ * Anti-entropy: at regular intervals a node sends its largest prime to one peer from which it has not received that
+ * prime.
  */
 export async function catchingUp(trial: Trial): Promise<void> {
 	await trial.start();
@@ -260,8 +256,8 @@ export async function catchingUp(trial: Trial): Promise<void> {
 }
 
 /**
- * The first Mersenne exponents. The judge has its own list, independent of search/exponents.ts,
- * because it also tests gimps-node.
+ * The first Mersenne exponents. The judge has its own list, independent of search/exponents.ts, because it also tests
+ * gimps-node.
  */
 const MERSENNE_EXPONENTS: readonly number[] = [
 	2, 3, 5, 7, 13, 17, 19, 31, 61, 89, 107, 127, 521, 607, 1_279, 2_203, 2_281, 3_217, 4_253, 4_423, 9_689, 9_941,
@@ -276,8 +272,8 @@ export async function finding(trial: Trial): Promise<void> {
 	const findWithinMs = searchEveryMs * PERIOD_FACTOR.max + SEARCH_MS;
 	await trial.start();
 	const [peer, other] = [await trial.join(), await trial.join()];
-	// Primes that the node found while the peers were still joining are skipped, because only one
-	// peer may have received them.
+	// Primes that the node found while the peers were still joining are skipped, because only one peer may have received
+	// them.
 	const earlyFinds = findsSentTo(trial, peer).length;
 	const finds = (): Entry[] => findsSentTo(trial, peer).slice(earlyFinds);
 	await trial.check("finds-first", async () => {
@@ -329,8 +325,8 @@ export async function finding(trial: Trial): Promise<void> {
 }
 
 /**
- * Returns the node's announcements of new finds, each once. A PRIME with ttl 0 repeats an old find,
- * and one for the exponent 2 only introduces the node.
+ * Returns the node's announcements of new finds, each once. A PRIME with ttl 0 repeats an old find, and one for the
+ * exponent 2 only introduces the node.
  */
 function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
 	const own = peer.received.filter(
@@ -343,27 +339,21 @@ function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
 /** Trial division refutes these claims: 2^23 - 1 has the factor 47, and 15 is not prime. */
 const OBVIOUSLY_FALSE_EXPONENTS = [23, 15] as const;
 /**
- * A quick trial division does not refute these: the smallest factor of 2^67 - 1 is 193707721, and
- * that of 2^8191 - 1 is 338193759479.
+ * A quick trial division does not refute these: the smallest factor of 2^67 - 1 is 193707721, and that of 2^8191 - 1 is
+ * 338193759479.
  */
 const SMALL_FALSE_EXPONENT = 67;
 const LARGE_FALSE_EXPONENT = 8_191;
 const TRUE_EXPONENT = 61;
 /** How long a node may take to test exponents below 10,000, in any language. */
 const TEST_MS = 10_000;
-/**
- * Primes that two nodes both claim to have found, and whether the claim of the lower id arrives
- * first.
- */
+/** Primes that two nodes both claim to have found, and whether the claim of the lower id arrives first. */
 const CONTESTED_FINDS = [
 	{ data: 1_279, isLowerFirst: false },
 	{ data: 2_203, isLowerFirst: true },
 ] as const;
 
-/**
- * The node verifies a claimed prime before it accepts it as its largest, and before it searches
- * above it.
- */
+/** The node verifies a claimed prime before it accepts it as its largest, and before it searches above it. */
 export async function verifying(trial: Trial): Promise<void> {
 	await trial.start();
 	const [liar, witness] = [await trial.join(), await trial.join()];
@@ -403,8 +393,8 @@ export async function verifying(trial: Trial): Promise<void> {
 			const [lowId, highId] = [trial.newId(), trial.newId()];
 			const finders = isLowerFirst ? [lowId, highId] : [highId, lowId];
 			const claims = finders.map((msg_originator) => witness.link.send("PRIME", { data, ttl: 0, msg_originator }));
-			// The wait also ends if the node finds a larger prime itself, since the credit for this one
-			// is then no longer visible.
+			// The wait also ends if the node finds a larger prime itself, since the credit for this one is then no longer
+			// visible.
 			const received = await waitForNewPeerToReceive(
 				trial,
 				(prime) => prime.data > data || prime.msg_originator === lowId,
@@ -413,21 +403,20 @@ export async function verifying(trial: Trial): Promise<void> {
 			const wrongCredit = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
 			assert(received !== undefined, "the higher id is credited", ...claims, wrongCredit);
 			if (primeOf(received)!.data <= data || wrongCredit === undefined) continue;
-			// The node credited the higher id, and then moved on. It passes only if it had no time to
-			// correct that.
+			// The node credited the higher id, and then moved on. It passes only if it had no time to correct that.
 			assert(received.at - wrongCredit.at <= RESPONSE_MS, "the higher id is credited", ...claims, wrongCredit);
 		}
 	});
 }
 
 /**
- * The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full
- * test takes far longer than the judge waits.
+ * The exponent of the largest known Mersenne prime. Trial division cannot refute it, and a full test takes far longer
+ * than the judge waits.
  */
 const HUGE_EXPONENT = 136_279_841;
 /**
- * A node that tests it on its main thread is expected to stop answering within this time, since the
- * number doubles in length with each squaring.
+ * A node that tests HUGE_EXPONENT on its main thread is expected to stop answering within this time, since the number
+ * doubles in length with each squaring.
  */
 const BLOCKED_WITHIN_MS = 10_000;
 
