@@ -1,12 +1,12 @@
-// Collects the licences of the packages whose code a bundle contains, for the builds of the pages
-// (vite.config.ts) and of the program (src/build/bundle.js).
+// Collects the licences of the packages whose code a bundle contains, for the builds of the pages (vite.config.ts) and
+// of the program (src/build/bundle.js).
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** Matches the folder of a package, and captures its name, which may have a scope. */
 const PACKAGE = /^[^\0]*node_modules[\\/]((?:@[^\\/]+[\\/])?[^\\/]+)/;
 
-/** `files` are the paths of the bundled modules. */
+/** Returns the licence texts for `files`, the paths of the bundled modules. */
 export function licensesOf(files: readonly string[]): string {
 	const packages = new Map(
 		files

@@ -1,6 +1,6 @@
-// The entry point of the live page of a node or cluster. It feeds the server's events into the
-// model (model/network.ts), and renders one of its views from it. The URL's fragment names the
-// view, so that links and the browser's back button work.
+// The entry point of the dashboard of a node or cluster. It feeds the server's events into the model
+// (model/network.ts), and renders one of its views from it. The URL's fragment names the view, so that links and the
+// browser's back button work.
 import { render } from "preact";
 import { bestInformed } from "../daemon/state/describe/other-nodes.ts";
 import { ClassView } from "./audience/class-view.tsx";
@@ -30,8 +30,8 @@ const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs"
 function App() {
 	const hunter = hunterState();
 	const view = currentView();
-	// The page on which phones join. null: it is switched off. undefined: the server has not answered
-	// yet, or has no such page.
+	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such
+	// page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
 	const assignment = shownAssignment();
@@ -57,13 +57,19 @@ function App() {
 							{title}
 						</a>
 					))}
-					{/* A separate page, since the content security policy of this one does not allow running the visitor's code. An assignment does not link to it: it edits a different file, and offers the solution. */}
+					{/*
+					 * A separate page, since the content security policy of this one does not allow running the visitor's
+					 * code. An assignment does not link to it: it edits a different file, and offers the solution.
+					 */}
 					{hunter === null && network.nodes.length > 0 && assignment == null && (
 						<a href="gossip.html#exercise">Exercise</a>
 					)}
 				</nav>
 			</header>
-			{/* "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very large screens. */}
+			{/*
+			 * "room-last" puts the Room, the panel with the QR code for phones, below the gossip view, except on very
+			 * large screens.
+			 */}
 			<main
 				class={classes(
 					!isClass && "room-last",
@@ -101,14 +107,14 @@ function NoNodes() {
 }
 
 /**
- * Chosen once, when the first state arrives, so that the view does not change while somebody is
+ * The default view is chosen once, when the first state arrives, so that the view does not change while somebody is
  * reading it.
  */
 let defaultView: string | null = null;
 
 /**
- * If the URL names no view, a member of a club opens on "Overview", another single node or a
- * cluster with a given range on "Search", and anything else on "Gossip".
+ * If the URL names no view, a member of a club opens on "Overview", another single node or a cluster with a given range
+ * on "Search", and anything else on "Gossip".
  */
 function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);

@@ -1,8 +1,7 @@
-// The entry point of gossip.html, which works without a server. It shows either the gossip view, for
-// a network that is simulated in this browser, or the exercise and its grading. The URL's fragment
-// holds the settings of the network, its cut links and the node that starts the rumour (a test
-// broadcast), so everybody who opens the same URL starts with the same network. A function that the
-// visitor wrote in the exercise is not in the URL.
+// The entry point of gossip.html, which works without a server. It shows either the gossip view, for a network that is
+// simulated in this browser, or the exercise and its grading. The URL's fragment holds the settings of the network, its
+// cut links and the node that starts the rumour (a test broadcast), so everybody who opens the same URL starts with the
+// same network. A function that the visitor wrote in the exercise is not in the URL.
 import { render } from "preact";
 import { useClipboard } from "./common/clipboard.ts";
 import { plural } from "./common/format.ts";
@@ -37,12 +36,10 @@ const SETTINGS = Object.keys(MENUS) as Setting[];
 /** The delay has no menu, but a URL may set it. */
 const DELAY_RANGE_MS = [10, 1_000] as const;
 const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
-/**
- * A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice.
- */
+/** A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice. */
 const HOPS_OF_TTL_2 = 3;
 
-/** null while the exercise, its challenge or the grading is shown. */
+/** The simulated cluster; null while the exercise, its challenge or the grading is shown. */
 let cluster: SimulatedCluster | null = null;
 
 /** Starts the network that the URL describes. Invalid settings are replaced by their defaults. */

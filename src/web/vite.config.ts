@@ -1,6 +1,6 @@
-// Builds the server's pages into dist/page, with scripts and styles in separate files, as their
-// content security policy requires. With --mode standalone it builds the exercise page into
-// dist/standalone, as one file that contains its scripts and styles.
+// Builds the server's pages into dist/page, with scripts and styles in separate files, as their content security policy
+// requires. With --mode standalone it builds the exercise page into dist/standalone, as one file that contains its
+// scripts and styles.
 import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import { defineConfig, type Plugin } from "vite";
@@ -30,7 +30,7 @@ const singleFile: Plugin = {
 	},
 };
 
-/** Returns a script that contains this one in compressed form, and runs it. */
+/** Returns a script that contains `script` in compressed form, and runs it. */
 function selfExtracting(script: string): string {
 	return `const bytes = Uint8Array.from(atob("${compress(script)}"), (character) => character.charCodeAt(0));
 const text = await new Response(new Blob([bytes]).stream().pipeThrough(new DecompressionStream("gzip"))).text();
@@ -56,14 +56,12 @@ const browserRuntime: Plugin = {
 /** Exports the text of an inline worker, so that a frame can start it without a second copy in the page. */
 const workerSource: Plugin = {
 	name: "worker source",
-	// An exported constant would be copied to each place that uses it.
+	// Export a function, because the bundler would inline a constant wherever it is used.
 	transform: (code, id) =>
 		id.endsWith("?worker&inline") ? `${code}\nexport const readSource = () => jsContent;` : null,
 };
 
-/**
- * The files of all bundles. Vite bundles each worker on its own, before the page that starts it.
- */
+/** The files of all bundles. Vite bundles each worker on its own, before the page that starts it. */
 const bundledFiles: string[] = [];
 
 const listFiles: Plugin = {
@@ -72,8 +70,7 @@ const listFiles: Plugin = {
 };
 
 /**
- * The licences of bundled packages must go with every copy: inside a page that is one file, and
- * otherwise beside it.
+ * The licences of bundled packages must go with every copy: inside a page that is one file, and otherwise beside it.
  */
 const licenses = (isStandalone: boolean): Plugin => ({
 	name: "licenses",

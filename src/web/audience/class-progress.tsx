@@ -1,6 +1,5 @@
-// The progress of a class: the rule on which most students are working, and a row of ticks for each.
-// A student in a browser has a tick for each rule on their page, and a program one for each level
-// of the judge.
+// The progress of a class: the rule on which most students are working, and a row of ticks for each student. A student
+// in a browser has a tick for each rule on their page, and a program one for each level of the judge.
 import { isFinishedList, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { formatInt, plural, timeSince, truncate } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
@@ -10,7 +9,7 @@ import type { ShownStudent } from "../model/network.ts";
 const LEVELS = 7;
 /** A program that passes this level follows all rules of the original exercise. */
 const FINISHED_LEVEL = Math.max(...REQUIRED_RULES.map(({ level }) => level));
-/** The list gets another column when it would have more rows than this, up to MAX_COLUMNS. */
+/** The list of students gets another column when it would have more rows than this, up to MAX_COLUMNS. */
 const USUAL_ROWS = 15;
 const MIN_COLUMNS = 2;
 const MAX_COLUMNS = 5;
@@ -50,8 +49,8 @@ export function ClassProgress({ students }: { readonly students: readonly ShownS
 }
 
 /**
- * Returns the largest group of students who are working on the same rule. Those who have left or
- * finished do not count.
+ * Returns the largest group of students who are working on the same rule. Students who have left or finished do not
+ * count.
  */
 function largestGroup(students: readonly ShownStudent[]): readonly ShownStudent[] {
 	const working = students.filter((each) => each.condition === "judged" && each.next !== "" && !hasFinished(each));
@@ -113,7 +112,9 @@ function ticksOf({ rules, level }: ShownStudent): readonly boolean[] {
 	return rules.length > 0 ? rules : Array.from({ length: LEVELS }, (_, index) => index < level);
 }
 
-/** `isInGroup`: the student belongs to the largest group, whose rule is marked. */
+/**
+ * One student's name and ticks. If `isInGroup` is set, the rule on which the largest group is working is highlighted.
+ */
 function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; readonly isInGroup: boolean }) {
 	const { id, name, condition, rules } = student;
 	const ticks = ticksOf(student);
@@ -133,8 +134,8 @@ function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; re
 }
 
 /**
- * Says what the student's node is doing or which rule it has to pass next, and since when. `since`
- * is 0 if that time is unknown.
+ * Says what the student's node is doing or which rule it has to pass next, and since when. `since` is 0 if that time is
+ * unknown.
  */
 function describeProgress(student: ShownStudent): string {
 	const { condition, since, next, last_words: lastOutput } = student;

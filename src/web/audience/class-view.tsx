@@ -1,6 +1,5 @@
-// The dashboard that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it
-// has the network, how to join, the rule on which most students are working, and everybody's
-// progress.
+// The dashboard that a teacher projects in a class (`gimps-node class`). On one screen of 1280 x 720 it has the
+// network, how to join, the rule on which most students are working, and everybody's progress.
 import { useEffect } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
 import { Gossip } from "../gossip/gossip.tsx";
@@ -11,14 +10,11 @@ import "./class.css";
 
 /** Until more students than this have joined, the invitation gets more room. */
 const FEW_STUDENTS = 16;
-/**
- * After a rumour the teacher is probably still talking about it, so no prime replaces it for this
- * long.
- */
+/** After a rumour the teacher is probably still talking about it, so no prime replaces it for this long. */
 const RUMOUR_SHOWN_SECONDS = 30;
 
 interface ClassViewProps {
-	/** The page for browsers; null if it is turned off. */
+	/** The URL at which browsers join; null if that page is turned off. */
 	readonly url: string | null;
 	/** The command with which a program joins. */
 	readonly invitation: string;
@@ -52,7 +48,7 @@ export function ClassView({ url, invitation, students }: ClassViewProps) {
 	);
 }
 
-/** The projector has no buttons, so it goes back to the newest prime by itself. */
+/** Returns from a rumour to the newest prime after a delay, because the projected view has no buttons. */
 function useReturnToPrimes(): void {
 	useEffect(() => {
 		const timer = setTimeout(() => (network.replayedKey = NEWEST_PRIME), RUMOUR_SHOWN_SECONDS * 1_000);

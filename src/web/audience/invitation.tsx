@@ -1,5 +1,5 @@
-// Components that invite people to the visitors' page, where their browser becomes a node: its URL
-// as a QR code and as a link, and a dialog for both.
+// Components that invite people to the visitors' page, where their browser becomes a node: its URL as a QR code and as
+// a link, and a dialog for both.
 import type { ComponentChildren } from "preact";
 import { useRef } from "preact/hooks";
 import { encode } from "uqr";

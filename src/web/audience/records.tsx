@@ -1,15 +1,14 @@
-// Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and
-// the phones (join/phone.tsx) show them as a timeline, on which an audience sees which year its
-// network has caught up with.
+// Mersenne primes from the history of the search, with their stories. The projector (room.tsx) and the phones
+// (join/phone.tsx) show them as a timeline, on which an audience sees which year its network has caught up with.
 import { formatInt } from "../common/format.ts";
 import "./records.css";
 
 interface HistoricPrime {
 	readonly exponent: number;
 	readonly year: number;
-	/** The computer or the people that found it. */
+	/** The computer or the people that found the prime. */
 	readonly by: string;
-	/** One sentence, without the year. */
+	/** The story of the discovery in one sentence, without the year. */
 	readonly story: string;
 }
 
@@ -49,10 +48,7 @@ export function latestRecordReached(exponent: number): HistoricPrime | undefined
 	return HISTORY.findLast((record) => record.exponent <= exponent);
 }
 
-/**
- * The timeline: the first prime of each year. `largest` is the exponent of the network's largest
- * prime.
- */
+/** The timeline: the first prime of each year. `largest` is the exponent of the network's largest prime. */
 export function Records({ largest }: { readonly largest: number }) {
 	const years = HISTORY.filter(({ year }, index) => HISTORY[index - 1]?.year !== year);
 	return (

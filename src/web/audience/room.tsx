@@ -1,6 +1,6 @@
-// The parts of the live page that invite an audience to join with their phones (--visitors): a
-// dialog with a QR code, and a panel for the projector. The panel compares the network's largest
-// prime with the record primes of history: "This room has reached 1961".
+// The parts of the dashboard that invite an audience to join with their phones (--visitors): a dialog with a QR code,
+// and a panel for the projector. The panel compares the network's largest prime with the record primes of history:
+// "This room has reached 1961".
 import { useEffect, useState } from "preact/hooks";
 import type { Host } from "../../daemon/http/visitors.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -9,13 +9,12 @@ import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
 import { latestRecordReached, Records } from "./records.tsx";
 import { serverUrl } from "../common/server-url.ts";
 
-/** The URL changes when the server's machine joins another network. */
+/** The visitors' URL is polled, because it changes when the server's machine joins another network. */
 const URL_CHECK_INTERVAL_MS = 5_000;
 
 /**
- * Follows the URL of the visitors' page, and stores the visitors' names in the model. Returns null
- * if that page is switched off, and undefined if the server has not answered yet or does not
- * support visitors.
+ * Follows the URL of the visitors' page, and stores the visitors' names in the model. Returns null if that page is
+ * switched off, and undefined if the server has not answered yet or does not support visitors.
  */
 export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();

@@ -3,9 +3,7 @@ import { useState } from "preact/hooks";
 
 const CONFIRMATION_MS = 3_000;
 
-/**
- * `isCopied` is true for a few seconds after `copy` has succeeded, so that the button can say so.
- */
+/** `isCopied` is true for a few seconds after `copy` has succeeded, so that the button can say so. */
 export function useClipboard() {
 	const [isCopied, setCopied] = useState(false);
 	const copy = (text: string): void => {
@@ -20,8 +18,7 @@ async function writeToClipboard(text: string): Promise<boolean> {
 		await navigator.clipboard.writeText(text);
 		return true;
 	} catch {
-		// Browsers do not offer the Clipboard API over plain HTTP, except on localhost, but they still
-		// copy a selection.
+		// Browsers do not offer the Clipboard API over plain HTTP, except on localhost, but they still copy a selection.
 		const area = Object.assign(document.createElement("textarea"), { value: text, className: "sr-only" });
 		document.body.append(area);
 		area.select();

@@ -1,8 +1,8 @@
-// Formats numbers, times and names for display. Also has a few related helpers: the current time, a
-// sum, and the colour of a node.
+// Formats numbers, times and names for display. Also has a few related helpers: the current time, a sum, and the colour
+// of a node.
 import { plural as pluralWith } from "../../common/plural.ts";
 
-/** Created once, since toLocaleString() would create one at each call. */
+/** A shared formatter, because toLocaleString() would create a new one on every call. */
 const INTEGER_FORMAT = new Intl.NumberFormat("en-US", { maximumFractionDigits: 0 });
 
 /** Rounds, and groups the digits: "21,701". */
@@ -45,12 +45,12 @@ const MINUTE_FORMAT = new Intl.DateTimeFormat("en-GB", { hour: "2-digit", minute
 const DAY_FORMAT = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "long" });
 const DAY_MS = 86_400_000;
 
-/** "13:50:18" */
+/** Formats a time of day with seconds: "13:50:18". */
 export function formatClock(unixSeconds: number): string {
 	return CLOCK_FORMAT.format(unixSeconds * 1_000);
 }
 
-/** "13:50" */
+/** Formats a time of day without seconds: "13:50". */
 export function formatMinute(unixSeconds: number): string {
 	return MINUTE_FORMAT.format(unixSeconds * 1_000);
 }
@@ -64,7 +64,10 @@ export function secondsUntil(unixSeconds: number): number {
 	return Math.max(0, Math.ceil(unixSeconds - nowSeconds()));
 }
 
-/** "13:50", "yesterday 22:10", "3 December 22:10". Both arguments are Unix seconds. */
+/**
+ * Formats a time, with its day unless that is today: "13:50", "yesterday 22:10", "3 December 22:10". Both arguments are
+ * Unix seconds.
+ */
 export function formatDate(at: number, now: number = nowSeconds()): string {
 	const midnight = new Date(now * 1_000).setHours(0, 0, 0, 0);
 	const time = formatMinute(at);
@@ -72,12 +75,12 @@ export function formatDate(at: number, now: number = nowSeconds()): string {
 	return at * 1_000 >= midnight - DAY_MS ? `yesterday ${time}` : `${DAY_FORMAT.format(at * 1_000)} ${time}`;
 }
 
-/** "1 node", "12 nodes" */
+/** Formats a count with its noun: "1 node", "12 nodes". */
 export function plural(count: number, noun: string): string {
 	return pluralWith(count, noun, formatInt);
 }
 
-/** "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */
+/** Joins names into a short list: "Cole", "Cole and Robinson", "Cole, Robinson and 3 more". */
 export function joinNames(names: readonly string[], maxNames = 3): string {
 	const shown =
 		names.length > maxNames ? [...names.slice(0, maxNames - 1), `${names.length - maxNames + 1} more`] : names;
@@ -91,8 +94,8 @@ export function truncate(name: string, maxLength: number): string {
 const COLOUR_COUNT = 12;
 
 /**
- * The colour of the node with this index in charts and tables. Nodes that do not report to the page
- * have the index -1 and are grey.
+ * The colour of the node with this index in charts and tables. Nodes that do not report to the page have the index -1
+ * and are grey.
  */
 export function nodeColour(index: number): string {
 	return index < 0 ? "var(--ink-soft)" : `var(--node-${index % COLOUR_COUNT})`;

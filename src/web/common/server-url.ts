@@ -1,6 +1,8 @@
 // The URLs of the server that this script was loaded from.
 
-/** If the page was opened as http://user:password@host, fetch() refuses a relative URL. */
+/**
+ * Makes a path absolute, because fetch() rejects relative URLs on a page that was opened as http://user:password@host.
+ */
 export function serverUrl(path: string): string {
 	return new URL(path, location.origin + location.pathname).href;
 }

@@ -7,15 +7,12 @@ import { formatInt } from "./format.ts";
 export const NARROW_WIDTH = 480;
 /** At this font size of the root element, one SVG unit is one pixel. */
 const BASE_FONT_PX = 15;
-/**
- * A longer gap between two frames counts as this long, so that an animation in a hidden tab resumes
- * where it was.
- */
+/** A longer gap between two frames counts as this long, so that an animation in a hidden tab resumes where it was. */
 const MAX_FRAME_MS = 100;
 const DRAW_INTERVAL_MS = 400;
 /**
- * If drawing takes longer than this, the page is drawn only once a second: the browser's layout and
- * painting cost several times as much again.
+ * If drawing takes longer than this, the page is drawn only once a second: the browser's layout and painting cost
+ * several times as much again.
  */
 const SLOW_DRAW_MS = 5;
 
@@ -58,19 +55,16 @@ export function interpolate(a: Point, b: Point, fraction: number): Point {
 	return { x: a.x + (b.x - a.x) * fraction, y: a.y + (b.y - a.y) * fraction };
 }
 
-/**
- * Returns a function that renders the component again, for data that lives outside of Preact's
- * state.
- */
+/** Returns a function that renders the component again, for data that lives outside of Preact's state. */
 export function useRedraw(): () => void {
 	const [, setState] = useState({});
 	return () => setState({});
 }
 
 /**
- * Sizes an SVG picture to fill the width of its container, and to scale with the font on large
- * screens. Attach `box` to the container, and spread `svgSize(height)` into the svg element.
- * `width` and `height` are in SVG units; `width` is 0 in the first rendering.
+ * Sizes an SVG picture to fill the width of its container, and to scale with the font on large screens. Attach `box` to
+ * the container, and spread `svgSize(height)` into the svg element. `width` and `height` are in SVG units; `width` is 0
+ * in the first rendering.
  */
 export function useDrawingSize() {
 	const box = useRef<HTMLDivElement>(null);
@@ -96,8 +90,8 @@ export function prefersReducedMotion(): boolean {
 }
 
 /**
- * While `isRunning`, calls `onFrame` before each frame that the browser paints. It keeps the
- * `onFrame` that it had when `isRunning` became true.
+ * While `isRunning`, calls `onFrame` before each frame that the browser paints. It keeps the `onFrame` that it had when
+ * `isRunning` became true.
  */
 export function useAnimationFrames(isRunning: boolean, onFrame: (elapsedMs: number) => void): void {
 	useEffect(() => {
@@ -114,8 +108,7 @@ export function useAnimationFrames(isRunning: boolean, onFrame: (elapsedMs: numb
 }
 
 /**
- * Returns a function that schedules a call of `draw`. Frequent requests are combined, and a hidden
- * page is not drawn.
+ * Returns a function that schedules a call of `draw`. Frequent requests are combined, and a hidden page is not drawn.
  */
 export function throttle(draw: () => void): () => void {
 	let isScheduled = false;

@@ -1,12 +1,12 @@
-// What the student has achieved: the rules of the exercise or the targets of the challenge, ticked
-// off. The panel of feedback (panel.tsx) explains the one that is marked as failing.
+// What the student has achieved: the rules of the exercise or the targets of the challenge, ticked off. The feedback
+// panel (panel.tsx) explains the one that is marked as failing.
 import type { ComponentChildren } from "preact";
 import { formatInt } from "../common/format.ts";
 import { type Score, TARGETS } from "../../teaching/exercise/challenge.ts";
 import { firstFailing, HARD_RULES, type Rule, RULES, type Statuses } from "../../teaching/exercise/rules.ts";
 
 interface RulesProps {
-	/** null while there is no result. */
+	/** The status of each rule; null until there is a result. */
 	readonly statuses: Statuses | null;
 	readonly onHardMode: () => void;
 }

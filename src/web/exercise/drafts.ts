@@ -1,11 +1,11 @@
-// The code that the visitor has written, one draft for each task and language. It is saved in
-// localStorage for the next visit. Nothing that the exercise page offers destroys a draft: an example is
-// only shown in its place, and if the visitor edits the example, the draft is set aside. Tabs
-// follow each other's edits, and a tab that missed one sets that draft aside before saving its own.
+// The code that the visitor has written, one draft for each task and language. It is saved in localStorage for the next
+// visit. Nothing that the exercise page offers destroys a draft: an example is only shown in its place, and if the
+// visitor edits the example, the draft is set aside. Tabs follow each other's edits, and a tab that missed one sets
+// that draft aside before saving its own.
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 
-/** The names "js" and "py" are those of the first release. */
+/** The storage key of a draft. The exercise keeps the keys "js" and "py" from the first release. */
 type Slot = Language | `challenge ${Language}`;
 
 interface Stored extends Readonly<Partial<Record<Slot, string>>> {
@@ -19,7 +19,7 @@ interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 export interface EarlierDraft {
 	readonly slot: Slot;
 	readonly code: string;
-	/** When it was set aside, in milliseconds since 1970. */
+	/** When the draft was set aside, in Unix milliseconds. */
 	readonly at: number;
 }
 
@@ -37,7 +37,7 @@ export class Drafts {
 	#synced: Stored;
 	/** True if the browser refused to store the latest change. */
 	isUnsaved = false;
-	/** Shown in place of the drafts, until the page is closed. */
+	/** The examples that are shown in place of drafts. They are not saved. */
 	readonly #examples = new Map<Slot, string>();
 
 	/** `storage` may throw, as localStorage does in some browsers for a page opened from disk. */
@@ -73,12 +73,15 @@ export class Drafts {
 		if (score < (this.bestScore ?? Infinity)) this.#save({ best: score });
 	}
 
-	/** What the editor shows. */
+	/** The code that the editor shows: an example if one is selected, otherwise the draft. */
 	code(task: Task): string {
 		return this.#examples.get(this.#slot(task)) ?? this.#draft(task);
 	}
 
-	/** The visitor has changed what the editor shows. */
+	/**
+	 * Saves the visitor's edit as the draft. A draft that was hidden by an example, or changed in another tab, is set
+	 * aside first.
+	 */
 	edit(task: Task, code: string): void {
 		if (code === this.code(task)) return;
 		const slot = this.#slot(task);
@@ -150,5 +153,4 @@ export class Drafts {
 	}
 }
 
-/** The drafts of this page. */
 export const drafts = new Drafts(() => window.localStorage);

@@ -1,5 +1,5 @@
-// What the editor's keys do to the text: Enter, Tab, Backspace and Ctrl+/. Each function returns an
-// edit, which editor.tsx carries out.
+// What the editor's keys do to the text: Enter, Tab, Backspace and Ctrl+/. Each function returns an edit, which
+// editor.tsx carries out.
 import { COMMENT, type Language, uncomment } from "../../teaching/exercise/languages.ts";
 
 export interface Selection {
@@ -13,11 +13,11 @@ export interface Edit {
 	readonly from: number;
 	readonly to: number;
 	readonly insert: string;
-	/** What is selected afterwards. By default the caret is behind the inserted text. */
+	/** What is selected afterwards. By default the caret is after the inserted text. */
 	readonly select?: readonly [from: number, to: number];
 }
 
-/** One level of indentation, as the text itself has it: Python rejects a mix of tabs and spaces. */
+/** Detects the text's unit of indentation, because Python rejects a mix of tabs and spaces. */
 export function indentOf(text: string, language: Language): string {
 	return /[:{]\n(\t| {2,4})\S/.exec(text)?.[1] ?? (language === "py" && !/^\t/m.test(text) ? "    " : "\t");
 }
@@ -41,7 +41,7 @@ export function outdent(selection: Selection, language: Language): Edit {
 	return changeLines(selection, (lines) => lines.map((line) => line.replace(level, "")));
 }
 
-/** Within an indentation of spaces, Backspace goes back to the previous level. Elsewhere: null. */
+/** Handles Backspace within leading spaces by going back one indentation level. Returns null anywhere else. */
 export function backspace({ text, from, to }: Selection, language: Language): Edit | null {
 	const before = text.slice(lineStart(text, from), from);
 	if (from !== to || !/^ +$/.test(before)) return null;
@@ -66,7 +66,7 @@ export function difference(before: string, after: string): Edit {
 	const shorter = Math.min(before.length, after.length);
 	let from = 0;
 	while (from < shorter && before[from] === after[from]) from++;
-	// Whole lines are replaced, so that no character of two code units is cut in half.
+	// Whole lines are replaced, so that no surrogate pair is split.
 	from = lineStart(before, from);
 	let tail = 0;
 	while (from + tail < shorter && before.at(-1 - tail) === after.at(-1 - tail)) tail++;

@@ -1,6 +1,6 @@
-// The exercise's code editor: a textarea with transparent text on top of a <pre> that shows the
-// highlighted code and the line numbers. An editor library would double the size of the exercise
-// page. All changes go through applyEdit(), so that the browser's undo works for them.
+// The exercise's code editor: a textarea with transparent text on top of a <pre> that shows the highlighted code and
+// the line numbers. An editor library would double the size of the exercise page. All changes go through applyEdit(),
+// so that the browser's undo works for them.
 import { useEffect, useLayoutEffect, useRef } from "preact/hooks";
 import { BLANK, openBlanks } from "../../teaching/exercise/blanks.ts";
 import {
@@ -15,9 +15,7 @@ import {
 } from "./editing.ts";
 import { type Language, lineAt } from "../../teaching/exercise/languages.ts";
 
-/**
- * What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword.
- */
+/** What is highlighted: a comment (group 1), a string (group 2), a blank (group 3), or a keyword. */
 const TOKENS: Readonly<Record<Language, RegExp>> = {
 	js: /(\/\/.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\\n])*`)|\b(___)\b|\b(?:export|default|function|const|let|var|return|if|else|for|of|in|while|new|true|false|null|typeof|throw)\b/g,
 	py: /(#.*)|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|\b(___)\b|\b(?:def|return|if|elif|else|for|in|while|not|and|or|is|None|True|False|pass|import|from|global|continue|break|try|except|lambda)\b/g,
@@ -27,7 +25,7 @@ interface EditorProps {
 	readonly code: string;
 	readonly language: Language;
 	readonly errorLine: number | null;
-	/** The lines that the panel of feedback asks to change. */
+	/** The lines that the feedback panel asks to change. */
 	readonly hintLines: readonly number[];
 	/** Each new object moves the caret to this line. */
 	readonly goTo: { readonly line: number } | null;

@@ -1,7 +1,7 @@
-// The exercise, in which a visitor writes `respond`, the function that decides what a node does with
-// each message; then the routines of hard mode; then a function for the challenge. The exercise page
-// has an editor, a panel of feedback, a simulated network that runs the code, and a checklist. After
-// each edit a worker runs the code again (runner.ts). This needs no server.
+// The exercise, in which a visitor writes `respond`, the function that decides what a node does with each message; then
+// the routines of hard mode; then a function for the challenge. The exercise page has an editor, a feedback panel, a
+// simulated network that runs the code, and a checklist. After each edit a worker runs the code again (runner.ts). This
+// needs no server.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
@@ -35,22 +35,22 @@ const DEFAULT_NEXT_STEP = (
 	</>
 );
 
-/** Apart from `task`, only a student's page (join/student.tsx) sets these. */
+/** Apart from `task`, only a student's page (join/student.tsx) sets these props. */
 interface ExerciseProps {
 	readonly task?: Task;
 	/** Shown above the headline. */
 	readonly intro?: ComponentChild;
 	/** Offered once the function is correct. */
 	readonly nextStep?: ComponentChild;
-	/** In a class the page gives no solutions away. */
+	/** Whether the student is in a class, where the page reveals no solutions. */
 	readonly isClass?: boolean;
-	/** The student can switch from the simulation to this picture. */
+	/** A picture of the class's real network, which the student can view instead of the simulation. */
 	readonly classNetwork?: ComponentChild;
 	readonly onChallenge?: () => void;
-	/** In the challenge, each prime has reached all nodes. */
+	/** Called with the challenge score if every prime has reached all nodes. */
 	readonly onScore?: (messagesPerPrime: number) => void;
 	readonly onResult?: (result: Result, attempt: Attempt) => void;
-	/** The student's code cannot be run. */
+	/** Called if the student's code cannot be run. */
 	readonly onFailure?: (reason: string) => void;
 }
 
@@ -172,7 +172,9 @@ function fileNameOf(task: Task): string {
 	return `${task === "exercise" ? "respond" : task}.${drafts.language}`;
 }
 
-/** A class does no step for the student, and leads to the challenge first, since that has a ranking. */
+/**
+ * Adapts feedback for a class: it removes "Do this step for me", and offers the ranked challenge instead of hard mode.
+ */
 function forClass(feedback: Feedback): Feedback {
 	if (feedback.offer?.type === "step") return { ...feedback, offer: undefined };
 	if (feedback.offer?.type !== "hard mode") return feedback;

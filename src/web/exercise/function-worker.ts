@@ -1,6 +1,6 @@
-// The exercise page's handle on the worker that runs the student's function (worker.ts). The page
-// survives an infinite loop in that function: a busy worker sends heartbeats, and if they stop, the
-// function is stuck and the worker is terminated.
+// The exercise page's handle on the worker that runs the student's function (worker.ts). The page survives an infinite
+// loop in that function: a busy worker sends heartbeats, and if they stop, the function is stuck and the worker is
+// terminated.
 import { Watchdog } from "./watchdog.ts";
 import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
@@ -12,9 +12,9 @@ const START_TIMEOUT_MS = 90_000;
 /** The worker has been terminated when onSilence or onCrash is called. */
 interface Callbacks {
 	readonly onReport: (report: Report) => void;
-	/** The heartbeats have stopped, or the worker did not start. */
+	/** Called if the heartbeats stop, or the worker does not start. */
 	readonly onSilence: () => void;
-	/** The worker had an uncaught error, usually a bug in this page. */
+	/** Called if the worker has an uncaught error, usually a bug in this page. */
 	readonly onCrash: (reason: string) => void;
 }
 
@@ -27,10 +27,7 @@ export class FunctionWorker {
 		this.#callbacks.onSilence();
 	});
 
-	/**
-	 * A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without
-	 * one.
-	 */
+	/** A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without one. */
 	constructor(maxSilenceMs: number, callbacks: Callbacks) {
 		this.#maxSilenceMs = maxSilenceMs;
 		this.#callbacks = callbacks;

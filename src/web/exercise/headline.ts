@@ -20,16 +20,13 @@ import { nameOf, namesOf } from "../../teaching/exercise/words.ts";
 
 type Headline = readonly [title: string, caption: string];
 
-/**
- * Primes that were found less than this long before the end are left out, because they had no time
- * to spread.
- */
+/** Primes that were found less than this long before the end are omitted, because they had no time to spread. */
 const MIN_SPREAD_MS = 4_000;
 
 const DEAD = namesOf(CHURN.dying.map((node) => FIRST_ID + node));
 const NEWCOMER = nameOf(FIRST_ID + CHURN.newcomer);
 
-/** `outcome` is null until the first run has ended. */
+/** Chooses the headline. `outcome` is null until the first run has ended. */
 export function headlineOf(outcome: Outcome | null, task: Task): Headline {
 	const { nodes, peers, lossRate, offlineNodes, offlineMs } = CHALLENGE;
 	if (task === "challenge") {
@@ -99,8 +96,8 @@ function describeHarm(trace: Trace): Headline | null {
 }
 
 /**
- * Returns the prime with the median number of messages among the last five. Earlier ones are not
- * typical, since the nodes did not know each other yet.
+ * Returns the prime with the median number of messages among the last five. Earlier ones are not typical, since the
+ * nodes did not know each other yet.
  */
 function typicalSpread(primes: readonly PrimeSpread[]): PrimeSpread | undefined {
 	const sorted = primes.slice(-5).toSorted((a, b) => a.messages - b.messages);

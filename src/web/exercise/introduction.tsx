@@ -1,8 +1,11 @@
-// Four steps with two nodes, which explain PING, forwarding and ttl before the first rule. They take
-// the place of the panel of feedback until the student has read them or starts to type.
+// Four steps with two nodes, which explain PING, forwarding and ttl before the first rule. They take the place of the
+// feedback panel until the student has read them or starts to type.
 import { useState } from "preact/hooks";
 
-/** `incoming` goes from Robinson to Cole, `reply` back, and `onward` to Cole's other peers. */
+/**
+ * The steps, and the arrows in their pictures: `incoming` goes from node Robinson to node Cole, `reply` back, and
+ * `onward` to Cole's other peers.
+ */
 const STEPS = [
 	{
 		text: "A node sends a PING to ask whether a peer is still alive, and the peer answers with a PONG.",

@@ -8,7 +8,7 @@ import { startPyodide } from "./start-pyodide.ts";
 
 export interface Source {
 	readonly code: string;
-	/** null if the code is in JavaScript. */
+	/** The Python interpreter's files; null if the code is JavaScript. */
 	readonly python: PythonFiles | null;
 }
 
@@ -19,9 +19,9 @@ let python: Promise<Python> | undefined;
 let sendHeartbeat = (): void => {};
 
 /**
- * Rejects if the code has a syntax error, throws while it is loaded, or defines no function, and
- * with an InterpreterError if Python cannot be started. Calls `onHeartbeat` just before it runs the
- * code, and whenever Python is busy within its time limit.
+ * Loads a visitor's code. Rejects if the code has a syntax error, throws while it is loaded, or defines no function,
+ * and with an InterpreterError if Python cannot be started. Calls `onHeartbeat` just before it runs the code, and
+ * whenever Python is busy within its time limit.
  */
 export async function loadFunction(
 	{ code, python: files }: Source,

@@ -1,4 +1,4 @@
-// The panel of feedback above the editor. feedback.ts decides what it says.
+// The feedback panel above the editor. teaching/exercise/feedback.ts decides what it says.
 import type { ComponentChild } from "preact";
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
@@ -17,7 +17,7 @@ interface PanelProps {
 	readonly feedback: Feedback;
 	/** Set once the required rules pass. The feedback is then about an optional bonus. */
 	readonly finish: { readonly title: string; readonly nextSteps: ComponentChild } | null;
-	/** The feedback is about an earlier version of the code. */
+	/** Whether the feedback is about an earlier version of the code. */
 	readonly isOutdated: boolean;
 	readonly onOffer: (offer: Offer) => void;
 	readonly onEdit: (code: string) => void;

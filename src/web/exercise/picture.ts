@@ -1,5 +1,5 @@
-// Draws a Trace at one moment of virtual time: the exercise's nodes as a ring with their names and
-// links, and the many nodes of the challenge as a grid.
+// Draws a Trace at one moment of virtual time: the exercise's nodes as a ring with their names and links, and the many
+// nodes of the challenge as a grid.
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
 import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "../../teaching/exercise/trace.ts";
 
@@ -52,10 +52,7 @@ export function drawNetwork(element: HTMLCanvasElement, trace: Trace, time: numb
 	}
 }
 
-/**
- * Draws half a line from each node towards each peer on its list, so a full line means that both
- * list each other.
- */
+/** Draws half a line from each node towards each peer on its list, so a full line means that both list each other. */
 function drawPeers(canvas: Canvas, trace: Trace, time: number, { points }: Layout): void {
 	const latest = new Map(
 		trace.peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]),
@@ -74,7 +71,7 @@ function drawPeers(canvas: Canvas, trace: Trace, time: number, { points }: Layou
 	canvas.context.globalAlpha = 1;
 }
 
-/** A message that is lost is red, and vanishes halfway. */
+/** Draws the messages in transit. A lost message is red, and vanishes halfway. */
 function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { points, radius }: Layout): void {
 	for (const { sentAt, arrivesAt, from, to, message, isLost } of messages) {
 		const progress = (time - sentAt) / (arrivesAt - sentAt);
@@ -103,7 +100,7 @@ function drawNodes(canvas: Canvas, trace: Trace, time: number, { points, radius 
 	canvas.context.globalAlpha = 1;
 }
 
-/** A name goes on the outer side of its node. */
+/** Draws each node's name outside the ring. */
 function drawNames(canvas: Canvas, { points, radius }: Layout): void {
 	const font = canvas.width < NARROW_WIDTH ? "12px" : "14px";
 	for (const [node, { x, y }] of points.entries()) {
@@ -115,8 +112,8 @@ function drawNames(canvas: Canvas, { points, radius }: Layout): void {
 }
 
 /**
- * Clears a canvas, scales it for the screen's pixel density, and draws on it. A colour is the name
- * of one of the page's CSS variables, such as "bad".
+ * Clears a canvas, scales it for the screen's pixel density, and draws on it. A colour is the name of one of the page's
+ * CSS variables, such as "bad".
  */
 class Canvas {
 	readonly context: CanvasRenderingContext2D;

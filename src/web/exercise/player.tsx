@@ -7,10 +7,7 @@ import { nameOf } from "../../teaching/exercise/words.ts";
 
 /** Virtual time passes this many times faster than real time. */
 const PLAYBACK_SPEED = 4;
-/**
- * The moment that is shown first to users who prefer reduced motion. By then the function has had
- * an effect.
- */
+/** The moment that is shown first to users who prefer reduced motion. By then the function has had an effect. */
 const STILL_TIME_MS = 12_000;
 const MAX_LOG_ENTRIES = 60;
 
@@ -34,7 +31,7 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 		setPlaying(false);
 		setElapsed(event.currentTarget.valueAsNumber);
 	};
-	// Nobody can read a log that runs at four times its speed.
+	// Selecting a node pauses playback, because its log would otherwise scroll too fast to read.
 	const select = (node: number): void => {
 		setPlaying(false);
 		setSelected(node === selected ? null : node);

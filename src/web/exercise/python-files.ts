@@ -1,10 +1,13 @@
-// Loads the files of the Python interpreter when the visitor first chooses Python. The exercise page
-// passes them on to its workers, which unpack and start them (start-pyodide.ts).
+// Loads the files of the Python interpreter when the visitor first chooses Python. The exercise page passes them on to
+// its workers, which unpack and start them (start-pyodide.ts).
 import type { Language } from "../../teaching/exercise/languages.ts";
 
 /** The contents of pyodide.js, which src/build/pack-python.js writes. */
 export interface PythonFiles {
-	/** By name: gzipped and in base64, or already unpacked. No Blobs: in WebKit, a worker of a page from the disk cannot read them. */
+	/**
+	 * The interpreter's files by name, either gzipped and base64-encoded or already unpacked. Blobs are avoided, because
+	 * WebKit workers cannot read them on a page opened from disk.
+	 */
 	readonly files: Readonly<Record<string, string | ArrayBuffer>>;
 	readonly lock: object;
 	/** The memory of an interpreter that has started (start-pyodide.ts). */
@@ -20,7 +23,7 @@ const FILE = "pyodide.js";
 
 let files: Promise<PythonFiles> | undefined;
 
-/** null for JavaScript, which needs no files. Rejects with an InterpreterError. */
+/** Loads a language's interpreter files; null for JavaScript, which needs none. Rejects with an InterpreterError. */
 export async function loadInterpreter(language: Language): Promise<PythonFiles | null> {
 	if (language !== "py") return null;
 	files ??= loadFiles();
@@ -37,7 +40,7 @@ async function loadFiles(): Promise<PythonFiles> {
 		element.addEventListener("error", resolve);
 		document.head.append(element);
 	});
-	// The global is also missing if the file is somebody else's, or was cut off.
+	// The global is missing if loading failed, or if pyodide.js is truncated or not our build.
 	const { GIMPS_NODE_PYTHON: loaded } = globalThis as { readonly GIMPS_NODE_PYTHON?: PythonFiles };
 	if (loaded !== undefined) return loaded;
 	const remedy =

@@ -1,8 +1,7 @@
-// Simulates the network of the standalone page, in which the visitor tries to stop a rumour (a test
-// broadcast) by cutting links. It runs complete nodes in virtual time, inside the worker
-// (worker.ts), and reports events in the format of a real cluster's server. Virtual time stands
-// still except while the nodes first connect, while a rumour spreads, and while nodes that were cut
-// off look for new neighbours.
+// Simulates the network of the standalone page, in which the visitor tries to stop a rumour (a test broadcast) by
+// cutting links. It runs complete nodes in virtual time, inside the worker (worker.ts), and reports events in the
+// format of a real cluster's server. Virtual time stands still except while the nodes first connect, while a rumour
+// spreads, and while nodes that were cut off look for new neighbours.
 import { defaultName } from "../../common/node-names.ts";
 import { Finds, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import { initialPeers } from "../../cluster/topology.ts";
@@ -17,10 +16,7 @@ export interface Settings {
 	readonly links: number;
 	/** How many hops a rumour may travel. */
 	readonly hops: number;
-	/**
-	 * The upper limit for the mean delay of a link, in milliseconds. A single message may take 1.5
-	 * times as long.
-	 */
+	/** The upper limit for the mean delay of a link, in milliseconds. A single message may take 1.5 times as long. */
 	readonly delay: number;
 	/** The links that are cut, such as "5001-5002". */
 	readonly cut: readonly string[];
@@ -37,22 +33,19 @@ interface Dependencies {
 	readonly onStep: () => void;
 }
 
-/**
- * Up to this size the nodes form a ring with chords. In larger networks random links give shorter
- * paths.
- */
+/** Up to this size the nodes form a ring with chords. In larger networks random links give shorter paths. */
 const MAX_RING_SIZE = 40;
-/**
- * Connecting takes a few round trips. The nodes get this many message delays for it, but at least
- * MIN_CONNECT_MS.
- */
+/** Connecting takes a few round trips. The nodes get this many message delays for it, but at least MIN_CONNECT_MS. */
 const CONNECT_DELAYS = 10;
 const MIN_CONNECT_MS = 1_500;
-/** Short enough for the worker to send its heartbeats, even with a thousand nodes on a phone. */
+/**
+ * The simulation's step in virtual time: short enough for the worker to send its heartbeats, even with a thousand nodes
+ * on a phone.
+ */
 const STEP_MS = 10;
 /** Real time in which the visitor can see who was cut off, before the nodes start to reconnect. */
 const RECONNECT_DELAY_MS = 7_000;
-/** Virtual time after which the simulation stops waiting for them. */
+/** Virtual time after which the simulation stops waiting for cut-off nodes to reconnect. */
 const RECONNECT_TIMEOUT_MS = 60_000;
 
 export class RumourNetwork {
@@ -60,14 +53,14 @@ export class RumourNetwork {
 	readonly #dependencies: Dependencies;
 	readonly #simulation: Simulation;
 	/**
-	 * Assembles the messages that the nodes send and receive into one report for each rumour (a
-	 * Find), as a real server does.
+	 * Assembles the messages that the nodes send and receive into one report for each rumour (a Find), as a real server
+	 * does.
 	 */
 	readonly #finds = new Finds();
 	readonly #startedAt = Date.now();
 	/**
-	 * The rumour that is being recorded, as ORIGINATOR:MSG_ID; "" for none. startRumour() sets it to
-	 * null, which means: take the next PRIME that is sent.
+	 * The rumour that is being recorded, as ORIGINATOR:MSG_ID; "" for none. startRumour() sets it to null, which means:
+	 * take the next PRIME that is sent.
 	 */
 	#rumourKey: string | null = "";
 	#reconnectTimer: ReturnType<typeof setTimeout> | undefined;
@@ -99,8 +92,7 @@ export class RumourNetwork {
 					...(received === "duplicate" && { duplicate: true as const }),
 				};
 				const messages = [{ ...message, timestamp, peer, ...flags }];
-				// `agreed` is when a node accepted the message. The originator's time marks the start of
-				// the rumour.
+				// `agreed` is when a node accepted the message. The originator's time marks the start of the rumour.
 				this.#finds.add(node, {
 					exponent: TEST_BROADCAST_EXPONENT,
 					agreed: isFirstMessage ? timestamp : null,
@@ -113,8 +105,7 @@ export class RumourNetwork {
 	/** Connects all nodes, and then cuts the links that the settings name. */
 	start(): void {
 		const { delay, cut } = this.#settings;
-		// The start time makes the URLs unique, so that the page can tell this network from the
-		// previous one.
+		// The start time makes the URLs unique, so that the page can tell this network from the previous one.
 		const nodes = this.#simulation.nodes.map(({ port }) => ({
 			url: `${this.#startedAt}/${port}`,
 			id: port,
@@ -131,8 +122,7 @@ export class RumourNetwork {
 	}
 
 	/**
-	 * Starts a rumour at this node, and reports how it spread. The report's data is null if the node
-	 * has no connection.
+	 * Starts a rumour at this node, and reports how it spread. The report's data is null if the node has no connection.
 	 */
 	startRumour(id: number): void {
 		clearTimeout(this.#reconnectTimer);
@@ -153,8 +143,8 @@ export class RumourNetwork {
 	}
 
 	/**
-	 * Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that
-	 * has it. Commands can interrupt it between steps.
+	 * Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that has it. Commands can
+	 * interrupt it between steps.
 	 */
 	#reconnect(informed: ReadonlySet<number>, remainingMs: number): void {
 		const { nodes, connections } = this.#simulation;
@@ -196,13 +186,12 @@ export class RumourNetwork {
 }
 
 /**
- * Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones,
- * so that a node has about `links` links.
+ * Returns the indexes of the nodes that this one dials: the previous node, and random earlier ones, so that a node has
+ * about `links` links.
  */
 function randomPeers(index: number, links: number, random: SeededRandom): number[] {
 	if (index === 0) return [];
-	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in
-	// turn.
+	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in turn.
 	const dialCount = index % 2 === 0 ? Math.ceil(links / 2) : Math.floor(links / 2);
 	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => random.integer(0, index - 1))])];
 }

@@ -1,9 +1,9 @@
-// Runs the student's code in the worker whenever it changes, one run at a time, and reports the
-// outcome of the latest version.
+// Runs the student's code in the worker whenever it changes, one run at a time, and reports the outcome of the latest
+// version.
 //
-// A worker that falls silent is terminated, but that alone proves nothing: the device may be busy.
-// So the code is run a second time, and now the worker reports the start and the end of each call
-// from its last heartbeat on. Only if it falls silent again, within a call, does that call hang.
+// A worker that falls silent is terminated, but that alone proves nothing: the device may be busy. So the code is run a
+// second time, and now the worker reports the start and the end of each call from its last heartbeat on. Only if it
+// falls silent again, within a call, does that call hang.
 import type { Outcome } from "../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
@@ -30,9 +30,7 @@ interface Run {
 }
 
 const MAX_SILENCE_MS = 2_000;
-/**
- * A run of outdated code is abandoned after this time. Python must then start again, which is slow.
- */
+/** A run of outdated code is abandoned after this time. Python must then start again, which is slow. */
 const MAX_OUTDATED_RUN_MS: Readonly<Record<Language, number>> = { js: 3_000, py: 15_000 };
 
 type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
@@ -82,7 +80,7 @@ export class Runner {
 		if (report.type === "heartbeat") this.#handleHeartbeat(run, report.calls);
 		else if (report.type === "calling") run.openCall = report;
 		else if (report.type === "returned") run.openCall = null;
-		// Python stops a long call itself. That too may be due to a busy device.
+		// Python times out a long call by itself. That may also be due to a busy device, so the code gets a second run.
 		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
 			void this.#start(run.attempt, run.calls);
 		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
@@ -118,12 +116,12 @@ export class Runner {
 }
 
 /**
- * Chromium does not report the line of a syntax error in a module, so this loads the code once
- * more, as a classic script in a temporary worker. Returns null if that finds no syntax error.
+ * Chromium does not report the line of a syntax error in a module, so this loads the code once more, as a classic
+ * script in a temporary worker. Returns null if that finds no syntax error.
  */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
-	// Without a syntax error the first statement throws. So there is always an "error" event, and the
-	// student's code never runs.
+	// Without a syntax error the first statement throws. So there is always an "error" event, and the student's code
+	// never runs.
 	const script = `"use strict"; throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
 	const worker = new Worker(url);

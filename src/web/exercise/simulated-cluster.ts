@@ -1,7 +1,6 @@
-// Stands in for the server on the exercise page, which has none (standalone.tsx). It feeds the model
-// events like those of a real cluster's server, and accepts the commands to start a rumour (a test
-// broadcast) and to cut or restore a link. The nodes themselves are simulated in a worker
-// (rumour-network.ts).
+// Stands in for the server on the exercise page, which has none (standalone.tsx). It feeds the model events like those
+// of a real cluster's server, and accepts the commands to start a rumour (a test broadcast) and to cut or restore a
+// link. The nodes themselves are simulated in a worker (rumour-network.ts).
 import { fieldsOf } from "../../common/loose-json.ts";
 import { linkKey, network } from "../model/network.ts";
 import { drafts } from "./drafts.ts";
@@ -18,18 +17,17 @@ export interface ClusterSettings extends Settings {
 }
 
 /**
- * The page keeps showing the previous network until this one is connected, but at most this long.
- * That avoids flicker.
+ * The page keeps showing the previous network until this one is connected, but at most this long. That avoids flicker.
  */
 const MAX_STALE_VIEW_MS = 1_000;
 /**
- * By the function that the nodes run. Generous, since this network is not run a second time to make
- * sure.
+ * The heartbeat timeout, depending on whose function the nodes run. It is generous, because a timeout is not confirmed
+ * by a second run here.
  */
 const MAX_SILENCE_MS = { visitors: 8_000, builtIn: 60_000 } as const;
 
 export class SimulatedCluster {
-	/** Includes the links that the visitor has cut since the start. */
+	/** The current settings, including the links that the visitor has cut since the start. */
 	settings: ClusterSettings;
 	/** What is wrong, with the visitor's function or with the page; "" if nothing is. */
 	error = "";
@@ -54,8 +52,7 @@ export class SimulatedCluster {
 	}
 
 	/**
-	 * Handles NODE/rumour, cluster/cut/A/B and cluster/mend/A/B (which restores the link), like a
-	 * POST to a real cluster.
+	 * Handles NODE/rumour, cluster/cut/A/B and cluster/mend/A/B (which restores the link), like a POST to a real cluster.
 	 */
 	async post(path: string): Promise<Response> {
 		const [target, action, a, b] = path.split("/");

@@ -1,6 +1,5 @@
-// Starts Pyodide in a worker, from the files that the main thread has passed to it (python-files.ts).
-// Nothing is fetched. That needs some things that Pyodide does not document, so its version is
-// pinned.
+// Starts Pyodide in a worker, from the files that the main thread has passed to it (python-files.ts). Nothing is
+// fetched. That needs undocumented Pyodide features, so its version is pinned.
 import { type Pyodide, PYODIDE_OPTIONS, takeSnapshot } from "../../daemon/respond/python/python-respond.ts";
 import { importText } from "../../daemon/respond/import-text.ts";
 import type { PythonFiles } from "./python-files.ts";
@@ -19,8 +18,8 @@ export async function withSnapshot({ files: packed, lock }: PythonFiles): Promis
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
 	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
 	const { fetch } = globalThis;
-	// Pyodide refuses a classic worker, which it recognizes by importScripts. But Chromium loads no
-	// module worker from a blob for a page that was opened from disk.
+	// Pyodide refuses a classic worker, which it recognizes by importScripts. But Chromium loads no module worker from a
+	// blob for a page that was opened from disk.
 	Object.assign(globalThis, { importScripts: undefined });
 	// loadPyodide() has no option that takes the bytes, so its two requests are answered from memory.
 	Object.assign(globalThis, { fetch: async (url: URL) => unpack(files[url.pathname.split("/").at(-1)!]!) });
@@ -39,7 +38,7 @@ async function start({ files, lock }: PythonFiles, options: object): Promise<Pyo
 	}
 }
 
-/** The type matters only for the WebAssembly module. */
+/** Returns a file's unpacked content as a Response. The content type matters only for the WebAssembly module. */
 function unpack(file: string | ArrayBuffer): Response {
 	const headers = { "content-type": "application/wasm" };
 	if (typeof file !== "string") return new Response(file, { headers });

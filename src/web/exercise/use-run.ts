@@ -6,22 +6,22 @@ import type { Trace } from "../../teaching/exercise/trace.ts";
 
 /** The code is run this long after the last keystroke. */
 const DEBOUNCE_MS = 150;
-/**
- * An error in loading is shown only after this delay, since code is often invalid during typing.
- */
+/** An error in loading is shown only after this delay, since code is often invalid during typing. */
 const LOAD_ERROR_DELAY_MS = 700;
 
 interface Shown {
 	readonly outcome: Outcome;
 	/** The version of the code that had this outcome. */
 	readonly attempt: Attempt;
-	/** From the latest run that completed. */
+	/** The trace of the latest run that completed. */
 	readonly trace: Trace | null;
 }
 
 const isSame = (a: Attempt, b: Attempt): boolean => a.code === b.code && a.language === b.language && a.task === b.task;
 
-/** `shown` is null until the first run has ended. `retry` runs the same code again. */
+/**
+ * A hook that runs each new attempt. `shown` is null until the first run has ended. `retry` runs the same code again.
+ */
 export function useRun(attempt: Attempt, onOutcome: (outcome: Outcome, attempt: Attempt) => void) {
 	const [shown, setShown] = useState<Shown | null>(null);
 	const latest = useRef({ attempt, onOutcome });

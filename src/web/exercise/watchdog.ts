@@ -1,9 +1,9 @@
-// A watchdog timer for the workers that run a user's function. Each heartbeat restarts it, so a
-// timeout suggests that the function is stuck.
+// A watchdog timer for the workers that run a user's function. Each heartbeat restarts it, so a timeout suggests that
+// the function is stuck.
 
 /**
- * If the timer is late by more than this, we assume that the browser had suspended the page and its
- * workers, and start the timeout again.
+ * If the timer is late by more than this, we assume that the browser had suspended the page and its workers, and start
+ * the timeout again.
  */
 const MAX_LATENESS_MS = 2_000;
 

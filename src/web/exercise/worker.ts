@@ -1,7 +1,7 @@
-// The Web Worker in which the student's code runs, so that the exercise page can terminate it if the
-// code hangs (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"),
-// and it simulates the network in which the visitor tries to stop a rumour (the other commands). The
-// grading page uses it too, since gossip.html would otherwise contain the checker twice.
+// The Web Worker in which the student's code runs, so that the exercise page can terminate it if the code hangs
+// (function-worker.ts). It has two jobs: it evaluates the code for the exercise ("try"), and it simulates the network
+// in which the visitor tries to stop a rumour (the other commands). The grading page uses it too, since gossip.html
+// would otherwise contain the checker twice.
 import { evaluate, loadFailureOf, type Outcome } from "../../teaching/exercise/evaluate.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
 import { executeInSandbox, type SandboxCommand } from "../grading/sandbox-worker.ts";
@@ -19,7 +19,7 @@ export type Command =
 	| { readonly type: "cut"; readonly links: readonly string[] }
 	| { readonly type: "rumour"; readonly node: number };
 
-/** The worker is busy. */
+/** The reports that the worker sends while it is busy. */
 export type Progress =
 	| { readonly type: "heartbeat"; readonly calls: number }
 	/** `call` is null while the file is being loaded. */
@@ -33,16 +33,13 @@ export type Report =
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly failed: CallRecord | null };
 
 const HEARTBEAT_INTERVAL_MS = 100;
-/**
- * More calls than this for one command, per node and link, mean that the function floods the
- * network.
- */
+/** More calls than this for one command, per node and link, mean that the function floods the network. */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);
 // The student's code sees a simulated Date.now(), and Python may send heartbeats during a call.
 const realTime = (): number => performance.now();
-/** How often the student's code has been entered for the current command. */
+/** How many times the student's code has been called for the current command. */
 let calls = 0;
 let lastHeartbeatAt = -Infinity;
 let rumourNetwork: RumourNetwork | undefined;
@@ -63,8 +60,8 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
-	// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter
-	// is loaded, which takes seconds.
+	// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter is loaded, which
+	// takes seconds.
 	const load = (source: Source) =>
 		loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
 	if (command.type === "try") {

@@ -1,30 +1,28 @@
-// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving
-// it (a Find, from the server). It works out which copy reached each node first, which copies were
-// duplicates, and which were lost. The gossip view replays the result; a "position" in that replay
-// runs from 0 to 1. Announcements of primes and rumours (test broadcasts) are treated alike. Pure
-// functions.
+// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from
+// the server). It works out which copy reached each node first, which copies were duplicates, and which were lost. The
+// gossip view replays the result; a "position" in that replay runs from 0 to 1. Announcements of primes and rumours
+// (test broadcasts) are treated alike. Pure functions.
 import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import type { Find, Hop } from "../../daemon/logging/merge-finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
 
 /** One copy of the message, sent from one node to another. */
 export interface Transmission {
-	/** The link that carried it, such as "5001-5002". */
+	/** The link that carried this copy, such as "5001-5002". */
 	readonly link: string;
 	readonly from: number;
 	readonly to: number;
 	/**
-	 * Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just
-	 * after it was sent.
+	 * Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just after it was sent.
 	 */
 	readonly arrivedMs: number;
-	/** The positions of the replay at which it is sent and at which it arrives. */
+	/** The replay positions (0 to 1) at which this copy is sent and arrives. */
 	readonly start: number;
 	readonly end: number;
 	/** A copy is lost if, for example, its link was cut or the receiver was asleep. */
 	readonly outcome: "first copy" | "duplicate" | "lost" | "in transit";
 	readonly ttl: number;
-	/** Whether its receiver has reported it. If not, `arrivedMs` only serves the animation. */
+	/** Whether the receiver has reported this copy. If not, `arrivedMs` only serves the animation. */
 	readonly isObserved: boolean;
 }
 
@@ -35,22 +33,21 @@ export interface ShownNode {
 	readonly id: number;
 	readonly name: string;
 	/**
-	 * The label after its name: "starting", "asleep", "stopped", "gone", or "was reset" if it has
-	 * forgotten this prime; "" if the node runs normally.
+	 * The label after the node's name: "starting", "asleep", "stopped", "gone", or "was reset" if it has forgotten this
+	 * prime; "" if the node runs normally.
 	 */
 	readonly absence: string;
-	/** Whether it has accepted the prime; null if it does not report to this page. */
+	/** Whether the node has accepted the prime; null if it does not report to this page. */
 	readonly hasConfirmed: boolean | null;
 	/**
-	 * Whether it was part of the network when the message was sent. A node that joined later cannot
-	 * have missed it.
+	 * Whether the node was part of the network when the message was sent. A node that joined later cannot have missed it.
 	 */
 	readonly wasPresent: boolean;
 }
 
 /** The props of the pictures and captions of the gossip view. */
 export interface BroadcastProps {
-	/** null before the first broadcast. */
+	/** The broadcast being replayed; null before the first one. */
 	readonly broadcast: Broadcast | null;
 	readonly position: number;
 	readonly nodes: readonly ShownNode[];
@@ -59,8 +56,8 @@ export interface BroadcastProps {
 }
 
 /**
- * A copy counts as lost if its receiver has not reported it within this time. The time starts again
- * when a paused cluster resumes.
+ * A copy counts as lost if its receiver has not reported it within this time. The time starts again when a paused
+ * cluster resumes.
  */
 const LOST_AFTER_SECONDS = 1.5;
 /** A finder announces its prime within this time. */
@@ -69,8 +66,8 @@ const MAX_ANNOUNCE_DELAY_SECONDS = 2;
 const MAX_GAP_FACTOR = 25;
 
 /**
- * `find.finder` started the broadcast at the time `find.found`, and each of `find.hops` is one
- * copy. All times in it, and `now`, are Unix seconds.
+ * Builds a broadcast's timeline. `find.finder` started the broadcast at the time `find.found`, and each of `find.hops`
+ * is one copy. All times in it, and `now`, are Unix seconds.
  */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
@@ -118,12 +115,9 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 	return {
 		find,
 		isRumour: find.exponent === TEST_BROADCAST_EXPONENT,
-		/** In the order of arrival. */
+		/** All copies, in order of arrival. */
 		transmissions,
-		/**
-		 * For each node that has the message, its first copy, in the order of arrival. The originator's
-		 * entry is null.
-		 */
+		/** For each node that has the message, its first copy, in the order of arrival. The originator's entry is null. */
 		firstCopies,
 		/** Milliseconds until the last copy arrived. */
 		durationMs: Math.max(0, ...transmissions.filter(hasArrived).map(({ arrivedMs }) => arrivedMs)),
@@ -138,8 +132,8 @@ export function hasArrived({ outcome }: Transmission): boolean {
 }
 
 /**
- * Returns a function that maps each of these times to a position of the replay. Long gaps are
- * shortened, or one late copy would squeeze all others.
+ * Returns a function that maps each of these times to a position of the replay. Long gaps are shortened, or one late
+ * copy would squeeze all others.
  */
 function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 	const times = [...new Set([0, ...timesMs])].toSorted((a, b) => a - b);
@@ -153,24 +147,21 @@ function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 }
 
 /**
- * Returns the fraction of its link that a copy has travelled at this position. Copies that did not
- * arrive stop halfway.
+ * Returns the fraction of its link that a copy has travelled at this position. Copies that did not arrive stop halfway.
  */
 export function progressOf(transmission: Transmission, position: number): number {
 	const { start, end } = transmission;
 	return Math.min(hasArrived(transmission) ? 1 : 0.5, (position - start) / (end - start || 1));
 }
 
-/**
- * Returns the nodes that have the message at this position, in the order in which they received it.
- */
+/** Returns the nodes that have the message at this position, in the order in which they received it. */
 export function informedNodes({ firstCopies }: Broadcast, position: number): number[] {
 	return [...firstCopies].flatMap(([node, copy]) => (copy === null || copy.end <= position ? node : []));
 }
 
 /**
- * Whether the broadcast has ended without reaching this node, although the node runs normally and
- * was part of the network.
+ * Whether the broadcast has ended without reaching this node, although the node runs normally and was part of the
+ * network.
  */
 export function hasMissed(
 	{ broadcast, position }: BroadcastProps,

@@ -1,6 +1,6 @@
-// The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is
-// being replayed, and a notice about silent or lying peers. A broadcast is either the announcement
-// of a prime or a rumour, a test broadcast that the user tries to stop by cutting links.
+// The text of the gossip view (gossip.tsx): a headline and an explanation of the broadcast that is being replayed, and
+// a notice about silent or lying peers. A broadcast is either the announcement of a prime or a rumour, a test broadcast
+// that the user tries to stop by cutting links.
 import type { ComponentChild } from "preact";
 import { formatElapsed, formatInt, nowSeconds, plural } from "../common/format.ts";
 import { Mersenne } from "../common/ui.tsx";
@@ -65,10 +65,7 @@ export function captionOf(props: CaptionProps): Caption {
 		: describeSuccess(broadcast, props);
 }
 
-/**
- * A node that was reset after it confirmed the displayed prime is marked "was reset", but still
- * runs.
- */
+/** A node that was reset after it confirmed the displayed prime is marked "was reset", but still runs. */
 function isRunning({ absence }: ShownNode): boolean {
 	return absence === "" || absence === "was reset";
 }
@@ -169,8 +166,8 @@ function describeCost({ transmissions }: Broadcast): ComponentChild {
 }
 
 /**
- * Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link
- * delivered last time, if any.
+ * Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link delivered last time, if
+ * any.
  */
 function explainCut(
 	{ firstCopies }: Broadcast,
@@ -192,9 +189,7 @@ function explainCut(
 	};
 }
 
-/**
- * Explains why some nodes missed the rumour. Returns a headline as well if all of them are cut off.
- */
+/** Explains why some nodes missed the rumour. Returns a headline as well if all of them are cut off. */
 function explainMiss(broadcast: Broadcast, links: readonly ShownLink[], missed: readonly number[]): Partial<Caption> {
 	const { firstCopies, transmissions, maxHops } = broadcast;
 	const intactLinks = links.filter(({ isCut }) => !isCut);
@@ -244,7 +239,10 @@ function describePartition(
 	};
 }
 
-/** Returns "" if there are too many links or cuts for the comparison. */
+/**
+ * Returns a sentence that compares the user's cuts with the minimum cut, or "" if there are too many links or cuts to
+ * try.
+ */
 function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): string {
 	if (links.length > MAX_COUNTED_LINKS || cuts > MAX_COUNTED_CUTS) return "";
 	if (countCuts(links, cuts - 1).partitioning > 0) return "It can be done with fewer. ";
@@ -282,7 +280,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
 	const total = confirmed.length + unconfirmed.length;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
-	// The nodes of an assignment each find the same primes while they are apart. That is no agreement.
+	// Disconnected nodes of an assignment each find the same primes, which must not be presented as agreement.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {
 		return {
 			headline,
@@ -328,10 +326,7 @@ function describeSpread(broadcast: Broadcast): string {
 	return `${who} sent ${plural(sent, "message")} about it, and received ${received}.`;
 }
 
-/**
- * Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if
- * there is none.
- */
+/** Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if there is none. */
 export function peerNotice(): ComponentChild {
 	// While the cluster holds all messages, every peer is silent.
 	if (network.cluster?.is_paused === true) return falseClaimNotice();

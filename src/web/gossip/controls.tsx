@@ -1,6 +1,5 @@
-// The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast
-// spread: a prime, or a test broadcast (a "rumour"). They move within the replay, choose the
-// broadcast, and control the cluster of nodes.
+// The buttons below the pictures of the gossip view (gossip.tsx), which replays how a broadcast spread: a prime, or a
+// test broadcast (a "rumour"). They move within the replay, choose the broadcast, and control the cluster of nodes.
 import { findKey } from "../../daemon/logging/finds.ts";
 import { formatDate } from "../common/format.ts";
 import type { SendCommand } from "../model/commands.ts";
@@ -44,8 +43,7 @@ interface PrimeControlsProps {
 }
 
 /**
- * While a rumour is shown, a button that returns to the primes. While a prime is shown,
- * buttons to browse the others.
+ * While a rumour is shown, a button that returns to the primes. While a prime is shown, buttons to browse the others.
  */
 export function PrimeControls({ broadcast, onSelect }: PrimeControlsProps) {
 	const { finds: primes } = network;
@@ -73,8 +71,7 @@ export function PrimeControls({ broadcast, onSelect }: PrimeControlsProps) {
 
 interface ClusterControlsProps {
 	/**
-	 * Whether a click on a node stops it (or, outside a cluster, puts it to sleep), instead of
-	 * starting a rumour there.
+	 * Whether a click on a node stops it (or, outside a cluster, puts it to sleep), instead of starting a rumour there.
 	 */
 	readonly isStopMode: boolean;
 	readonly setStopMode: (isStopMode: boolean) => void;

@@ -1,10 +1,9 @@
-// The gossip view. It replays in slow motion how one broadcast spread through the network: the
-// announcement of a prime, or a rumour (a test broadcast). The server reports each broadcast as a
-// Find, the list of copies that the nodes sent and received. broadcast.ts turns that into a
-// timeline, ring.tsx and space-time.tsx draw it, and captions.tsx describes it.
+// The gossip view. It replays in slow motion how one broadcast spread through the network: the announcement of a prime,
+// or a rumour (a test broadcast). The server reports each broadcast as a Find, the list of copies that the nodes sent
+// and received. broadcast.ts turns that into a timeline, ring.tsx and space-time.tsx draw it, and captions.tsx
+// describes it.
 //
-// Rumours are also a game, in which the user tries to stop them by cutting links; see
-// useRumourGame().
+// Rumours are also a game, in which the user tries to stop them by cutting links; see useRumourGame().
 import type { ComponentChildren } from "preact";
 import { useEffect, useRef, useState } from "preact/hooks";
 import { findKey, TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
@@ -27,17 +26,17 @@ const CUT_DELAY_MS = 150;
 
 /** Primes can follow each other faster than a replay lasts, so each stays at least this long. */
 const PRIME_SHOWN_MS = 7_000;
-/** Until the nodes have reported on a new prime, it would seem that nobody has it. */
+/** A new prime is shown only after this delay. Until the nodes have reported on it, none would appear to have it. */
 const REPORT_DELAY_SECONDS = 2;
-/** The most that a node allows. The paths in a class are longer than the default. */
+/**
+ * Rumours in a class use the highest hop limit that a node allows, because the default is too short for a class's
+ * paths.
+ */
 const CLASS_RUMOUR_HOPS = 4;
 
 const isTakingPart = ({ absence }: ShownNode): boolean => absence === "";
 
-/**
- * The page without a server passes its own controls as children. They replace those for a real
- * cluster.
- */
+/** The standalone page passes its own controls as children. They replace the controls for a real cluster. */
 export function Gossip({ children }: { readonly children?: ComponentChildren }) {
 	const [isStopMode, setStopMode] = useState(false);
 	const redraw = useRedraw();
@@ -137,7 +136,10 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 	);
 }
 
-/** A node that was reset after a broadcast has forgotten its copies, so they must not count as lost. */
+/**
+ * The nodes whose reports on a broadcast are reliable. A node that was reset after a broadcast has forgotten its
+ * copies, so they must not count as lost.
+ */
 function observersOf({ found }: Find): Pick<Network, "watchedIds" | "isCut" | "pausedUntil"> {
 	const { nodes, isCut, pausedUntil } = network;
 	const watchedIds = new Set(nodes.filter(({ startedOverAt }) => startedOverAt <= found).map(({ id }) => id));
@@ -158,10 +160,9 @@ function useShownFind(): Find | undefined {
 }
 
 /**
- * Runs the game. A cluster that has no prime to show starts a rumour once it is connected. Another
- * follows when the user cuts or restores a link in the ring, and when nodes that were cut off have
- * opened a new link. The returned `context` says why the displayed rumour was started, for the
- * captions.
+ * Runs the game. A cluster that has no prime to show starts a rumour once it is connected. Another follows when the
+ * user cuts or restores a link in the ring, and when nodes that were cut off have opened a new link. The returned
+ * `context` says why the displayed rumour was started, for the captions.
  */
 function useRumourGame(
 	broadcast: Broadcast | null,
@@ -191,10 +192,7 @@ function useRumourGame(
 		);
 		redraw();
 	};
-	/**
-	 * Starts a rumour at the same node as the last one, if that is still running, so that the two can
-	 * be compared.
-	 */
+	/** Starts a rumour at the same node as the last one, if that is still running, so that the two can be compared. */
 	const repeatRumour = (cause: Cause): void => {
 		const node = running.find(({ id }) => id === (network.starter ?? broadcast?.find.finder)) ?? running[0];
 		if (node !== undefined) void startRumour(node.id, cause);
@@ -217,8 +215,8 @@ function useRumourGame(
 }
 
 /**
- * Lists the nodes that report to this page ("watched"), and then those known only from their
- * reports ("foreign"), with their part in this broadcast.
+ * Lists the nodes that report to this page ("watched"), and then those known only from their reports ("foreign"), with
+ * their part in this broadcast.
  */
 function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const { agreed: confirmedBy = {}, exponent = 0, found: sentAt = Infinity } = broadcast?.find ?? {};

@@ -1,10 +1,10 @@
-// The height of the gossip view's pictures. They shrink in a low window, so that the controls below
-// them stay on the first screen. All lengths are in SVG units (see useDrawingSize()).
+// The height of the gossip view's pictures. They shrink in a short window, so that the controls below them stay on the
+// first screen. All lengths are in SVG units (see useDrawingSize()).
 import { network } from "../model/network.ts";
 
 const MIN_HEIGHT = 320;
 const MAX_HEIGHT = 480;
-/** What the header, the captions and the controls need. A class has fewer of them. */
+/** The height needed by the header, captions and controls. The class view has fewer of them. */
 const OTHER_PARTS = { usual: 350, inClass: 275 };
 
 export function pictureHeight(windowHeight: number): number {

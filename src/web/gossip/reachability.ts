@@ -1,5 +1,5 @@
-// Two graph algorithms for the gossip view: which nodes are connected, and how many ways there are
-// to split a network by cutting links.
+// Two graph algorithms for the gossip view: which nodes are connected, and how many ways there are to split a network
+// by cutting links.
 import type { ShownLink } from "../model/network.ts";
 
 type Edge = Pick<ShownLink, "a" | "b">;
@@ -17,8 +17,7 @@ export function reachableNodes(links: readonly Edge[], start: number): ReadonlyS
 }
 
 /**
- * Tries every way to cut `cuts` of the links. Returns how many there are, and how many of them
- * partition the network.
+ * Tries every way to cut `cuts` of the links. Returns how many there are, and how many of them partition the network.
  */
 export function countCuts(links: readonly Edge[], cuts: number) {
 	const nodes = new Set(links.flatMap(({ a, b }) => [a, b]));

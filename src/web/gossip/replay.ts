@@ -1,6 +1,5 @@
-// The playback state of the gossip view. A broadcast usually takes only milliseconds, so the view
-// replays it in slow motion. The position of the replay runs from 0 (the message is sent) to 1 (the
-// last copy has arrived).
+// The playback state of the gossip view. A broadcast usually takes only milliseconds, so the view replays it in slow
+// motion. The position of the replay runs from 0 (the message is sent) to 1 (the last copy has arrived).
 import { useRef, useState } from "preact/hooks";
 import { findKey } from "../../daemon/logging/finds.ts";
 import { prefersReducedMotion, useAnimationFrames } from "../common/ui.tsx";
@@ -14,8 +13,8 @@ const EPSILON = 1e-6;
 export type Replay = ReturnType<typeof useReplay>;
 
 /**
- * Each new broadcast starts playing as soon as none of its copies is in transit, or at once if the
- * cluster is holding all messages.
+ * Each new broadcast starts playing as soon as none of its copies is in transit, or at once if the cluster is holding
+ * all messages.
  */
 export function useReplay(broadcast: Broadcast | null) {
 	const [position, setPosition] = useState(0);
@@ -29,8 +28,8 @@ export function useReplay(broadcast: Broadcast | null) {
 		setPosition(target);
 	};
 
-	// This runs during rendering, not in an effect. Preact then renders again at once, so the old
-	// position is never shown with a new broadcast.
+	// This runs during rendering, not in an effect. Preact then renders again at once, so the old position is never shown
+	// with a new broadcast.
 	const lastRendered = useRef(broadcast);
 	const previous = lastRendered.current;
 	lastRendered.current = broadcast;

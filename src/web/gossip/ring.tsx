@@ -1,8 +1,7 @@
-// The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the
-// nodes in a ring, their links, and a dot for each copy of the message that is in transit at
-// `position`, the progress of the replay from 0 to 1. Nodes and links get their colours from CSS
-// classes (gossip.css). Only the dots move in every frame, so nodes and links are wrapped in
-// <Memo>, which redraws them only when its `stamp` changes.
+// The left picture of the gossip view, which replays how a broadcast spread. It is an SVG with the nodes in a ring,
+// their links, and a dot for each copy of the message that is in transit at `position`, the progress of the replay from
+// 0 to 1. Nodes and links get their colours from CSS classes (gossip.css). Only the dots move in every frame, so nodes
+// and links are wrapped in <Memo>, which redraws them only when its `stamp` changes.
 import { truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network, type ShownLink } from "../model/network.ts";
@@ -36,7 +35,7 @@ export interface NodeAction {
 interface RingProps extends BroadcastProps {
 	readonly links: readonly ShownLink[];
 	readonly actionOf: (node: ShownNode) => NodeAction;
-	/** null if links cannot be cut. */
+	/** Called when the user clicks a link; null if links cannot be cut. */
 	readonly onLinkClick: ((link: ShownLink) => void) | null;
 }
 
@@ -71,8 +70,8 @@ export function Ring(props: RingProps) {
 			"aria-label": label,
 			onClick: () => onLinkClick(link),
 		};
-		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them
-		// from all starting together.
+		// A CSS animation of PINGs runs along each link. An arbitrary offset of up to 5 s keeps them from all starting
+		// together.
 		const animationDelay = `${-((a * 7 + b * 13) % 50) / 10}s`;
 		return (
 			<g key={key} class={classes("link", isCut ? "cut" : linkClasses.get(key))} data-link={key} {...buttonProps}>
@@ -86,7 +85,7 @@ export function Ring(props: RingProps) {
 	};
 	const drawNode = (node: ShownNode, index: number) => {
 		const isOriginator = node.id === broadcast?.find.finder;
-		// In a class a node is filled by what its code did with the prime, whenever that arrived.
+		// In a class, a node is filled in once its code has accepted the prime, no matter when the prime arrived.
 		const isByCode = network.isClass && broadcast?.isRumour === false;
 		const isOnItsWay = broadcast?.firstCopies.has(node.id) === true && !informed.has(node.id);
 		const isInformed = isByCode ? node.hasConfirmed === true && !isOnItsWay : informed.has(node.id);
@@ -162,9 +161,8 @@ export function Ring(props: RingProps) {
 }
 
 /**
- * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node
- * its first copy, otherwise "duplicate". The link of the `fallback`, the copy that made up for a
- * cut, is highlighted.
+ * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy,
+ * otherwise "duplicate". The link of the `fallback`, the copy that made up for a cut, is highlighted.
  */
 function classifyLinks(
 	transmissions: readonly Transmission[],
@@ -180,8 +178,8 @@ function classifyLinks(
 }
 
 /**
- * Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre
- * is at (width / 2, 0).
+ * Places the nodes clockwise from the top, on a circle that leaves room for their names. The centre is at (width / 2,
+ * 0).
  */
 function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const count = Math.max(1, nodes.length);
@@ -197,8 +195,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 		return count > MAX_NODES_WITH_TWO_LINES ? [port] : [port, truncate(name.slice(port.length + 1), maxNameLength)];
 	};
 	const longestName = isCrowded ? 0 : Math.max(0, ...nodes.flatMap(linesOf).map(({ length }) => length));
-	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for
-	// each letter.
+	// All lengths are in SVG units. A name needs a gap next to its node, plus a typical width for each letter.
 	const horizontalNameWidth = isNarrow ? 24 + 7.6 * longestName : 42 + 9.2 * longestName;
 	const nameWidth = hasSpokes ? 20 + 7.2 * longestName : horizontalNameWidth;
 	const radius = Math.max(50, Math.min(width / 2 - nameWidth, maxHeight / 2 - (hasSpokes ? nameWidth : 50)));
@@ -216,8 +213,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 }
 
 /**
- * All nodes together are one Tab stop, and all links another. Arrow keys move within each group;
- * Enter and Space click.
+ * All nodes together are one Tab stop, and all links another. Arrow keys move within each group; Enter and Space click.
  */
 function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }): void {
 	const focused = event.target as SVGElement;
@@ -234,7 +230,7 @@ function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }
 interface RingNodeProps {
 	readonly node: ShownNode;
 	readonly className: string;
-	/** Its part in the broadcast, for screen readers. */
+	/** The node's role in the broadcast, for screen readers. */
 	readonly status: string;
 	readonly isOriginator: boolean;
 	readonly isTabStop: boolean;
@@ -246,8 +242,8 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
 	const [firstLine, secondLine] = layout.linesOf(node);
-	// The name goes on the outer side of the node, or below a single node. Spokes on the left are
-	// turned round so that they are not upside down.
+	// The name goes on the outer side of the node, or below a single node. Spokes on the left are turned round so that
+	// they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
 	const isLeft = dx < -0.01;
 	const isCentred = !hasSpokes && Math.abs(dx) < 0.2;
@@ -260,8 +256,8 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 				x: x + gap * dx,
 				y: y + 5 + (gap + 4) * (isOnlyNode ? 1.4 : dy) - (secondLine === undefined || isCentred ? 0 : 7),
 			};
-	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a
-	// second line, so that the ring need not shrink.
+	// The reason why a node is absent, such as "asleep", follows its name. At the sides it goes on a second line, so that
+	// the ring need not shrink.
 	const nextLine = isCentred ? {} : { x: namePosition.x, dy: "1.1em" };
 	const label = `${[layout.linesOf(node).join(" "), node.absence, status].filter(Boolean).join(", ")}: ${action.label}`;
 	return (

@@ -1,7 +1,6 @@
-// Compares a rumour (a test broadcast) with the one before it, for the gossip view. The user tries
-// to stop rumours by cutting links, and after each cut the view starts another one at the same
-// node. The functions here find out what the cut changed, so that the captions and pictures can
-// point to it.
+// Compares a rumour (a test broadcast) with the one before it, for the gossip view. The user tries to stop rumours by
+// cutting links, and after each cut the view starts another one at the same node. The functions here find out what the
+// cut changed, so that the captions and pictures can point to it.
 import { useRef } from "preact/hooks";
 import { findKey } from "../../daemon/logging/finds.ts";
 import { network, type ShownLink } from "../model/network.ts";
@@ -9,17 +8,15 @@ import { type Broadcast, broadcastOf, type Transmission } from "./broadcast.ts";
 import { reachableNodes } from "./reachability.ts";
 
 /**
- * Why a rumour was started: the user clicked a node, cut or restored a link, or the nodes opened a
- * new one. The automatic first rumour counts as a click.
+ * Why a rumour was started: the user clicked a node, cut or restored a link, or the nodes opened a new one. The
+ * automatic first rumour counts as a click.
  */
 export type Cause =
 	| { readonly kind: "click"; readonly link: null }
 	| { readonly kind: "cut" | "restored link" | "new link"; readonly link: ShownLink };
 
 export type RumourContext = Cause & {
-	/**
-	 * If the cause is a cut, the previous rumour from the same node, if there is one; otherwise null.
-	 */
+	/** If the cause is a cut, the previous rumour from the same node, if there is one; otherwise null. */
 	readonly previous: Broadcast | null;
 	/** All links at the time when the view switched to this rumour, normally when it started. */
 	readonly links: readonly ShownLink[];
@@ -28,8 +25,8 @@ export type RumourContext = Cause & {
 export const CLICK: Cause = { kind: "click", link: null };
 
 /**
- * Returns the context of the displayed broadcast. `causes` covers the rumours that this page
- * started, by findKey(); all others count as clicks.
+ * Returns the context of the displayed broadcast. `causes` covers the rumours that this page started, by findKey(); all
+ * others count as clicks.
  */
 export function useRumourContext(
 	broadcast: Broadcast | null,
@@ -40,8 +37,8 @@ export function useRumourContext(
 	const key = broadcast === null ? "" : findKey(broadcast.find);
 	const wasConnected = useRef(false);
 	const snapshot = useRef({ key, links });
-	// A page that was just opened receives the latest rumour before the links, so the snapshot is
-	// retaken until the nodes appear connected.
+	// A page that was just opened receives the latest rumour before the links, so the snapshot is retaken until the nodes
+	// appear connected.
 	if (snapshot.current.key !== key || !wasConnected.current) snapshot.current = { key, links };
 	wasConnected.current ||= isConnected;
 	const cause = causes.get(key) ?? CLICK;
@@ -58,8 +55,8 @@ function previousRumour({ find }: Broadcast): Broadcast | null {
 }
 
 /**
- * Returns the links that the nodes have opened since the first rumour in a connected network. Cut
- * links and those of later nodes do not count.
+ * Returns the links that the nodes have opened since the first rumour in a connected network. Cut links and those of
+ * later nodes do not count.
  */
 export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): readonly ShownLink[] {
 	const initial = useRef<{ readonly keys: ReadonlySet<string>; readonly nodes: ReadonlySet<number | null> } | null>(
@@ -73,9 +70,7 @@ export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): 
 	return links.filter(({ key, a, b, isCut }) => !isCut && !keys.has(key) && nodes.has(a) && nodes.has(b));
 }
 
-/**
- * Finds a new link between a node that this rumour could reach and one that was cut off from it.
- */
+/** Finds a new link between a node that this rumour could reach and one that was cut off from it. */
 export function findBridge(
 	newLinks: readonly ShownLink[],
 	{ links }: RumourContext,
@@ -86,17 +81,15 @@ export function findBridge(
 	return newLinks.find(({ a, b }) => reached.has(a) !== reached.has(b));
 }
 
-/**
- * Returns the transmission over this link that gave a node its first copy; null if there is none.
- */
+/** Returns the transmission over this link that gave a node its first copy; null if there is none. */
 export function firstCopyOver({ firstCopies }: Broadcast, { key }: ShownLink): Transmission | null {
 	return [...firstCopies.values()].find((copy) => copy?.link === key) ?? null;
 }
 
 /**
- * Finds the transmission that made up for a cut: a first copy over a new link, or over one that
- * used to carry only duplicates. Example: C got the previous rumour from A, and a duplicate from B.
- * The user cuts A-C. Now B's copy comes first, and is the fallback.
+ * Finds the transmission that made up for a cut: a first copy over a new link, or over one that used to carry only
+ * duplicates. Example: C got the previous rumour from A, and a duplicate from B. The user cuts A-C. Now B's copy comes
+ * first, and is the fallback.
  */
 export function findFallback(
 	broadcast: Broadcast | null,

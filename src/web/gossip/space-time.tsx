@@ -1,7 +1,6 @@
-// The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time
-// runs to the right. Each node is a row, which is coloured from the moment when the node has the
-// message, and each copy is a line from the sender's row to the receiver's. It is drawn up to
-// `position` (0 to 1).
+// The right picture of the gossip view: a space-time diagram (Lamport, 1978) of a broadcast. Time runs to the right.
+// Each node is a row, which is coloured from the moment when the node has the message, and each copy is a line from the
+// sender's row to the receiver's. It is drawn up to `position` (0 to 1).
 import { formatElapsed, truncate } from "../common/format.ts";
 import { classes, interpolate, Memo, NARROW_WIDTH, type Point, useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
@@ -23,7 +22,10 @@ const LINE_CLASSES = {
 	"in transit": "duplicate",
 } as const;
 
-/** A time is known only if both the originator and the receiver report to this page. */
+/**
+ * Labels a copy's arrival with its ttl and time. The time is known only if both the originator and the receiver report
+ * to this page.
+ */
 function describeArrival({ ttl, arrivedMs, isObserved }: Transmission, originator: number): string {
 	const hasTime = isObserved && network.watchedIds.has(originator);
 	return `ttl ${ttl}${hasTime ? `, ${formatElapsed(Math.max(1, arrivedMs) / 1_000)}` : ""}`;
@@ -36,8 +38,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const isNarrow = width < NARROW_WIDTH;
 	const names = new Map(nodes.map(({ id, name }) => [id, truncate(name, isNarrow ? 14 : 16)]));
 	const missed = new Set(nodes.filter((node) => hasMissed(props, node)).map(({ id }) => id));
-	// The rows: first the nodes that received the message, in that order, then the others that could
-	// have.
+	// The rows: first the nodes that received the message, in that order, then the others that could have.
 	const present = nodes.filter(({ absence, wasPresent }) => absence === "" && wasPresent).map(({ id }) => id);
 	const ids = [...new Set([...(broadcast?.firstCopies.keys() ?? []), ...present])];
 	const rows = new Map(ids.map((id, row) => [id, row]));
@@ -51,10 +52,7 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 	const x = (at: number): number => left + (right - left) * at;
 	const y = (id: number): number => TITLE_HEIGHT + rowHeight * (rows.get(id)! + 0.5);
 
-	/**
-	 * The copies that have been sent so far, as one SVG path for each CSS class. Later paths are
-	 * drawn on top.
-	 */
+	/** The copies that have been sent so far, as one SVG path for each CSS class. Later paths are drawn on top. */
 	const paths = { duplicate: "", lost: "", delivered: "", fallback: "" };
 	const ttlLabels: (Point & { readonly ttl: number })[] = [];
 	for (const transmission of broadcast?.transmissions ?? []) {

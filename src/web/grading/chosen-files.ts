@@ -14,8 +14,8 @@ import { readTemplate } from "../../teaching/grading/template.ts";
 export type ChosenFile = File & { readonly webkitRelativePath: string };
 
 /**
- * The names of the submissions begin with that of the chosen folder, as those of the command do.
- * Rejects with a DownloadError, or with a GradingError if the template is unusable.
+ * Reads the chosen files as a class. As in the CLI, submission names start with the chosen folder's name. Rejects with
+ * a DownloadError, or with a GradingError if the template is unusable.
  */
 export async function readChosenFiles(
 	files: readonly ChosenFile[],

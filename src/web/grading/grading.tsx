@@ -1,5 +1,5 @@
-// The grading page, where a lecturer grades a folder of submissions (gossip.html#grade). The files are
-// read in the browser and run in its sandbox (sandbox.ts); nothing is uploaded.
+// The grading page, where a lecturer grades a folder of submissions (gossip.html#grade). The files are read in the
+// browser and run in its sandbox (sandbox.ts); nothing is uploaded.
 import { useEffect, useRef, useState } from "preact/hooks";
 import { REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { describeClass, DownloadError } from "../../teaching/grading/download.ts";
@@ -14,18 +14,18 @@ import "./grading.css";
 
 interface Choice {
 	readonly files: readonly ChosenFile[];
-	/** Empty if the lecturer has not named a template. */
+	/** The template's files; empty if the lecturer has not chosen a template. */
 	readonly template: readonly ChosenFile[];
 	readonly layout: Layout;
 }
 
-/** All Python workers share the page's process, and each may use 512 MiB. */
+/** Concurrency is limited because all Python workers share the page's process, and each may use 512 MiB. */
 const MAX_GRADERS = 4;
 
 export function Grading() {
 	const [choice, setChoice] = useState<Choice>({ files: [], template: [], layout: "auto" });
 	const [progress, setProgress] = useState<Progress | null>(null);
-	/** Choosing other files, or leaving the page, ends the run before. */
+	/** Choosing other files, or leaving the page, aborts the previous run. */
 	const latestRun = useRef(new AbortController());
 	useEffect(() => () => latestRun.current.abort(), []);
 	const choose = (next: Choice): void => {
@@ -39,7 +39,7 @@ export function Grading() {
 		(field: "files" | "template") =>
 		({ currentTarget: input }: { readonly currentTarget: HTMLInputElement }): void => {
 			choose({ ...choice, [field]: [...input.files!] });
-			// The same folder can then be chosen again.
+			// Clear the input, so that the same folder can be chosen again.
 			input.value = "";
 		};
 	return (

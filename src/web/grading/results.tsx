@@ -1,5 +1,5 @@
-// The grades of a class as the grading page shows them: whether the grading is still running, the table,
-// and the downloads. Each row opens to the text for its student.
+// The grades of a class as the grading page shows them: whether the grading is still running, the table, and the
+// downloads. Each row expands to show the student's feedback.
 import { isFinished, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { feedbackFiles, zipFiles } from "../../teaching/grading/feedback-files.ts";
 import { feedbackText, labelOf, TICKS } from "../../teaching/grading/feedback-text.ts";
@@ -20,7 +20,7 @@ export interface Progress {
 }
 
 const STATUS_WORDS = { holds: "passes", fails: "fails", waits: "was not checked", absent: "" };
-/** By then the browser has begun to save the file. */
+/** How long a download's blob URL stays valid. By then the browser has started to save the file. */
 const DOWNLOAD_START_MS = 60_000;
 
 export function Results({ onStop, ...progress }: Progress & { readonly onStop: () => void }) {

@@ -10,7 +10,7 @@ export type SandboxCommand =
 			readonly type: "grade";
 			readonly job: Job;
 			readonly python: PythonFiles | null;
-			/** For the WorkerMessages. */
+			/** The private channel on which the worker posts its WorkerMessages. */
 			readonly port: MessagePort;
 	  };
 
@@ -29,7 +29,10 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 	await new SubmissionChecker({ startInterpreter: () => startPyodide(python!), loadJavaScript, post }).check(job);
 }
 
-/** The policy forbids every URL. One in memory shows that it is in force, without any traffic. */
+/**
+ * Tests whether the Content-Security-Policy is missing. The policy forbids every fetch, so a data: URL tests it without
+ * network traffic.
+ */
 function canFetch(): Promise<boolean> {
 	return fetch("data:,").then(
 		() => true,

@@ -1,6 +1,6 @@
-// Grades other people's code in the browser. Each submission runs in a new Web Worker, which has no
-// access to files, to the grading page or to other submissions, and is terminated afterwards. A content
-// security policy keeps it off the network; the worker refuses to run the code without one.
+// Grades other people's code in the browser. Each submission runs in a new Web Worker, which has no access to files, to
+// the grading page or to other submissions, and is terminated afterwards. A content security policy keeps it off the
+// network; the worker refuses to run the code without one.
 import type { Job } from "../../teaching/grading/grade-submission.ts";
 import { failureReport, type Report } from "../../teaching/grading/report.ts";
 import type { Submission, Unreadable } from "../../teaching/grading/submissions.ts";
@@ -12,7 +12,10 @@ import InlineWorker from "../exercise/worker.ts?worker&inline";
 import type { SnapshotAnswer } from "./sandbox-worker.ts";
 import { WorkerFrame } from "./worker-frame.ts";
 
-/** Allows only code that is in memory already. Workers inherit it, and it cannot be withdrawn. */
+/**
+ * A Content-Security-Policy that allows only code that is in memory already. Workers inherit it, and it cannot be
+ * withdrawn.
+ */
 const POLICY =
 	"default-src 'none'; script-src blob: data: 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
 /** A timer that is later than this was held up by the browser, as in a hidden tab. */
@@ -24,13 +27,14 @@ let latestInFrame: Promise<unknown> = Promise.resolve();
 let locking: Promise<void> | undefined;
 let snapshot: Promise<PythonFiles> | undefined;
 
-/** Rejects with a GradingError if the browser cannot grade, or Python cannot be loaded. */
+/** Grades one submission. Rejects with a GradingError if the browser cannot grade, or Python cannot be loaded. */
 export function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
 	return gradeWith(submission, async (job) => {
 		await (locking ??= leaveNetwork());
 		const runJob = job.submission.language === "py" ? runPython : runJavaScript;
 		const run = await runJob(job);
-		// A browser does not tell processor time, so a busy machine may make any code look endless once.
+		// Retry once if the code had to be stopped: browsers do not report CPU time, so a busy machine can make correct
+		// code time out.
 		return run.stoppedIn === null ? run : runJob(job);
 	});
 }
@@ -48,7 +52,10 @@ async function runPython(job: Job): Promise<Run> {
 	}).finally(() => worker.terminate());
 }
 
-/** One at a time: all frames share a process, which code that exhausts its memory would end. */
+/**
+ * JavaScript jobs run one at a time, because all frames share a process, and code that runs out of memory would crash
+ * it.
+ */
 function runJavaScript(job: Job): Promise<Run> {
 	const run = latestInFrame.then(() => runInFrame(job));
 	latestInFrame = run.catch(() => {});
@@ -99,21 +106,21 @@ async function runInWorker(
 }
 
 async function leaveNetwork(): Promise<void> {
-	// This is the last chance to load Python. A failure matters only once it is needed.
+	// Load Python now, before the policy blocks the network. A failure matters only if a submission needs Python.
 	await loadInterpreter("py").catch(() => {});
 	const meta = Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: POLICY });
 	document.head.append(meta);
 }
 
 /**
- * Starts Python once, in a worker that runs no student's code, and keeps a copy of its memory. The
- * other workers start from that, in a quarter of the time.
+ * Starts Python once, in a worker that runs no student's code, and keeps a copy of its memory. The other workers start
+ * from that, in a quarter of the time.
  */
 async function makeSnapshot(): Promise<PythonFiles> {
 	const python = await loadInterpreter("py").catch((error: Error) => {
 		throw new GradingError(`${error.message}. Then reload the page`);
 	});
-	// The worker stays, idle: as long as it lives, the browser shares its compiled code with the others.
+	// The worker is kept alive, because the browser then shares its compiled code with the other workers.
 	const worker = new InlineWorker();
 	const answer = await new Promise<SnapshotAnswer>((resolve) => {
 		worker.addEventListener("message", ({ data }: MessageEvent<SnapshotAnswer>) => resolve(data));

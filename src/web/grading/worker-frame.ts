@@ -1,12 +1,14 @@
-// Runs the exercise's worker inside a sandboxed iframe. When a worker's JavaScript exhausts its
-// memory, Chromium ends the whole process. It gives such a frame a process of its own, so the grading
-// page and the grades so far survive.
+// Runs the exercise's worker inside a sandboxed iframe. When a worker's JavaScript exhausts its memory, Chromium ends
+// the whole process. It gives such a frame a process of its own, so the grading page and the grades so far survive.
 import type { Command } from "../exercise/worker.ts";
 import { readSource } from "../exercise/worker.ts?worker&inline";
 // oxlint-disable-next-line import/default -- Vite creates this module
 import script from "./frame.js?raw";
 
-/** No event tells that a frame's process has ended. Its main thread is idle, and so answers at once. */
+/**
+ * A frame that does not answer within this time has crashed. No event reports that, but a live frame's main thread is
+ * idle and answers immediately.
+ */
 const ANSWER_TIMEOUT_MS = 5_000;
 
 export class WorkerFrame {
@@ -18,12 +20,12 @@ export class WorkerFrame {
 		document.body.append(Object.assign(this.#element, { hidden: true, srcdoc: `<script>${script}</script>` }));
 	}
 
-	/** `port` is the one in the command. */
+	/** Starts a worker in the frame. `port` is the command's port, which has to be transferred. */
 	startWorker(command: Command, port: MessagePort, onError: (message: string) => void): void {
 		this.#send({ source: readSource(), command }, [port], (answer) => answer !== null && onError(answer));
 	}
 
-	/** Returns false if the frame does not answer any more. */
+	/** Terminates the frame's worker. Resolves with false if the frame no longer answers. */
 	endWorker(): Promise<boolean> {
 		return new Promise((resolve) => {
 			this.#send({}, [], () => resolve(true));
@@ -39,7 +41,7 @@ export class WorkerFrame {
 		const { port1, port2 } = new MessageChannel();
 		port1.addEventListener("message", ({ data }: MessageEvent<string | null>) => onAnswer(data));
 		port1.start();
-		// A sandboxed frame has no origin that could be named.
+		// The target origin is "*", because a sandboxed frame has an opaque origin.
 		void this.#loaded.then(() => this.#element.contentWindow?.postMessage(message, "*", [port2, ...ports]));
 	}
 }

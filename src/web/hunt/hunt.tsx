@@ -1,5 +1,5 @@
-// The "Overview" view, which a club member's dashboard shows first. daemon/state/describe/overview.ts
-// decides what it says.
+// The "Overview" view, which a club member's dashboard shows first. daemon/state/describe/overview.ts decides what it
+// says.
 import { primeBanners } from "../../daemon/state/describe/prime-banners.ts";
 import type { OverviewTable, Tone } from "../../daemon/state/describe/overview-parts.ts";
 import { overviewOf } from "../../daemon/state/describe/overview.ts";
@@ -7,7 +7,7 @@ import type { ShownState } from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 
-/** Shown above every view. */
+/** The banners for newly claimed primes, which are shown above every view. */
 export function PrimeBanners({ state }: { readonly state: ShownState }) {
 	return (
 		<>

@@ -1,6 +1,6 @@
-// The main thread's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the
-// status that the worker reports, looks up the names of other nodes, finds out why the node has no
-// neighbours, and pauses the tests while the tab is hidden or the battery is low.
+// The main thread's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the status that
+// the worker reports, looks up the names of other nodes, finds out why the node has no neighbours, and pauses the tests
+// while the tab is hidden or the battery is low.
 import type { NetworkInfo } from "../../daemon/http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
 import { EngineWorker } from "./engine-worker.ts";
@@ -10,17 +10,11 @@ import type { ToNode } from "./node-worker.ts";
 /** How many nodes this one connects to. With several, it stays in the network if a link fails. */
 const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
-/**
- * The server is asked at most this often: for the names of new visitors, and whether it is still
- * there.
- */
+/** The server is asked at most this often: for the names of new visitors, and whether it is still there. */
 const REQUEST_INTERVAL_MS = 2_000;
-/** Without a limit, a phone that has left the Wi-Fi would wait for minutes. */
+/** Without a request timeout, a phone that has left the Wi-Fi would wait for minutes. */
 const REQUEST_TIMEOUT_MS = 10_000;
-/**
- * A node that has no neighbours for this long, although the server answers, is probably being
- * refused.
- */
+/** A node that has no neighbours for this long, although the server answers, is probably being refused. */
 const REFUSED_AFTER_MS = 20_000;
 /** After this time the visitor is told that the node has not started. A frozen tab may hold its database. */
 const SLOW_START_MS = 15_000;
@@ -40,7 +34,7 @@ export class BrowserNode {
 	pauseReason = "";
 	/** Whether this browser tells the page when the battery is low. */
 	knowsBattery = false;
-	/** Why the node has no neighbours. It means nothing while it has some. */
+	/** Why the node has no neighbours. The value is meaningless while it is connected. */
 	isolation: "connecting" | "not started" | "server gone" | "refused" = "connecting";
 	/** The error that has ended the node's worker, if any. */
 	crash: string | null = null;
@@ -62,8 +56,8 @@ export class BrowserNode {
 			this.onChange();
 		});
 		this.#worker.addEventListener("error", ({ message }) => this.#onCrash(message || "its script could not be loaded"));
-		// WebKit freezes the workers of a page that it keeps for the Back button. One that is frozen in a
-		// transaction would block the database for the next page.
+		// WebKit freezes the workers of a page that it keeps for the Back button. One that is frozen in a transaction would
+		// block the database for the next page.
 		addEventListener("pagehide", () => this.#stop());
 		addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
@@ -95,7 +89,10 @@ export class BrowserNode {
 		return Math.max(0, ...this.status.primes.map(({ exponent }) => exponent));
 	}
 
-	/** An unknown id is probably a new visitor, so it triggers a request for the latest names. */
+	/**
+	 * Returns a node's display name. An unknown id is probably a new visitor, so it triggers a request for the latest
+	 * names.
+	 */
 	nameOf(id: number): string {
 		if (id === this.status.id) return "you";
 		const known = [...this.#network.nodes, ...this.#network.visitors].find((host) => host.id === id);
@@ -106,7 +103,7 @@ export class BrowserNode {
 		return "somebody";
 	}
 
-	/** Returns whether the server has answered. */
+	/** Fetches the network's details again, and returns whether the server answered. */
 	async #refreshNetwork(): Promise<boolean> {
 		this.#namesRequestedAt = Date.now();
 		const network = await fetchNetworkInfo().catch(() => null);
@@ -114,10 +111,7 @@ export class BrowserNode {
 		return network !== null;
 	}
 
-	/**
-	 * A browser does not say why a WebSocket has failed, so the server is asked while the node has no
-	 * neighbours.
-	 */
+	/** A browser does not say why a WebSocket has failed, so the server is asked while the node has no neighbours. */
 	async #watchServer(dialled: readonly number[]): Promise<void> {
 		let unexplainedMs = 0;
 		while (this.crash === null && this.status.hasMoved !== true) {

@@ -1,5 +1,5 @@
-// The IndexedDB database of a visitor's node, as a map for each object store. stored-format.ts says
-// what is in it. This file deals with three things that browsers do:
+// The IndexedDB database of a visitor's node, as a map for each object store. stored-format.ts says what is in it. This
+// file deals with three things that browsers do:
 //
 // - They close the connection while the tab is open, as iOS does in the background. A transaction
 //   that fails is therefore repeated once on a new connection.
@@ -22,8 +22,8 @@ export class Database {
 	readonly #writeEverything: Requests;
 	#connection: Promise<IDBDatabase> | undefined;
 	/**
-	 * Settles when all transactions so far have ended. They run one by one, so that a repeated write
-	 * cannot overtake a later one.
+	 * Settles when all transactions so far have ended. They run one by one, so that a repeated write cannot overtake a
+	 * later one.
 	 */
 	#queue: Promise<unknown> = Promise.resolve();
 
@@ -32,17 +32,12 @@ export class Database {
 		this.#writeEverything = writeEverything;
 	}
 
-	/**
-	 * Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids
-	 * its use.
-	 */
+	/** Takes the database over from any other tab. Rejects if the browser has no IndexedDB or forbids its use. */
 	takeOver(): Promise<void> {
 		return this.#transact("readwrite", "strict", ({ values }) => void values.put(this.#token, OWNER));
 	}
 
-	/**
-	 * Whether another tab has taken the database over. Resolves after all earlier writes have ended.
-	 */
+	/** Whether another tab has taken the database over. Resolves after all earlier writes have ended. */
 	async isTakenOver(): Promise<boolean> {
 		const [owner] = await this.read(({ values }) => [values.get(OWNER)]);
 		return owner !== undefined && owner !== this.#token;
@@ -54,8 +49,8 @@ export class Database {
 	}
 
 	/**
-	 * Resolves when the writes are committed; if isDurable, when they would survive a power loss.
-	 * Rejects after a takeover.
+	 * Resolves when the writes are committed; if isDurable, when they would survive a power loss. Rejects after a
+	 * takeover.
 	 */
 	write(isDurable: boolean, requests: Requests): Promise<void> {
 		return this.#transact("readwrite", isDurable ? "strict" : "relaxed", (stores) => {

@@ -1,6 +1,6 @@
-// The worker in which a node in a browser runs its primality tests. The main thread starts it, and
-// passes its messages to and from the node's worker. That one must not start it itself: in Firefox,
-// `new Worker()` inside a worker sometimes never returns.
+// The worker in which a node in a browser runs its primality tests. The main thread starts it, and passes its messages
+// to and from the node's worker. The node's worker cannot start it directly: in Firefox, `new Worker()` inside a worker
+// sometimes never returns.
 
 export class EngineWorker {
 	readonly #worker = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });

@@ -1,6 +1,6 @@
-// The entry point of the visitors' page, which turns a browser into a node of the network. It asks
-// for a name, unless the URL has ?name=NAME. It then shows the phone view (phone.tsx) or, in a
-// class, the exercise in which students write their node's behaviour (student.tsx).
+// The entry point of the visitors' page, which turns a browser into a node of the network. It asks for a name, unless
+// the URL has ?name=NAME. It then shows the phone view (phone.tsx) or, in a class, the exercise in which students write
+// their node's behaviour (student.tsx).
 import { type ComponentChild, render } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { BrowserNode, fetchNetworkInfo } from "./browser-node.ts";
@@ -53,7 +53,7 @@ function Welcome({ isJoining, error, onJoin }: WelcomeProps) {
 	const submit = (event: Event): void => {
 		event.preventDefault();
 		const trimmedName = name.trim();
-		// After a reload the node has the same name.
+		// Put the name in the URL, so that it survives a reload.
 		history.replaceState(null, "", `?${new URLSearchParams({ name: trimmedName }).toString()}`);
 		onJoin(trimmedName);
 	};

@@ -1,5 +1,5 @@
-// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and
-// further out some nodes that it reaches only indirectly.
+// The picture on a visitor's phone: their own node in the centre, its neighbours around it, and further out some nodes
+// that it reaches only indirectly.
 import { truncate } from "../common/format.ts";
 import type { BrowserNode } from "./browser-node.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
@@ -9,13 +9,13 @@ const HEIGHT = 270;
 const CENTRE_X = WIDTH / 2;
 const CENTRE_Y = HEIGHT / 2 - 6;
 const OWN_RADIUS = 42;
-/** More would cover each other on a phone. */
+/** More nodes than this would overlap on a phone's screen. */
 const MAX_DISTANT_NODES = 12;
 const MAX_NAME_LENGTH = 12;
 
 /**
- * Spaces the nodes evenly on an ellipse, clockwise from the top. `offset` rotates them by this
- * fraction of the space between two.
+ * Spaces the nodes evenly on an ellipse, clockwise from the top. `offset` rotates them by this fraction of the space
+ * between two.
  */
 function placeOnEllipse(ids: readonly number[], radiusX: number, radiusY: number, offset: number) {
 	return ids.map((id, index) => {

@@ -17,10 +17,7 @@ export interface NodeStatus extends TestStatus {
 	readonly peers: readonly number[];
 	/** How long the benchmark's test takes on this device; null until it has run. */
 	readonly benchmarkSeconds: number | null;
-	/**
-	 * The accepted primes. `seconds` is the duration of the test, if the engine ran it during this
-	 * visit.
-	 */
+	/** The accepted primes. `seconds` is the duration of the test, if the engine ran it during this visit. */
 	readonly primes: readonly {
 		readonly exponent: number;
 		readonly isOwnFind: boolean;
@@ -29,9 +26,7 @@ export interface NodeStatus extends TestStatus {
 	readonly broadcast: PassingBroadcast | null;
 	/** Set while the browser refuses to store the node's results, which holds them back. */
 	readonly isStorageFailing: boolean;
-	/**
-	 * Set once another tab has taken the node over (see database.ts). The page then ends the worker.
-	 */
+	/** Set once another tab has taken the node over (see database.ts). The page then ends the worker. */
 	readonly hasMoved?: true;
 }
 

@@ -1,23 +1,21 @@
-// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can
-// show it. node-worker.ts calls the tracker for each message. A broadcast is a PRIME message that
-// announces a new prime, or a test broadcast, which is a PRIME with the dummy exponent
-// TEST_BROADCAST_EXPONENT (2).
+// Tracks the latest broadcast that has passed through a visitor's node, so that their phone can show it. node-worker.ts
+// calls the tracker for each message. A broadcast is a PRIME message that announces a new prime, or a test broadcast,
+// which is a PRIME with the dummy exponent TEST_BROADCAST_EXPONENT (2).
 //
-// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show.
-// Those have ttl 0, but so does a real broadcast whose ttl has run out, and no field tells them
-// apart. So the tracker guesses: a PRIME with ttl 0 is housekeeping in the three cases that
-// onReceived() lists.
+// The difficulty is that nodes also use PRIMEs for housekeeping, which the phone should not show. Those have ttl 0, but
+// so does a real broadcast whose ttl has run out, and no field tells them apart. So the tracker guesses: a PRIME with
+// ttl 0 is housekeeping in the three cases that onReceived() lists.
 import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import type { AnyMessage } from "../../protocol/messages/kinds.ts";
 
 export interface PassingBroadcast {
-	/** "ORIGINATOR:MSG_ID" */
+	/** The broadcast's identity, as "ORIGINATOR:MSG_ID". */
 	readonly key: string;
 	readonly exponent: number;
 	readonly originator: number;
 	/** The neighbour that sent the first copy; null if the broadcast started here. */
 	readonly from: number | null;
-	/** The neighbours to which this node sent it. */
+	/** The neighbours to which this node sent the broadcast. */
 	readonly sentTo: readonly number[];
 }
 
@@ -25,19 +23,13 @@ export interface PassingBroadcast {
 const NEW_NEIGHBOUR_MS = 2_000;
 
 export class BroadcastTracker {
-	/**
-	 * Replaced by a new object at each change, so that the caller can detect changes by comparing
-	 * references.
-	 */
+	/** Replaced by a new object at each change, so that the caller can detect changes by comparing references. */
 	latest: PassingBroadcast | null = null;
 	/** When each neighbour's first message arrived. */
 	readonly #connectedAt = new Map<number, number>();
 	readonly #seenOriginators = new Set<number>();
 
-	/**
-	 * Records that the latest broadcast was forwarded to this peer, or that this node has started a
-	 * new one.
-	 */
+	/** Records that the latest broadcast was forwarded to this peer, or that this node has started a new one. */
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
 		if (message.msg_type !== "PRIME") return;
 		const broadcast = toBroadcast(message, null);

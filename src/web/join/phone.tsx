@@ -1,7 +1,6 @@
-// What a visitor sees after joining: their node among its neighbours, its work, and how the
-// network's primes compare with the records of history. The whole screen changes colour when a
-// broadcast (a new prime or a test "rumour") passes through, so a room full of phones shows how it
-// spreads.
+// What a visitor sees after joining: their node among its neighbours, its work, and how the network's primes compare
+// with the records of history. The whole screen changes colour when a broadcast (a new prime or a test "rumour") passes
+// through, so a room full of phones shows how it spreads.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
@@ -146,8 +145,8 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 }
 
 /**
- * Shows a historic prime, and how long this device took to test it: the latest such prime that it
- * found during this visit, or else the benchmark's.
+ * Shows a historic prime, and how long this device took to test it: the latest such prime that it found during this
+ * visit, or else the benchmark's.
  */
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;

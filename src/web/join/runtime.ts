@@ -1,6 +1,6 @@
-// What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a
-// clock, the connection to the engine that runs the primality tests, and the functions that pass
-// inputs to the node. Each worker runs one node, so this module holds that node's driver.
+// What the two kinds of node in a browser (node-worker.ts and student-worker.ts) have in common: a clock, the
+// connection to the engine that runs the primality tests, and the functions that pass inputs to the node. Each worker
+// runs one node, so this module holds that node's driver.
 import type { ToEngine } from "../../engine/browser-messages.ts";
 import { startNode } from "../../search/core/create-core.ts";
 import type { Clock } from "../../peer/driver.ts";
@@ -22,7 +22,7 @@ export const clock: Clock = {
 	after: (delayMs, callback) => void setTimeout(callback, delayMs),
 };
 
-/** Leads to the engine's worker (engine-worker.ts), once connectEngine() has been called. */
+/** The port to the engine's worker (engine-worker.ts), once connectEngine() has been called. */
 export let engine: MessagePort;
 
 export function connectEngine(port: MessagePort): void {
@@ -45,17 +45,14 @@ export function feed(input: Input): void {
 	driver?.feed(input);
 }
 
-/**
- * For handlers of the node's outputs: lets the node finish the current input before it gets this
- * one.
- */
+/** For handlers of the node's outputs: lets the node finish the current input before it gets this one. */
 export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }
 
 /**
- * The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so
- * these outputs need no real handling.
+ * The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so these outputs need no
+ * real handling.
  */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),

@@ -1,6 +1,6 @@
-// Ed25519 signatures and SHA-256 hashes for a node in a browser. They are computed in JavaScript,
-// because browsers do not offer crypto.subtle over plain HTTP, as on a school's network. Keys,
-// hashes and signatures are in base64url, like the daemon's (src/storage/signatures.ts).
+// Ed25519 signatures and SHA-256 hashes for a node in a browser. They are computed in JavaScript, because browsers do
+// not offer crypto.subtle over plain HTTP, as on a school's network. Keys, hashes and signatures are in base64url, like
+// the daemon's (src/storage/signatures.ts).
 import { getPublicKey, hashes, sign, verify } from "@noble/ed25519";
 import { sha256, sha512 } from "@noble/hashes/sha2.js";
 

@@ -1,8 +1,7 @@
-// What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and
-// the journals. A journal is the signed append-only log in which one key publishes its results, as
-// a numbered series of batches. Everything is held in memory while the tab is open, and written to
-// the browser's database (database.ts) for the next visit. Without a database, as in some private
-// windows, each visit starts empty.
+// What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and the journals. A
+// journal is the signed append-only log in which one key publishes its results, as a numbered series of batches.
+// Everything is held in memory while the tab is open, and written to the browser's database (database.ts) for the next
+// visit. Without a database, as in some private windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange, RestoredCore } from "../../search/core/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
@@ -65,14 +64,14 @@ export class BrowserStorage {
 		const isRetired = (): boolean =>
 			storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
 		if (seed !== undefined && !isRetired()) storage.seed = seed;
-		// If this fails, the next visit merely has another key.
+		// If this write fails, the next visit simply gets a new key.
 		else await database.write(/* isDurable */ true, storage.#writeEverything).catch(() => {});
 		return storage;
 	}
 
 	/**
-	 * Whether another tab has opened the database since this one did. Waits for all earlier writes,
-	 * and for as long as the database fails.
+	 * Whether another tab has opened the database since this one did. Waits for all earlier writes, and for as long as
+	 * the database fails.
 	 */
 	async isTakenOver(): Promise<boolean> {
 		for (;;) {
@@ -88,16 +87,13 @@ export class BrowserStorage {
 		while (!(await this.isTakenOver())) await pause();
 	}
 
-	/** A failure is ignored, since the test saves again a few seconds later. */
+	/** Saves the unfinished test. A failure is ignored, since the test saves again a few seconds later. */
 	saveTest(state: SequenceState): void {
 		this.unfinishedTest = state;
 		this.#database?.write(/* isDurable */ false, ({ values }) => values.put(encodeTest(state), "test")).catch(() => {});
 	}
 
-	/**
-	 * Returns the state with which the node starts. Each journal is described by its last batch and
-	 * its total size.
-	 */
+	/** Returns the state with which the node starts. Each journal is described by its last batch and its total size. */
 	restoreState(): RestoredCore {
 		const { primes, ...search } = this.#notes;
 		const journals = [...this.#journals].map(([key, batches]) => {
@@ -108,8 +104,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Returns the results in all journals as rows of six numbers, and who found each prime. Both name
-	 * a key by its journal's index in restoreState().
+	 * Returns the results in all journals as rows of six numbers, and who found each prime. Both name a key by its
+	 * journal's index in restoreState().
 	 */
 	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
@@ -133,8 +129,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Applies a change of the node's state in one transaction. Resolves when it is committed. If that
-	 * fails, the node calls again with the same object.
+	 * Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node
+	 * calls again with the same object.
 	 */
 	async store(change: StateChange, isDurable: boolean): Promise<void> {
 		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
@@ -149,8 +145,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Returns the batches that a peer wants, until they fill one message, and the rest of its
-	 * request. Batches that are not stored here are skipped.
+	 * Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are
+	 * not stored here are skipped.
 	 */
 	readBatches(wants: readonly Want[]): BatchesRead {
 		const batches: Batch[] = [];
@@ -175,7 +171,7 @@ export class BrowserStorage {
 		if (this.unfinishedTest !== null) values.put(encodeTest(this.unfinishedTest), "test");
 	};
 
-	/** Returns the batches that were added. */
+	/** Applies a change to the in-memory state, and returns the batches that it added. */
 	#applyInMemory(change: StateChange): readonly HashedBatch[] {
 		const { dropKeys = [], batches = [], forks = [], primes = [] } = change;
 		for (const key of dropKeys) this.#journals.delete(key);
@@ -196,7 +192,7 @@ export class BrowserStorage {
 		return added;
 	}
 
-	/** Returns false, and ignores the batch, unless it is the next one of its journal. */
+	/** Appends a batch if it is the next one in its journal, and returns whether it did. */
 	#append(hashed: HashedBatch): boolean {
 		const { key, seq } = hashed.batch;
 		const journal = this.#journals.get(key) ?? [];

@@ -1,7 +1,6 @@
-// The format in which a browser stores a visitor's node, and the conversions from and to the node's
-// own types. Every later release must open it (test/old-data/browser.test.ts). An optional field
-// can be added at any time; any other change needs a new FORMAT_VERSION, and a migration in
-// database.ts.
+// The format in which a browser stores a visitor's node, and the conversions from and to the node's own types. Every
+// later release must open it (test/old-data/browser.test.ts). An optional field can be added at any time; any other
+// change needs a new FORMAT_VERSION, and a migration in database.ts.
 //
 //	store	key		value
 //	pages	[key, seq]	StoredBatch
@@ -80,8 +79,8 @@ export interface StoredNotes {
 	/** Results of this node that are in no batch yet. */
 	readonly unwritten: readonly StoredRecord[];
 	/**
-	 * The begun tests, queued checks and own mistakes, as the same JSON text as in a daemon's ledger.
-	 * Missing in earlier versions.
+	 * The tests in progress, queued checks and own mistakes, as the same JSON text as in a daemon's database. Missing in
+	 * earlier versions.
 	 */
 	readonly agenda?: string | undefined;
 }
@@ -124,14 +123,14 @@ export function decodeNotes(stored: Partial<StoredNotes> = {}): Notes {
 // The unfinished test
 
 /**
- * The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian,
- * rotated left by `shift` bits.
+ * The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian, rotated left by
+ * `shift` bits.
  */
 interface StoredPoint {
 	readonly iteration: number;
 	readonly shift: number;
 	readonly residue: Uint8Array;
-	/** As in engine/checksums.ts. Missing in earlier versions. */
+	/** The point's checksum (engine/checksums.ts). Missing in earlier versions. */
 	readonly checksum?: number | undefined;
 }
 
@@ -155,8 +154,7 @@ export function encodeTest({ exponent, current, verified }: SequenceState): Stor
 }
 
 /**
- * Returns null if there is no test, or it is damaged: that test then starts again, instead of
- * failing at each visit.
+ * Returns null if there is no test, or it is damaged: that test then starts again, instead of failing at each visit.
  */
 export function decodeTest(stored: Partial<StoredTest> = {}): SequenceState | null {
 	const { exponent = 0, state } = stored;

@@ -1,5 +1,5 @@
-// The real network of a class, as one student sees it: all nodes in a ring, with the student's own
-// at the top. It asks the teacher's program for the picture only while it is shown.
+// The real network of a class, as one student sees it: all nodes in a ring, with the student's own at the top. It asks
+// the teacher's program for the picture only while it is shown.
 import { useEffect, useState } from "preact/hooks";
 import type { ClassNetwork } from "../../teaching/classroom/messages.ts";
 import { joinNames, plural, truncate } from "../common/format.ts";

@@ -1,8 +1,7 @@
-// The exercise page's side of a student's node in a class. It starts the node's worker
-// (student-worker.ts) once the class has admitted the student and there is a function to run. It
-// relays the node's link events over one WebSocket to the teacher's program, and reports the
-// student's progress there (see src/teaching/classroom/messages.ts). After an interruption it
-// reconnects, and asks for the same node id again.
+// The exercise page's side of a student's node in a class. It starts the node's worker (student-worker.ts) once the
+// class has admitted the student and there is a function to run. It relays the node's link events over one WebSocket to
+// the teacher's program, and reports the student's progress there (see src/teaching/classroom/messages.ts). After an
+// interruption it reconnects, and asks for the same node id again.
 import {
 	CLASS_VERSION,
 	HEARTBEAT_INTERVAL_MS,
@@ -29,7 +28,7 @@ const LOADING_TIMEOUT_MS = 120_000;
 const STORAGE_KEY = "gimps-node class key";
 
 export class StudentNode {
-	/** null until the class has admitted the student. */
+	/** The node's id; null until the class has admitted the student. */
 	id: number | null = null;
 	isConnected = false;
 	/** Why the class does not admit this node, or why the node has stopped; "" if all is well. */
@@ -38,10 +37,7 @@ export class StudentNode {
 	readonly #name: string;
 	readonly #kernel: ArrayBuffer;
 	readonly #browserKey = loadBrowserKey();
-	/**
-	 * For each open link, the node at its other end. Needed to close the links of a worker that is
-	 * terminated.
-	 */
+	/** For each open link, the node at its other end. Needed to close the links of a worker that is terminated. */
 	readonly #links = new Map<number, number>();
 	#isRefused = false;
 	#bestScore: number | null = null;
@@ -74,8 +70,8 @@ export class StudentNode {
 	}
 
 	/**
-	 * The student's code cannot be run. The node continues with the previous function; if there is
-	 * none, the class is sent the reason.
+	 * The student's code cannot be run. The node continues with the previous function; if there is none, the class is
+	 * sent the reason.
 	 */
 	reportFailure(reason: string): void {
 		this.#failureReason = reason;
@@ -147,10 +143,7 @@ export class StudentNode {
 		}
 	}
 
-	/**
-	 * Starts the node if the student has been admitted and has a function. Without a function,
-	 * reports why.
-	 */
+	/** Starts the node if the student has been admitted and has a function. Without a function, reports why. */
 	#startWorker(): void {
 		if (this.#welcome === null || !this.isConnected) return;
 		if (this.#function === null) {
@@ -173,8 +166,7 @@ export class StudentNode {
 			}
 		});
 		this.#worker.addEventListener("error", ({ message, filename }) => {
-			// The student's code has no file on the server. An error in a timer of theirs does not stop
-			// the node.
+			// Ignore errors from the student's code, such as in a timer. That code is recognizable by having no HTTP URL.
 			if (filename && !filename.startsWith("http")) return;
 			this.#onCrash(message || "its script could not be loaded");
 		});
@@ -223,8 +215,8 @@ export class StudentNode {
 }
 
 /**
- * Identifies this browser, so that a student who comes back under the same name gets the same id.
- * Without localStorage each visit has a new key.
+ * Identifies this browser, so that a student who comes back under the same name gets the same id. Without localStorage
+ * each visit has a new key.
  */
 function loadBrowserKey(): string {
 	const newKey = [...crypto.getRandomValues(new Uint32Array(4))].map((part) => part.toString(36)).join("");

@@ -1,10 +1,10 @@
-// The node of a student in a class: a complete node that handles messages with the student's function
-// `respond`. It runs in a Web Worker, so that the exercise page (student-node.ts) can terminate it if
-// the function hangs. It has no sockets: what happens on its links travels as LinkEvents through the
-// main thread to the teacher's relay (src/teaching/classroom/relay.ts), and back.
+// The node of a student in a class: a complete node that handles messages with the student's function `respond`. It
+// runs in a Web Worker, so that the exercise page (student-node.ts) can terminate it if the function hangs. It has no
+// sockets: what happens on its links travels as LinkEvents through the main thread to the teacher's relay
+// (src/teaching/classroom/relay.ts), and back.
 //
-// What a node does by itself, searching and greeting new peers with its largest prime, must not
-// hide that the function does nothing yet. Each waits until the function follows its rules.
+// A node normally searches, and greets new peers with its largest prime, on its own. Both are disabled until the
+// student's function passes the relevant rules, so that they don't hide an unfinished function.
 import { attempt } from "../../common/attempt.ts";
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import { abilitiesOf } from "../../teaching/classroom/abilities.ts";
@@ -32,9 +32,7 @@ import {
 interface Start {
 	readonly type: "start";
 	readonly id: number;
-	/**
-	 * The id of a stand-in node through which the teacher's page starts test broadcasts at this node.
-	 */
+	/** The id of a stand-in node through which the teacher's page starts test broadcasts at this node. */
 	readonly caller: number;
 	/** The WebAssembly code for the tests. */
 	readonly kernel: ArrayBuffer;
@@ -57,12 +55,11 @@ export type FromStudentNode =
 
 /** A node's address is HOST:ID here. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
-/** Enough to cross the links of a usual class (teaching/classroom/class-links.ts). */
+/** This ttl is enough to cross the network of a typical class (teaching/classroom/class-links.ts). */
 const PRIME_TTL = 5;
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /**
- * Link numbers must be unique in the whole class, so each node has a range of this size, starting
- * at id times the size.
+ * Link numbers must be unique in the whole class, so each node has a range of this size, starting at id times the size.
  */
 const LINK_RANGE_SIZE = 2 ** 32;
 
@@ -79,7 +76,7 @@ let lastLink = 0;
 const sendHeartbeat = (): void => sendToPage({ type: "heartbeat" });
 let isLoading = false;
 
-// One message after another, so that the node starts only when its first function is loaded.
+// Messages are handled sequentially, so that the node starts only when its first function is loaded.
 let queue = Promise.resolve();
 addEventListener("message", ({ data }: MessageEvent<ToStudentNode>) => {
 	queue = queue.then(() => handle(data)).catch(reportError);
@@ -97,8 +94,8 @@ async function handle(data: ToStudentNode): Promise<void> {
 }
 
 /**
- * A call that throws has no effect. The student usually sees the error in the exercise, which runs
- * the same code.
+ * Loads the student's function into the node. A call that throws has no effect. The student usually sees the error in
+ * the exercise, which runs the same code.
  */
 async function load(source: Source, grade: Progress): Promise<void> {
 	isLoading = true;
@@ -108,7 +105,8 @@ async function load(source: Source, grade: Progress): Promise<void> {
 		studentsFunctions.replace(wrapCalls(respond, (_, run) => attempt(run, [])));
 		const couldAccept = abilities.accepts;
 		abilities = abilitiesOf(grade.rules ?? []);
-		// An earlier version may have remembered the newest prime without accepting it.
+		// Reset the node, because an earlier version of the function may have marked the newest prime as seen without
+		// accepting it.
 		if (abilities.accepts && !couldAccept) feed({ type: "reset" });
 	} catch (error) {
 		sendToPage({ type: "load-error", reason: error instanceof Error ? error.message : String(error) });
@@ -139,11 +137,10 @@ function start({ id, caller, kernel, enginePort }: Start): void {
 			respond: studentsFunctions.respond,
 			random: Math.random,
 			refutes: failsQuickCheck,
-			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known
-			// primes. It still counts as tested, so that the search continues above it.
+			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known primes. It still
+			// counts as tested, so that the search continues above it.
 			secondsPerCheck: () => 0,
-			// The next six are unused, since this node has no key and does not take part in a shared
-			// search.
+			// The next six dependencies are unused, since this node has no key and does not take part in a shared search.
 			challenge: () => "",
 			sign: () => "",
 			hash: () => "",
@@ -214,7 +211,7 @@ function followPlan(peers: readonly number[]): void {
 	for (const peer of peers) if (!linked.has(peer)) plannedLinks.add(dial(peer));
 }
 
-/** Returns the number of the new link. */
+/** Opens a link to a peer, and returns the link's number. */
 function dial(peer: number): number {
 	const link = ++lastLink;
 	sendToPage({ type: "dials", link, from: ownId, to: peer });

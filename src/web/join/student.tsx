@@ -1,5 +1,5 @@
-// The exercise page during a class, where a student writes the function `respond`. Each
-// version that can be run is also given to their real node in the class's network.
+// The exercise page during a class, where a student writes the function `respond`. Each version that can be run is also
+// given to their real node in the class's network.
 import { useMemo, useState } from "preact/hooks";
 import { useRedraw } from "../common/ui.tsx";
 import { Exercise } from "../exercise/exercise.tsx";
@@ -38,7 +38,7 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 
 function Status({ name, node }: { readonly name: string; readonly node: StudentNode }) {
 	let problem = node.error === "" ? "" : `But ${node.error}.`;
-	// Drafts are stored for one address only.
+	// Browsers store drafts per origin, so they would not follow the class to a new address.
 	if (node.id !== null && !node.isConnected) {
 		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}

@@ -1,6 +1,6 @@
 // Runs the trial factoring and the Lucas-Lehmer tests of a visitor's node (node-worker.ts) in the engine's worker, and
-// estimates how long tests take on this device. The state of an unfinished test is saved, so that
-// the next visit can resume it.
+// estimates how long tests take on this device. The state of an unfinished test is saved, so that the next visit can
+// resume it.
 import type { FromEngine } from "../../engine/browser-messages.ts";
 import { checksumOfResult } from "../../engine/checksums.ts";
 import { dividesMersenne } from "../../search/exponents.ts";
@@ -22,13 +22,13 @@ interface Run {
 
 /** A test of p takes about factor * p^TIME_POWER seconds. */
 const TIME_POWER = 2.1;
-/** Until there is a measurement: a phone tests 2^21701 - 1 in half a second. */
+/** Until there is a measurement, assume a phone that tests 2^21701 - 1 in half a second. */
 const INITIAL_TIME_FACTOR = 0.5 / 21_701 ** TIME_POWER;
 /** Tests of smaller exponents are too short to be measured. */
 const MIN_MEASURED_EXPONENT = 5_000;
 /**
- * The node is reported as idle only after this long without a test, so that the page does not
- * flicker between short tests.
+ * The node is reported as idle only after this long without a test, so that the page does not flicker between short
+ * tests.
  */
 const IDLE_DELAY_MS = 1_000;
 
@@ -49,8 +49,8 @@ export class Tester {
 	}
 
 	/**
-	 * Resolves with null if the test fails, and never if it is cancelled. If the exponent is being
-	 * tested for the other purpose, both share that run.
+	 * Resolves with null if the test fails, and never if it is cancelled. If the exponent is being tested for the other
+	 * purpose, both share that run.
 	 */
 	test(exponent: number, purpose: Purpose): Promise<Outcome | null> {
 		const run = this.#running.get(exponent) ?? { waiting: new Map(), done: 0 };
@@ -134,10 +134,7 @@ function isDamaged(message: FromEngine): boolean {
 	return message.type === "tested" && checksumOfResult(message) !== message.checksum;
 }
 
-/**
- * Times a test. It runs twice and the second run counts, since the first includes compiling the
- * code.
- */
+/** Times a test. It runs twice and the second run counts, since the first includes compiling the code. */
 export function benchmark(exponent: number, onMeasured: (seconds: number) => void): void {
 	let completedRuns = 0;
 	engine.addEventListener("message", ({ data }: MessageEvent<FromEngine>) => {

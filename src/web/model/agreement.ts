@@ -1,5 +1,5 @@
-// The exercise's test of success: are all nodes connected, and do they agree on the largest prime and its finder?
-// Every answer comes from what the nodes themselves report. Pure functions.
+// The exercise's test of success: are all nodes connected, and do they agree on the largest prime and its finder? Every
+// answer comes from what the nodes themselves report. Pure functions.
 import type { LogLine, Message } from "../../daemon/state/message-entries.ts";
 import type { ShownState } from "../../daemon/state/reading.ts";
 import { reachableNodes } from "../gossip/reachability.ts";
@@ -11,7 +11,10 @@ interface Connectivity {
 	readonly isFullMesh: boolean;
 }
 
-/** A link counts only if it is not cut and the node lists the peer, which a student's function may fail to do. */
+/**
+ * Computes how the nodes are connected. A link counts only if it is not cut and the node lists the peer, which a
+ * student's function may fail to do.
+ */
 export function connectivityOf(states: readonly ShownState[], isCut: (a: number, b: number) => boolean): Connectivity {
 	const hasPeer = ({ id, linked, peers }: ShownState, peer: number): boolean =>
 		linked.includes(peer) && peers.has(peer) && !isCut(id, peer);

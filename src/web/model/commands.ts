@@ -1,5 +1,5 @@
-// Lets a component send commands to a node or to its cluster, such as 5001/sleep or
-// cluster/kill/5001, and show why a command failed.
+// Lets a component send commands to a node or to its cluster, such as 5001/sleep or cluster/kill/5001, and show why a
+// command failed.
 import { useState } from "preact/hooks";
 import { type Fields, fieldsOf } from "../../common/loose-json.ts";
 import { network } from "./network.ts";

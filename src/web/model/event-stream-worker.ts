@@ -1,5 +1,5 @@
-// The SharedWorker that holds the server's event stream for all tabs of the live page, and forwards
-// each event to every tab. See event-stream.ts.
+// The SharedWorker that holds the server's event stream for all tabs of the dashboard, and forwards each event to every
+// tab. See event-stream.ts.
 import { openStream } from "./event-stream.ts";
 /*
  * oxlint-disable unicorn/require-post-message-target-origin -- the port of a worker takes no origin
@@ -19,8 +19,8 @@ addEventListener("connect", (event) => {
 			return;
 		}
 		tabs.add(tab);
-		// A new stream starts with the complete state, which the new tab needs. The other tabs ignore
-		// what they already know.
+		// A new stream starts with the complete state, which the new tab needs. The other tabs ignore what they already
+		// know.
 		closeStream();
 		closeStream = openStream(url, (update) => tabs.forEach((port) => port.postMessage(update)));
 	});

@@ -1,13 +1,12 @@
-// Subscribes the live page to the server-sent events of GET /nodes/events. If possible, all tabs of
-// a browser share one stream, which a SharedWorker holds (event-stream-worker.ts): a browser opens
-// only six HTTP/1.1 connections to a host, so with one stream per tab the seventh tab would not
-// load.
+// Subscribes the dashboard to the server-sent events of GET /nodes/events. If possible, all tabs of a browser share one
+// stream, which a SharedWorker holds (event-stream-worker.ts): a browser opens only six HTTP/1.1 connections to a host,
+// so with one stream per tab the seventh tab would not load.
 /* oxlint-disable unicorn/require-post-message-target-origin -- a port takes no origin */
 import { serverUrl } from "../common/server-url.ts";
 
 /**
- * An event with its JSON text, or whether the connection to the server is lost. `isRefused` means that
- * the server has answered, but not with a stream.
+ * An event with its JSON text, or whether the connection to the server is lost. `isRefused` means that the server has
+ * answered, but not with a stream.
  */
 type StreamUpdate =
 	| { readonly event: string; readonly data: string }
@@ -15,8 +14,8 @@ type StreamUpdate =
 
 const EVENTS = ["nodes", "cluster", "find", "rumour", "pace", "reach", "state", "message"];
 /**
- * EventSource reconnects automatically, but gives up after a response that is not a stream. It is
- * then replaced after this delay.
+ * EventSource reconnects automatically, but gives up after a response that is not a stream. It is then replaced after
+ * this delay.
  */
 const RETRY_DELAY_MS = 2_000;
 
@@ -44,8 +43,8 @@ export function openStream(url: string, onUpdate: (update: StreamUpdate) => void
 }
 
 /**
- * Calls back with each event, and when the connection is lost or restored. The tabs share a stream
- * if the browser has SharedWorker.
+ * Calls back with each event, and when the connection is lost or restored. The tabs share a stream if the browser has
+ * SharedWorker.
  */
 export function followServer(onUpdate: (update: StreamUpdate) => void): void {
 	const url = serverUrl("nodes/events");

@@ -34,7 +34,10 @@ export class LogView {
 		return (this.#drawn.get(node) ?? []).filter((line) => !this.hiddenGroups.has(groupOf(line)));
 	}
 
-	/** Summaries make room for PRIMEs, so there are none while PRIMEs are hidden or absent. */
+	/**
+	 * The rows of a node's log. Routine lines are collapsed only to make room for PRIMEs, so not while PRIMEs are hidden
+	 * or absent.
+	 */
 	rowsOf(node: NodeRecord): Row[] {
 		const lines = this.linesOf(node);
 		const hasPrimes = lines.some((line) => groupOf(line) === "prime");

@@ -6,7 +6,7 @@ export type MessageGroup = "prime" | "ping" | "extension";
 
 interface Presentation {
 	readonly group: MessageGroup;
-	/** Completes "A PING ...". */
+	/** What the message does, in words that complete a sentence such as "A PING ...". */
 	readonly purpose: string;
 }
 
@@ -27,7 +27,7 @@ const MESSAGE_TYPES: Readonly<Record<MessageType, Presentation>> = {
 };
 const UNKNOWN_TYPE: Presentation = { group: "extension", purpose: "is not a type that this dashboard knows" };
 
-/** A user's own node may log any type. */
+/** Looks up a message type, with a fallback because a user's own node may log any type. */
 export function presentationOf(type: string): Presentation {
 	return Object.hasOwn(MESSAGE_TYPES, type) ? MESSAGE_TYPES[type as MessageType] : UNKNOWN_TYPE;
 }

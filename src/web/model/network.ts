@@ -1,10 +1,10 @@
-// The dashboard's model of the network. The server's events update it through apply(), and all views are
-// drawn from it. It also holds the little UI state that several views share. Its lists of primes,
-// test broadcasts and speeds have a maximum length, since a dashboard may stay open for weeks.
+// The dashboard's model of the network. The server's events update it through apply(), and all views are drawn from it.
+// It also holds the little UI state that several views share. Its lists of primes, test broadcasts and speeds have a
+// maximum length, since a dashboard may stay open for weeks.
 //
-// There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A
-// foreign node, such as a student's program or a phone, has no HTTP interface that the server
-// follows, so the dashboard knows only what the watched nodes report about it (ForeignNode).
+// There are two kinds of nodes. A watched node reports its own state to the server (NodeRecord). A foreign node, such
+// as a student's program or a phone, has no HTTP interface that the server follows, so the dashboard knows only what
+// the watched nodes report about it (ForeignNode).
 import { sum } from "../../common/sum.ts";
 import type { ClusterState } from "../../daemon/http/contract.ts";
 import { findKey, readFind } from "../../daemon/logging/finds.ts";
@@ -29,7 +29,7 @@ const MAX_FOREIGN_NODES = 24;
 const GONE_SHOWN_SECONDS = 600;
 
 const SPEED_SAMPLES = s.list(s.object({ at: s.number(), squarings: s.list(s.numberOrNull()) }));
-/** The event "cluster". */
+/** The schema of the server's "cluster" event. */
 const CLUSTER = s.object({
 	nodes: s.list(
 		s.object({
@@ -60,7 +60,7 @@ const CLUSTER = s.object({
 			}),
 		),
 	}),
-	/** null unless all nodes run one file of the user's. */
+	/** The state of `cluster --respond`; null if the cluster was started without that option. */
 	assignment: s.objectOrNull({
 		file: s.text(),
 		report: s.objectOrNull({
@@ -97,7 +97,7 @@ export class Network {
 	isServerLost = false;
 	/** Whether the server has sent its list of nodes, which may be empty. */
 	hasNodeList = false;
-	/** null if the nodes do not belong to a cluster. */
+	/** The cluster's state; null if the nodes do not belong to a cluster. */
 	cluster: s.Parsed<typeof CLUSTER> | null = null;
 	/** How each prime spread, oldest first. */
 	finds: readonly Find[] = [];
@@ -107,27 +107,27 @@ export class Network {
 	/** When the cluster's last pause ended, in Unix seconds; Infinity during a pause. */
 	pausedUntil = 0;
 	/**
-	 * Names of people whose browsers are nodes, by node id. A name stays after its node has left, so
-	 * that its primes are still credited.
+	 * Names of people whose browsers are nodes, by node id. A name stays after its node has left, so that its primes are
+	 * still credited.
 	 */
 	readonly visitorNames = new Map<number, string>();
 
 	/** What the gossip view replays: NEWEST_PRIME, the findKey() of a prime, or null for the latest rumour. */
 	replayedKey: string | null = NEWEST_PRIME;
 	/**
-	 * The node at which the gossip view repeats a rumour, for example after a cut; null for the one
-	 * that started the latest.
+	 * The node at which the gossip view repeats a rumour, for example after a cut; null for the one that started the
+	 * latest.
 	 */
 	starter: number | null = null;
 	/** Whether the user has cut a link in the gossip view since the page was opened. */
 	hasUserCut = false;
 
 	/**
-	 * Called after changes that should be visible at once. The frequent events "state" and "message"
-	 * wait for the page's periodic redraw.
+	 * Called after changes that should be visible at once. The frequent events "state" and "message" wait for the page's
+	 * periodic redraw.
 	 */
 	onChange: () => void = () => {};
-	/** Sends a command, such as 5001/rumour. The page without a server replaces this function. */
+	/** Sends a command, such as 5001/rumour. The standalone page replaces this function. */
 	post = (path: string): Promise<Response> => fetch(serverUrl(path), { method: "POST" });
 
 	setServerLost(isLost: boolean): void {
@@ -137,8 +137,7 @@ export class Network {
 	}
 
 	/**
-	 * Applies an event of the stream GET /nodes/events. "pace" has speed samples; "reach" says
-	 * whether a node responds.
+	 * Applies an event of the stream GET /nodes/events. "pace" has speed samples; "reach" says whether a node responds.
 	 */
 	apply(event: string, data: unknown): void {
 		const fields = fieldsOf(data);
@@ -197,7 +196,7 @@ export class Network {
 		return id > MAX_READABLE_ID || this.isClass ? this.nameOf(id) : String(id);
 	}
 
-	/** For example "Cole, Robinson and 3 more". */
+	/** Joins the labels of these nodes into a short list, which may end with "and 3 more". */
 	namesOf(ids: readonly number[], maxNames?: number): string {
 		const names = ids.map((id) => this.nameOf(id));
 		return joinNames(names, maxNames);
@@ -241,8 +240,8 @@ export class Network {
 	}
 
 	/**
-	 * The server sends the list at the start of each stream and when it adds a node. If the old nodes
-	 * are not on it, this is another network.
+	 * The server sends the list at the start of each stream and when it adds a node. If the old nodes are not on it, this
+	 * is another network.
 	 */
 	#setNodes(list: readonly unknown[]): void {
 		this.hasNodeList = true;
@@ -279,8 +278,8 @@ export class Network {
 	}
 
 	/**
-	 * If a watched node's log line involves a foreign node, adds it to that node's log. The direction
-	 * of a message is reversed.
+	 * If a watched node's log line involves a foreign node, adds it to that node's log. The direction of a message is
+	 * reversed.
 	 */
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
@@ -290,8 +289,7 @@ export class Network {
 
 	#updateForeignNodes(): void {
 		const { watchedIds, states } = this;
-		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open
-		// links, by peer.
+		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open links, by peer.
 		const peers = new Set(states.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
 		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
 		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
@@ -322,8 +320,8 @@ export type ForeignNode = ReturnType<typeof describeForeignNode>;
 type ForeignHistory = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
 
 /**
- * Combines what the watched nodes report about a foreign node. Its log and the time at which it
- * joined carry over from the previous description.
+ * Combines what the watched nodes report about a foreign node. Its log and the time at which it joined carry over from
+ * the previous description.
  */
 function describeForeignNode(id: number, states: readonly ShownState[], previous?: ForeignHistory) {
 	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
@@ -337,19 +335,19 @@ function describeForeignNode(id: number, states: readonly ShownState[], previous
 	const violations = reports.flatMap(({ reporter, faults }) => faults.map((violation) => ({ ...violation, reporter })));
 	return {
 		id,
-		/** Its messages, from the logs of the watched nodes. */
+		/** The foreign node's messages, from the logs of the watched nodes. */
 		record: previous?.record ?? new NodeRecord(-1, "", id),
-		/** The watched nodes that are connected to it. */
+		/** The watched nodes that are connected to the foreign node. */
 		linked: states.filter(({ linked }) => linked.includes(id)).map((state) => state.id),
-		/** Since when some node has been connected to it, in Unix seconds; 0 if unknown. */
+		/** Since when the foreign node has been connected to any watched node, in Unix seconds; 0 if unknown. */
 		joinedAt: linkedSince.length === 0 ? 0 : Math.min(...linkedSince),
-		/** The time of its last message, in Unix seconds; 0 before the first. */
+		/** The time of the foreign node's last message, in Unix seconds; 0 before the first. */
 		lastSeen: Math.max(0, ...reports.map(({ heard }) => heard ?? 0)),
 		evictedBy: reports.filter(({ evicted }) => evicted !== null).map(({ reporter }) => reporter),
-		/** How many messages the watched nodes received from it, and sent to it. */
+		/** How many messages the watched nodes received from the foreign node, and sent to it. */
 		received: sum(reports.map((report) => report.messages_received)),
 		sent: sum(reports.map((report) => report.messages_sent)),
-		/** Its protocol violations, newest first. */
+		/** The foreign node's protocol violations, newest first. */
 		violations: [...Map.groupBy(violations, ({ error }) => error)]
 			.map(([error, group]) => ({
 				error,
@@ -358,7 +356,7 @@ function describeForeignNode(id: number, states: readonly ShownState[], previous
 				reportedBy: group.map(({ reporter }) => reporter),
 			}))
 			.toSorted((a, b) => b.last - a.last),
-		/** Exponents of the primes that it found. */
+		/** Exponents of the primes that the foreign node found. */
 		found: [...new Set(found)].toSorted((a, b) => a - b),
 	};
 }

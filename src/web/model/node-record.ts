@@ -1,5 +1,5 @@
-// What the dashboard knows about one node: its last state, its latest messages, and whether it responds.
-// Network (network.ts) updates it from the server's events. Its log has a maximum length, whatever the node sends.
+// What the dashboard knows about one node: its last state, its latest messages, and whether it responds. Network
+// (network.ts) updates it from the server's events. Its log has a maximum length, whatever the node sends.
 import { nodeLabel } from "../../common/member-names.ts";
 import { type LogLine, readLine } from "../../daemon/state/message-entries.ts";
 import { readState, type ShownState } from "../../daemon/state/reading.ts";
@@ -13,31 +13,28 @@ const MAX_EVICTED_PEERS = 16;
 const EVICTED_SHOWN_SECONDS = 120;
 
 export class NodeRecord {
-	/**
-	 * Its index in the server's list; -1 for a node that is known only from the reports of others.
-	 */
+	/** The node's index in the server's list; -1 for a node that is known only from the reports of others. */
 	readonly index: number;
 	readonly url: string;
 	id: number | null;
-	/** Its label, such as "5001 Cole". */
+	/** The node's label, such as "5001 Cole". */
 	name: string;
-	/** null while unknown. */
+	/** Whether the node responds; null while that is unknown. */
 	isReachable: boolean | null = null;
-	/** Why it does not respond. */
+	/** Why the node is not responding. */
 	reason = "";
 	/**
-	 * When it stopped responding, in Unix seconds; null if it responds, or if the dashboard did not see it
-	 * stop.
+	 * When the node stopped responding, in Unix seconds; null if it responds, or if the dashboard did not see it stop.
 	 */
 	silentSince: number | null = null;
 	state: ShownState | null = null;
-	/** When that state arrived, in milliseconds on the browser's clock. */
+	/** When `state` arrived, in milliseconds on the browser's clock. */
 	stateReceivedAt = 0;
 	/** The process that sent the state; null if the node does not belong to a cluster. */
 	pid: number | null = null;
-	/** Its messages and its peers' protocol violations, newest first. */
+	/** The node's messages and its peers' protocol violations, newest first. */
 	entries: readonly LogLine[] = [];
-	/** When it last started over, by a reset or with a new key, in Unix seconds; 0 if it never has. */
+	/** When the node last started over, by a reset or with a new key, in Unix seconds; 0 if it never has. */
 	startedOverAt = 0;
 	#clockLagSeconds = 0;
 	/** The arguments of the last call of addEntries(). */
@@ -52,19 +49,19 @@ export class NodeRecord {
 		this.name = id === null ? name || url : nodeLabel(id, name);
 	}
 
-	/** Its entries together with the output of the user's code, newest first. */
+	/** The node's log entries together with the output of the user's code, newest first. */
 	get lines(): readonly Line[] {
-		// An assignment's nodes are reset right after loading the file, and what it printed meanwhile is still wanted.
+		// Keep what the file printed while loading, although an assignment's nodes are reset right afterwards.
 		const output = this.state?.respond?.output.filter((line) => line.message === null || this.#isCurrent(line));
 		return withOutput(this.entries, output ?? []);
 	}
 
-	/** Whether it is running, but refuses the dashboard's password. */
+	/** Whether the node is running, but refuses the dashboard's password. */
 	get isLocked(): boolean {
 		return this.reason.startsWith("it answered 401");
 	}
 
-	/** Peers that it evicted recently and that have not come back. */
+	/** Peers that the node evicted recently and that have not come back. */
 	get evictedPeers(): readonly number[] {
 		const recent = this.state?.acquaintances.filter(
 			({ evicted }) => evicted !== null && nowSeconds() - evicted < EVICTED_SHOWN_SECONDS,
@@ -81,7 +78,7 @@ export class NodeRecord {
 		this.reason = reason;
 	}
 
-	/** The times in the state are corrected by the lag of the node's clock. */
+	/** Parses and stores the node's state, correcting its times for the lag of the node's clock. */
 	setState(raw: unknown, clockLagSeconds = this.#clockLagSeconds): void {
 		this.#clockLagSeconds = clockLagSeconds;
 		const previousKey = this.state?.key;
@@ -98,9 +95,9 @@ export class NodeRecord {
 	}
 
 	/**
-	 * Adds the latest entries of the node's log and returns those that are new; the server repeats
-	 * entries after a reconnection. `boot` changes with each start of the node's process, and
-	 * `sequence` counts the entries that it has written since.
+	 * Adds the latest entries of the node's log and returns those that are new; the server repeats entries after a
+	 * reconnection. `boot` changes with each start of the node's process, and `sequence` counts the entries that it has
+	 * written since.
 	 */
 	addEntries(boot: string, sequence: number, entries: readonly unknown[]): LogLine[] {
 		const newCount = boot === this.#boot ? Math.max(0, sequence - this.#sequence) : entries.length;
@@ -112,7 +109,7 @@ export class NodeRecord {
 		return added;
 	}
 
-	/** Expects the oldest line first. */
+	/** Adds lines, given oldest first, and trims each group to its capacity. */
 	append(lines: readonly LogLine[]): void {
 		const counts = new Map<string, number>();
 		this.entries = [...lines.toReversed(), ...this.entries].filter((line) => {
@@ -126,7 +123,10 @@ export class NodeRecord {
 		return timestamp + this.#clockLagSeconds >= this.startedOverAt;
 	}
 
-	/** After a long interruption the server repeats older PRIMEs, which the sequence numbers don't reveal. */
+	/**
+	 * Whether this PRIME is already in the log. After a long interruption the server repeats older PRIMEs, which the
+	 * sequence numbers don't reveal.
+	 */
 	#hasPrime(line: LogLine): boolean {
 		const isSame = ({ timestamp, raw }: LogLine): boolean =>
 			timestamp === line.timestamp && JSON.stringify(raw) === JSON.stringify(line.raw);

@@ -6,7 +6,10 @@ import { serverUrl } from "../common/server-url.ts";
 const MAX_REASON_LENGTH = 1_000;
 export const PASSWORD_REFUSED = "the password has changed: reload the page to enter the new one";
 
-/** Our servers give their reason in JSON or as plain text. A proxy's error page is ignored. */
+/**
+ * Extracts the reason from an error response. Our servers give their reason in JSON or as plain text. A proxy's error
+ * page is ignored.
+ */
 export async function reasonOf(response: Response): Promise<string> {
 	if (response.status === 401) return PASSWORD_REFUSED;
 	const body = await response.text().catch(() => "");
@@ -16,9 +19,8 @@ export async function reasonOf(response: Response): Promise<string> {
 }
 
 /**
- * Returns why the event stream is refused, or "" if it is not. EventSource does not tell, so this
- * repeats its request. That also makes the browser ask for a new password, which it does not do for
- * a worker.
+ * Returns why the event stream is refused, or "" if it is not. EventSource does not tell, so this repeats its request.
+ * That also makes the browser ask for a new password, which it does not do for a worker.
  */
 export async function whyStreamIsRefused(): Promise<string> {
 	const response = await fetch(serverUrl("nodes/events")).catch(() => null);

@@ -7,7 +7,7 @@ const MAX_ROUTINE_ROWS = 6;
 
 export interface Summary {
 	readonly kind: "summary";
-	/** Newest first. */
+	/** The collapsed lines, newest first. */
 	readonly lines: Line[];
 	/** The time of the newest line, in Unix seconds. */
 	readonly timestamp: number;

@@ -1,5 +1,5 @@
-// The top of the dashboard in `gimps-node cluster --respond FILE`: which rules the student's file
-// follows, the advice on the next one, and the errors that the real nodes have had with it.
+// The top of the dashboard in `gimps-node cluster --respond FILE`: which rules the student's file follows, the advice
+// on the next one, and the errors that the real nodes have had with it.
 import { useState } from "preact/hooks";
 import { classes } from "../common/ui.tsx";
 import { network, type ShownAssignment } from "../model/network.ts";
@@ -42,7 +42,7 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 	);
 }
 
-/** The same panel behind one line, which leaves room for the logs. */
+/** The Assignment panel collapsed to one line, which leaves room for the logs. */
 export function CollapsedAssignment(assignment: ShownAssignment) {
 	const { report } = assignment;
 	return (

@@ -1,5 +1,5 @@
-// The cards of the Nodes view. A "foreign" node, such as a student's own program, does not report to this dashboard,
-// so its card shows only what the other nodes have observed of it.
+// The cards of the Nodes view. A "foreign" node, such as a student's own program, does not report to this dashboard, so
+// its card shows only what the other nodes have observed of it.
 import type { ComponentChild, ComponentChildren } from "preact";
 import { sum } from "../../common/sum.ts";
 import { useClipboard } from "../common/clipboard.ts";
@@ -12,10 +12,7 @@ import { NodeButtons } from "./node-buttons.tsx";
 import { MoreFields, StateSummary } from "./node-state.tsx";
 import { describeViolation } from "./violations.ts";
 
-/**
- * The last lines that the node's process wrote to stderr before it exited; "" if the cluster
- * reports nothing.
- */
+/** The last lines that the node's process wrote to stderr before it exited; "" if the cluster reports nothing. */
 function lastOutputOf(node: NodeRecord): string {
 	return network.processOf(node)?.last_words.trim() ?? "";
 }

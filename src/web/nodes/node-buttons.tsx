@@ -1,5 +1,5 @@
-// The buttons on a node's card (cards.tsx). Sleep, Wake up and Reset are commands to the node
-// itself; Kill, Start and cutting a link go to its cluster.
+// The buttons on a node's card (cards.tsx). Sleep, Wake up and Reset are commands to the node itself; Kill, Start and
+// cutting a link go to its cluster.
 import { type SendCommand, useCommands } from "../model/commands.ts";
 import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
@@ -42,8 +42,8 @@ export function NodeButtons({ node }: { readonly node: NodeRecord }) {
 }
 
 /**
- * Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from
- * connecting later. The value of each option is its command.
+ * Cuts or restores the link to another node of the cluster. A cut also prevents two nodes from connecting later. The
+ * value of each option is its command.
  */
 function CutMenu({ id, name, send }: { readonly id: number; readonly name: string; readonly send: SendCommand }) {
 	const others = network.nodes.filter((other) => other.id !== null && other.id !== id);

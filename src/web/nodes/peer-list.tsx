@@ -63,7 +63,10 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 	);
 }
 
-/** Whether the peer is connected, or was when its entry was last renewed. Otherwise it was only heard of. */
+/**
+ * Whether the peer is connected, or was when its entry was last renewed. Otherwise the node knows it only from other
+ * nodes' messages.
+ */
 function isDirect({ linked, peers, acquaintances }: ShownState, peer: number): boolean {
 	const heard = acquaintances.find((each) => each.peer === peer)?.heard ?? 0;
 	return linked.includes(peer) || peers.get(peer)! - heard < 1;

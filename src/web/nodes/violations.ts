@@ -17,8 +17,8 @@ const VIOLATION_DESCRIPTIONS: Readonly<Record<string, string>> = {
 };
 
 /**
- * A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the
- * code by its description, if there is one.
+ * A node reports a protocol violation as a code and details, such as "bad-field ttl". Replaces the code by its
+ * description, if there is one.
  */
 export function describeViolation(error: string): string {
 	return error.replace(/^\S+/, (code) => VIOLATION_DESCRIPTIONS[code] ?? code);

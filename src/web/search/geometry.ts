@@ -1,6 +1,5 @@
-// The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx,
-// and the shapes of the "strip" (strip.tsx), a stacked column chart that shows how much of each
-// part of the search range is done.
+// The geometry of the charts in the view "Search", as pure functions: the axes of time-charts.tsx, and the shapes of
+// the "strip" (strip.tsx), a stacked column chart that shows how much of each part of the search range is done.
 import { sum } from "../../common/sum.ts";
 import type { ShownStrip } from "../../daemon/state/reading.ts";
 import { formatClock, formatCompact, formatInt, formatMinute } from "../common/format.ts";
@@ -20,10 +19,7 @@ const MIN_TICK_DISTANCE = 90;
 const DATE_FORMAT = new Intl.DateTimeFormat("en-GB", { day: "numeric", month: "short" });
 const MONTH_FORMAT = new Intl.DateTimeFormat("en-GB", { month: "short", year: "numeric" });
 
-/**
- * Chooses the ticks of a time axis, which is extended to at least a minute. All times are Unix
- * seconds.
- */
+/** Chooses the ticks of a time axis, which is extended to at least a minute. All times are Unix seconds. */
 export function timeAxis(start: number, to: number, width: number) {
 	const from = Math.min(start, to - MINUTE);
 	const minInterval = (to - from) / Math.max(2, Math.floor(width / MIN_TICK_DISTANCE));
@@ -63,8 +59,7 @@ type ExponentState = keyof typeof STATE_LABELS;
 const MIN_DISPUTED_HEIGHT = 3;
 
 /**
- * Returns an SVG path for each state, which consists of one rectangle for each column that has
- * exponents in that state.
+ * Returns an SVG path for each state, which consists of one rectangle for each column that has exponents in that state.
  */
 export function stripPaths(strip: ShownStrip, width: number, height: number): Readonly<Record<ExponentState, string>> {
 	const paths: Record<ExponentState, string> = { double_checked: "", tested: "", factored: "", open: "", disputed: "" };
@@ -77,8 +72,8 @@ export function stripPaths(strip: ShownStrip, width: number, height: number): Re
 		const counts = states.map(
 			(state) => (strip[state][column] ?? 0) + (state === "tested" ? (strip.primes[column] ?? 0) : 0),
 		);
-		// A narrow column may contain no prime exponent at all. That is not a gap in the search, so it
-		// repeats the previous column.
+		// A narrow column may contain no prime exponent at all. That is not a gap in the search, so it repeats the previous
+		// column.
 		if (sum(counts) > 0) shares = counts.map((count) => count / sum(counts));
 		let top = height;
 		for (const [index, share] of shares.entries()) {
@@ -103,10 +98,7 @@ export function stripPosition({ bounds }: ShownStrip, exponent: number, width: n
 	return ((column + fraction) * width) / (bounds.length - 1);
 }
 
-/**
- * The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs
- * more.
- */
+/** The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs more. */
 const LABEL_DISTANCE = { short: 80, long: 112 } as const;
 
 /** Chooses the labels under the strip, each with enough digits to differ from its neighbours. */

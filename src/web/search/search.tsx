@@ -1,6 +1,6 @@
-// The view "Search": how much of the range is left and when it will be done, the latest prime, what
-// each node is working on, and charts of the progress. The "frontier" of a search is its lowest
-// exponent that has no accepted result yet.
+// The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is
+// working on, and charts of the progress. The "frontier" of a search is its lowest exponent that has no accepted result
+// yet.
 import { sum } from "../../common/sum.ts";
 import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
 import { hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
@@ -16,13 +16,10 @@ import { ReservationTable, WorkTable } from "./work-tables.tsx";
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;
 const CHART_INTERVAL_SECONDS = 10;
-/**
- * Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers
- * to.
- */
+/** Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers to. */
 const LATEST_VISIT_KEY = "gimps-node looked";
 const SUMMARISED_VISIT_KEY = "gimps-node since";
-/** A shorter absence is not worth a summary. */
+/** "Since you last looked" appears only after an absence of at least this long. */
 const MIN_ABSENCE_SECONDS = 120;
 
 export function Search() {
@@ -58,7 +55,7 @@ export function Search() {
 	);
 }
 
-/** `search` is from searchIdOf(). Earlier releases did not store it. */
+/** The schema of a visit in localStorage. `search` comes from searchIdOf(), and is missing from earlier releases. */
 const VISIT = s.object({ at: s.number(), settled: s.number(), search: s.text() });
 
 /** Tells searches apart, since different nodes or ranges may be served at the same address one after another. */
@@ -67,9 +64,9 @@ function searchIdOf({ key, search }: ShownState): string {
 }
 
 /**
- * Summarises what has happened since the user last saw this view, if that was a while ago. The
- * summary stays until the user closes it, even after a reload. `resolvedCount` is the number of
- * exponents in the range that have an accepted result.
+ * Summarises what has happened since the user last saw this view, if that was a while ago. The summary stays until the
+ * user closes it, even after a reload. `resolvedCount` is the number of exponents in the range that have an accepted
+ * result.
  */
 function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 	// The first node is the reference, because the best informed one changes all the time.
@@ -84,8 +81,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
-		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user
-		// last saw it.
+		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user last saw it.
 		localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount, search }));
 		if (isThisSearch(summarised)) visit = summarised;
 		else if (isThisSearch(latest) && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
@@ -115,8 +111,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 }
 
 /**
- * Says how much of the range is left, and when it will be done at the current pace. Returns null if
- * the search has no end, is done, or is not reported.
+ * Says how much of the range is left, and when it will be done at the current pace. Returns null if the search has no
+ * end, is done, or is not reported.
  */
 function describeRemaining({ club, search }: ShownState): string | null {
 	const { to, frontier, strip, is_left_exact: isExact } = search;
@@ -137,8 +133,8 @@ function describeRate(): string {
 	if (isDone) return "The range is done";
 	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";
 	const watchedRate = sum(states.map(({ search }) => search.tests_per_second));
-	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only
-	// if some nodes do not report to this dashboard.
+	// A node's estimate for the whole network is an average over minutes, so it lags. It is used only if some nodes do
+	// not report to this dashboard.
 	const estimates =
 		network.foreignNodes.length === 0 ? [] : states.map(({ search }) => search.network_tests_per_second ?? 0);
 	const perSecond = Math.max(watchedRate, ...estimates);

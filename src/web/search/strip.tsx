@@ -1,8 +1,7 @@
-// The "strip" of the view "Search": a stacked column chart of the search range. Each column covers
-// an interval of exponents, and shows what fraction of them is open, factored, tested and so on.
-// Dots above it mark primes, and a vertical line marks the frontier, the lowest open exponent. The
-// lane below it shows which node works where, according to the leases by which nodes reserve
-// exponents.
+// The "strip" of the view "Search": a stacked column chart of the search range. Each column covers an interval of
+// exponents, and shows what fraction of them is open, factored, tested and so on. Dots above it mark primes, and a
+// vertical line marks the frontier, the lowest open exponent. The lane below it shows which node works where, according
+// to the leases by which nodes reserve exponents.
 import { sum } from "../../common/sum.ts";
 import type { ShownSearch, ShownState, ShownStrip } from "../../daemon/state/reading.ts";
 import { formatInt, nodeColour, plural } from "../common/format.ts";
@@ -11,7 +10,7 @@ import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { STATE_LABELS, stripLabels, stripPaths, stripPosition } from "./geometry.ts";
 
-// In SVG units, from top to bottom.
+// The strip's vertical layout in SVG units, from top to bottom.
 const COLUMN_TOP = 12;
 const COLUMN_HEIGHT = 40;
 const LANE_TOP = COLUMN_TOP + COLUMN_HEIGHT + 3;
@@ -31,8 +30,8 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
 	/**
-	 * For each lease, the node that holds it; undefined if that node does not report to this dashboard. A
-	 * lease names the start of its holder's key.
+	 * For each lease, the node that holds it; undefined if that node does not report to this dashboard. A lease names the
+	 * start of its holder's key.
 	 */
 	const holders = search.leases.map(({ key }) =>
 		network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),

@@ -1,5 +1,5 @@
-// The two charts at the bottom of the view "Search": when primes were found, and the speed of each
-// node over time. All times are Unix seconds.
+// The two charts at the bottom of the view "Search": when primes were found, and the speed of each node over time. All
+// times are Unix seconds.
 import type { ComponentChild } from "preact";
 import { sum } from "../../common/sum.ts";
 import { formatCompact, formatDate, formatInt, nodeColour, nowSeconds, plural } from "../common/format.ts";
@@ -7,7 +7,7 @@ import { useDrawingSize } from "../common/ui.tsx";
 import { network } from "../model/network.ts";
 import { roundStep, timeAxis } from "./geometry.ts";
 
-/** In SVG units. `baseline` is the y coordinate of the time axis. */
+/** The chart's dimensions in SVG units. `baseline` is the y coordinate of the time axis. */
 const CHART = { height: 170, marginLeft: 46, marginRight: 30, baseline: 146 } as const;
 const EXPONENT_LABEL_WIDTH = 58;
 
@@ -55,7 +55,7 @@ export function PrimesChart() {
 	const drawData = (x: TimeScale) =>
 		finds.map(({ exponent, found, finder }) => {
 			const y = 12 + ((CHART.baseline - 18) * (finders.indexOf(finder) + 0.5)) / finders.length;
-			// The label is left out if it would cover the previous dot in this row.
+			// The label is omitted if it would cover the previous dot in this row.
 			const previous = finds.findLast((other) => other.finder === finder && other.found < found);
 			const hasLabel = x(found) - (previous === undefined ? 0 : x(previous.found)) > EXPONENT_LABEL_WIDTH;
 			return (
@@ -80,8 +80,8 @@ export function PrimesChart() {
 }
 
 /**
- * A line for each node and, if there are several, one for their total. The server's samples go back
- * to before the dashboard was opened.
+ * A line for each node and, if there are several, one for their total. The server's samples go back to before the
+ * dashboard was opened.
  */
 export function SpeedChart() {
 	const { speeds, nodes } = network;

@@ -1,5 +1,5 @@
-// The tables of the view "Search" that show who works on what: the tests of the nodes that report
-// to this dashboard, and the exponents that other machines have reserved, even if they are switched off.
+// The tables of the view "Search" that show who works on what: the tests of the nodes that report to this dashboard,
+// and the exponents that other machines have reserved, even if they are switched off.
 import { otherReservations } from "../../daemon/state/describe/other-nodes.ts";
 import {
 	describeStage,
@@ -23,10 +23,7 @@ import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { describeActivity } from "../../daemon/state/describe/summary.ts";
 
-/**
- * What each node is working on, and how fast. Relays, the nodes without workers, get no row in the
- * table.
- */
+/** What each node is working on, and how fast. Relays, the nodes without workers, get no row in the table. */
 export function WorkTable() {
 	const relays = network.nodes.filter(({ state }) => state?.search.workers === 0);
 	const searchers = network.nodes.filter((node) => !relays.includes(node));
@@ -51,7 +48,7 @@ export function WorkTable() {
 	);
 }
 
-/** A worker runs several small tests side by side, and one of them stands for all. */
+/** The tests to list for a node: at most one per worker, although a worker may run several small tests concurrently. */
 function shownTests(node: NodeRecord): ShownTest[] {
 	const { state } = node;
 	if (state === null || network.conditionOf(node) !== "awake" || state.hunt?.paused != null) return [];
