@@ -1,8 +1,7 @@
-// The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes,
-// forwards their logs and writes each to a file, restarts nodes that crash, and stops them all at
-// the end. Its base class (conditions.ts) holds the list of nodes and the simulated network
-// conditions. Child processes end with this one, even after kill -9: our own daemons when their IPC
-// channel closes, other programs (on Unix) through a watchdog.
+// The process supervisor behind `gimps-node cluster` and `gimps-node class`: starts the nodes, forwards their logs and
+// writes each to a file, restarts nodes that crash, and stops them all at the end. Its base class (conditions.ts) holds
+// the list of nodes and the simulated network conditions. Child processes end with this one, even after kill -9: our
+// own daemons when their IPC channel closes, other programs (on Unix) through a watchdog.
 import { closeSync, openSync } from "node:fs";
 import { devNull } from "node:os";
 import { join } from "node:path";
@@ -19,11 +18,11 @@ import { addressOf, ClusterConditions } from "./conditions.ts";
 import type { ExitStatus, Member, NodeEvents, NodeProcess } from "./node-process.ts";
 import { createSharedChecks } from "./shared-checks.ts";
 
-/** Long enough for a user to watch the other nodes evict the one that crashed. */
+/** A crashed node restarts after this delay, which is long enough for a user to watch the other nodes evict it. */
 const RESTART_DELAY_MS = 20_000;
 /**
- * A listener (a node that does not search) starts when the nodes before it are up, or after this
- * time on a busy machine.
+ * A listener (a node that does not search) starts when the nodes before it are up, or after this time on a busy
+ * machine.
  */
 const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
@@ -41,14 +40,12 @@ interface ClusterDependencies {
 	readonly onAllDone: () => void;
 }
 
-/**
- * Shows the user what happens in a cluster: either the live view on the terminal, or plain lines.
- */
+/** Shows the user what happens in a cluster: either the live view on the terminal, or plain lines. */
 export interface ClusterOutput {
 	readonly showLogLine: (line: string) => void;
 	/** Shows a message of the supervisor itself. */
 	readonly report: (line: string, tone?: Tone) => void;
-	/** The same for the id and the log file of a node's process. */
+	/** Shows a message about a node's process id and log file. */
 	readonly reportProcess: (line: string) => void;
 	readonly onStopping: () => void;
 	/** Restores the terminal, and prints a last message. */
@@ -103,9 +100,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The
-	 * nodes that search start together. The listeners, which do not search, follow one at a time, so
-	 * that the user sees results early.
+	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The nodes that search start
+	 * together. The listeners, which do not search, follow one at a time, so that the user sees results early.
 	 */
 	async run(dependencies: ClusterDependencies): Promise<void> {
 		this.#dependencies = dependencies;
@@ -124,8 +120,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Asks every node to save its work and exit, and kills those that take too long. Can be called
-	 * any number of times.
+	 * Asks every node to save its work and exit, and kills those that take too long. Can be called any number of times.
 	 */
 	close(): Promise<void> {
 		this.#closing ??= this.#stopAll();
@@ -147,8 +142,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Starts the process of a node. Resolves when it accepts connections, and rejects with a
-	 * CommandError if it exits unexpectedly before that.
+	 * Starts the process of a node. Resolves when it accepts connections, and rejects with a CommandError if it exits
+	 * unexpectedly before that.
 	 */
 	async #spawn(member: Member): Promise<void> {
 		const { port } = member;
@@ -191,10 +186,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		}
 	}
 
-	/**
-	 * While the cluster runs: reports that a node has exited, and schedules its restart unless the
-	 * exit was intended.
-	 */
+	/** While the cluster runs: reports that a node has exited, and schedules its restart unless the exit was intended. */
 	#onExit(member: Member, exit: ExitStatus): void {
 		const { port } = member;
 		if (!this.#isRunning) return;
@@ -229,8 +221,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Starts a node that is down. Returns false if it is unknown or already running, or if the
-	 * cluster is not running.
+	 * Starts a node that is down. Returns false if it is unknown or already running, or if the cluster is not running.
 	 */
 	start(port: number): boolean {
 		const member = this.members.find((candidate) => candidate.port === port);
@@ -252,25 +243,23 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Adds a node without starting it. Returns its port, or null if the cluster is full or the next
-	 * port belongs to the dashboard.
+	 * Adds a node without starting it. Returns its port, or null if the cluster is full or the next port belongs to the
+	 * dashboard.
 	 */
 	addStopped(): number | null {
 		const port = this.#slots[this.members.length]?.port;
 		// In a class nothing has to listen on the port that is a node's id.
 		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());
-		// Nodes that are added before run() need no notification: the dashboard gets the whole list
-		// when it opens.
+		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
 		if (this.#isRunning) this.#dependencies.onNodeAdded(addressOf(member));
 		return port;
 	}
 
 	/**
-	 * Chooses the peers of a new node among the running nodes (before run(): among all). Those with
-	 * the fewest initial links come first, with ties broken at random, so that no node becomes a hub.
-	 * Users' programs may be broken, so if a candidate runs gimps-node (`isOurs`), one such node is
-	 * included.
+	 * Chooses the peers of a new node among the running nodes (before run(): among all). Those with the fewest initial
+	 * links come first, with ties broken at random, so that no node becomes a hub. Users' programs may be broken, so if a
+	 * candidate runs gimps-node (`isOurs`), one such node is included.
 	 */
 	#choosePeers(): number[] {
 		const linkEnds = this.members.flatMap(({ port, peers }) => peers.flatMap((peer) => [port, peer]));
@@ -297,8 +286,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			this.#output.report(`node ${port} is running without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
-		// When writing works again after a failure, the file gets the same warning that a standalone
-		// node would log.
+		// When writing works again after a failure, the file gets the same warning that a standalone node would log.
 		const reportLostLines = (lines: number): void =>
 			write(`${JSON.stringify({ level: "warn", time: new Date(), node: port, lines, msg: "lines lost" })}\n`);
 		const write = lineWriter(file, { onRecovered: reportLostLines });

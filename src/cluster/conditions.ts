@@ -1,8 +1,7 @@
-// The base class of Cluster (cluster.ts). It holds what the dashboard shows and changes: the
-// list of nodes, and the simulated network conditions. Users can delay all messages, pause them and
-// step through them, and cut and reconnect links. This class only passes the conditions on; each
-// node, or the relay for a user's program, applies them to the node's messages
-// (peer/link-conditioner.ts).
+// The base class of Cluster (cluster.ts). It holds what the dashboard shows and changes: the list of nodes, and the
+// simulated network conditions. Users can delay all messages, pause them and step through them, and cut and reconnect
+// links. This class only passes the conditions on; each node, or the relay for a user's program, applies them to the
+// node's messages (peer/link-conditioner.ts).
 import type { ConditionerMessage } from "../peer/link-conditioner.ts";
 import { type AssignmentState, type ClusterState, MAX_DELAY_MS, type Lesson } from "../daemon/http/contract.ts";
 import type { NodeAddress } from "../daemon/http/nodes.ts";
@@ -12,8 +11,8 @@ export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
 	readonly #subscribers = new Set<() => void>();
 	/**
-	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the dashboard shows
-	 * of the class: how to join, and each student's progress.
+	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the dashboard shows of the class:
+	 * how to join, and each student's progress.
 	 */
 	lesson: (() => Lesson) | null = null;
 	/** Null without --respond. Returns what the dashboard shows of the student's file. */
@@ -75,8 +74,8 @@ export abstract class ClusterConditions {
 	}
 
 	/**
-	 * During a pause: delivers the messages that are held back. If there are none, it sends "turn",
-	 * on which nodes run the due timers that they suspended.
+	 * During a pause: delivers the messages that are held back. If there are none, it sends "turn", which makes nodes run
+	 * their suspended timers that are due.
 	 */
 	step(): void {
 		if (!this.#conditions.is_paused) return;
@@ -86,8 +85,8 @@ export abstract class ClusterConditions {
 	}
 
 	/**
-	 * Cuts the link between two nodes, at least one of which must belong to the cluster. Returns
-	 * false if nothing changed.
+	 * Cuts the link between two nodes, at least one of which must belong to the cluster. Returns false if nothing
+	 * changed.
 	 */
 	cut(a: number, b: number): boolean {
 		if (a === b || !this.members.some(({ port }) => port === a || port === b) || this.#isCut(a, b)) return false;
@@ -107,9 +106,7 @@ export abstract class ClusterConditions {
 		this.notify();
 	}
 
-	/**
-	 * Sends the current conditions to a node. Called after every change, and whenever a node starts.
-	 */
+	/** Sends the current conditions to a node. Called after every change, and whenever a node starts. */
 	protected sendConditions({ port, process }: Member): void {
 		const { delay_ms: delayMs, is_paused: isPaused, cut } = this.#conditions;
 		process?.send({ type: "conditions", conditions: { delayMs, isPaused, cut: nodesCutOffFrom(port, cut) } });
@@ -125,7 +122,7 @@ export abstract class ClusterConditions {
 		return this.#conditions.cut.some((pair) => pair.includes(a) && pair.includes(b));
 	}
 
-	/** Returns null until at least one node has reported a number. */
+	/** The total number of messages that the pause holds back; null until at least one node has reported its count. */
 	#countHeldMessages(): number | null {
 		const counts = this.members.flatMap(({ heldMessages }) => heldMessages ?? []);
 		return counts.length === 0 ? null : counts.reduce((sum, count) => sum + count, 0);

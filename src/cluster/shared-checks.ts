@@ -1,14 +1,11 @@
-// Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run
-// the same tests on the same machine. Instead they send short tests to the cluster (see
-// daemon/compute/shared-checks.ts), which runs them here and caches the results.
+// Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run the same tests on
+// the same machine. Instead they send short tests to the cluster (see daemon/compute/shared-checks.ts), which runs them
+// here and caches the results.
 import type { Engine, TestResult } from "../engine/engine.ts";
 
 const MAX_CACHED_RESULTS = 1_000;
 
-/**
- * `nice` is the scheduling priority of the process that runs the tests, as for the Unix command of
- * that name.
- */
+/** `nice` is the scheduling priority of the process that runs the tests, as for the Unix command of that name. */
 export function createSharedChecks(nice: number) {
 	const results = new Map<number, Promise<TestResult | null>>();
 	let engine: Promise<Engine> | undefined;
@@ -18,7 +15,10 @@ export function createSharedChecks(nice: number) {
 		return (await engine).test(exponent).catch(() => null);
 	};
 	return {
-		/** Resolves with null if the test could not be completed. The node then runs it itself. */
+		/**
+		 * Tests an exponent, or returns its cached result. Resolves with null if the test could not be completed. The node
+		 * then runs it itself.
+		 */
 		resultOf: (exponent: number): Promise<TestResult | null> => {
 			const result = results.get(exponent) ?? test(exponent);
 			if (results.size >= MAX_CACHED_RESULTS) results.clear();
