@@ -1,6 +1,5 @@
-// The virtual time of a discrete-event simulation. Callbacks are scheduled for a time and run in
-// that order; callbacks for the same time run in the order in which they were scheduled. The queue
-// is a binary min-heap.
+// The virtual time of a discrete-event simulation. Callbacks are scheduled for a time and run in that order; callbacks
+// for the same time run in the order in which they were scheduled. The queue is a binary min-heap.
 
 interface ScheduledEvent {
 	readonly at: number;
@@ -71,8 +70,8 @@ function isBefore(a: ScheduledEvent, b: ScheduledEvent): boolean {
 }
 
 /**
- * The timer of a simulated node, which is set again after every input. Postponing it adds no event:
- * the old event still runs, and schedules the new one.
+ * The timer of a simulated node, which is set again after every input. Postponing it adds no event: the old event still
+ * runs, and schedules the new one.
  */
 export class Timer {
 	readonly #clock: Clock;
@@ -86,7 +85,7 @@ export class Timer {
 		this.#clock = clock;
 	}
 
-	/** Replaces the time and the function of an earlier call. */
+	/** Sets the timer, replacing any earlier time and callback. */
 	set(time: number, callback: () => void): void {
 		this.#wantedAt = time;
 		this.#callback = callback;

@@ -1,7 +1,6 @@
-// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge.
-// Messages arrive in order after a random delay, and are lost only if the connection is. A dial can
-// be refused or time out, and either direction between two hosts can be cut. The tests' simulator
-// adds further failures.
+// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge. Messages arrive in order
+// after a random delay, and are lost only if the connection is. A dial can be refused or time out, and either direction
+// between two hosts can be cut. The tests' simulator adds further failures.
 import type { SeededRandom } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";
@@ -12,7 +11,7 @@ import { DEFAULT_LIMITS, MAX_LINKS } from "../net/limits.ts";
 /** A host of the simulated network. */
 export interface Host {
 	readonly port: number;
-	/** Differs after each restart of the process. */
+	/** A number that changes with each restart of the host's process. */
 	readonly incarnation: number;
 	readonly isUp: boolean;
 	readonly openLinks: number;
@@ -31,10 +30,7 @@ export class End {
 	readonly delayMs: number;
 	other!: End;
 	open = false;
-	/**
-	 * What is on its way to this end, in order. "end" means that the other end has closed the
-	 * connection.
-	 */
+	/** What is on its way to this end, in order. "end" means that the other end has closed the connection. */
 	readonly incoming: { at: number; readonly received: Received | "end" }[] = [];
 	isDeliveryScheduled = false;
 
@@ -61,12 +57,12 @@ const FIRST_EPHEMERAL_PORT = 40_000;
 export class Connections {
 	protected readonly clock: Clock;
 	protected readonly random: SeededRandom;
-	/** By link number: the id by which a node knows one of its connections. */
+	/** The connection ends by link number: the id by which a node knows one of its connections. */
 	protected readonly ends = new Map<number, End>();
 	readonly #hosts = new Map<number, Host>();
 	/**
-	 * The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are
-	 * retransmitted until the direction works again.
+	 * The directions that are cut, as "FROM>TO" with two ports. As in TCP, their messages are retransmitted until the
+	 * direction works again.
 	 */
 	readonly silent = new Set<string>();
 	maxDelayMs = 20;
@@ -86,7 +82,7 @@ export class Connections {
 		return (1 + JITTER) * Math.max(MIN_DELAY_MS, this.maxDelayMs);
 	}
 
-	/** Whether such a message is on its way, on a path that is not cut. */
+	/** Whether a matching message is on its way, on a path that is not cut. */
 	isInTransit(matches: (message: AnyMessage) => boolean): boolean {
 		for (const { host, other, incoming } of this.ends.values()) {
 			if (this.#isCut(other.host, host)) continue;
@@ -148,8 +144,8 @@ export class Connections {
 	}
 
 	/**
-	 * Closes this end, and reports that to its host after a moment. The other end closes once it has
-	 * received everything that was sent before.
+	 * Closes this end, and reports that to its host after a moment. The other end closes once it has received everything
+	 * that was sent before.
 	 */
 	hangUp(link: number, reason: string): void {
 		const end = this.ends.get(link);

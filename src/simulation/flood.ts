@@ -3,7 +3,7 @@ import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { ObservedMessage, SimulatedNode, Simulation } from "./network.ts";
 
-/** Each flood lets at least this much time pass, which keeps a node within its rate of broadcasts. */
+/** Each flood lets at least this much time pass, which keeps nodes within their broadcast rate limit. */
 const MIN_FLOOD_MS = 5_000;
 
 export interface Broadcast {
@@ -18,7 +18,7 @@ export interface Broadcast {
 
 interface Flood {
 	readonly originator: number;
-	/** The msg_id with which it started. A user's respond function may give the copies others. */
+	/** The broadcast's original msg_id. A user's respond function may give its copies different ids. */
 	id: number | undefined;
 	readonly reached: Set<number>;
 	lastReachedAt: number;
@@ -28,7 +28,7 @@ interface Flood {
 
 export class FloodCounter {
 	#flood: Flood | undefined;
-	/** As "ORIGINATOR/ID". A copy of an earlier flood still arrives if a cut path is mended in time. */
+	/** The earlier floods, as "ORIGINATOR/ID". Their copies can still arrive if a cut path is restored in time. */
 	readonly #earlier = new Set<string>();
 
 	run(simulation: Simulation, from: SimulatedNode, ttl: number): Broadcast {
@@ -50,7 +50,7 @@ export class FloodCounter {
 		return { reached: reached.size, messages, duplicates, ms: lastReachedAt - startedAt };
 	}
 
-	/** Must be called for every message of the simulation. */
+	/** Counts a message if it is a copy of the current flood. Call this for every message of the simulation. */
 	observe({ node, message, received }: ObservedMessage, now: number): void {
 		const flood = this.#flood;
 		if (flood === undefined || !this.#isCopy(message)) return;

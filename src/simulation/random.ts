@@ -1,5 +1,4 @@
-// A seeded random number generator for simulations: the same seed gives the same sequence on every
-// machine.
+// A seeded random number generator for simulations: the same seed gives the same sequence on every machine.
 
 export class SeededRandom {
 	#state: number;
