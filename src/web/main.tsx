@@ -7,7 +7,7 @@ import { ClassView } from "./audience/class-view.tsx";
 import { PhoneInvitation, Room, useVisitorsUrl } from "./audience/room.tsx";
 import { classes, throttle } from "./common/ui.tsx";
 import { Gossip } from "./gossip/gossip.tsx";
-import { Health, hunterState, isServerLost, updateRefusal } from "./health.tsx";
+import { Health, clubMemberState, isServerLost, updateRefusal } from "./health.tsx";
 import { Hunt, PrimeBanners } from "./hunt/hunt.tsx";
 import { shownAssignment } from "./model/assignment.ts";
 import { followServer } from "./model/event-stream.ts";
@@ -25,19 +25,19 @@ import "./nodes/nodes.css";
 const REDRAW_INTERVAL_MS = 1_000;
 const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
-const HUNTER_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" } as const;
+const CLUB_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" } as const;
 
 function App() {
-	const hunter = hunterState();
+	const clubMember = clubMemberState();
 	const view = currentView();
 	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such
 	// page.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
 	const assignment = shownAssignment();
-	const reporter = hunter ?? bestInformed(network.states);
+	const reporter = clubMember ?? bestInformed(network.states);
 	// An assignment's nodes don't share a search, but the URL of that view still works.
-	const tabs = Object.entries(hunter === null ? VIEW_TITLES : HUNTER_VIEW_TITLES).filter(
+	const tabs = Object.entries(clubMember === null ? VIEW_TITLES : CLUB_VIEW_TITLES).filter(
 		([name]) => name !== "search" || assignment == null || view === "search",
 	);
 	if (network.hasNodeList && network.nodes.length === 0 && network.cluster === null && !isServerLost()) {
@@ -61,7 +61,7 @@ function App() {
 					 * A separate page, since the content security policy of this one does not allow running the visitor's
 					 * code. An assignment does not link to it: it edits a different file, and offers the solution.
 					 */}
-					{hunter === null && network.nodes.length > 0 && assignment == null && (
+					{clubMember === null && network.nodes.length > 0 && assignment == null && (
 						<a href="gossip.html#exercise">Exercise</a>
 					)}
 				</nav>
@@ -84,8 +84,11 @@ function App() {
 				{view === "gossip" && isClass && <ClassView url={visitorsUrl ?? null} {...network.cluster!.lesson} />}
 				{view === "gossip" && !isClass && typeof visitorsUrl === "string" && <Room url={visitorsUrl} />}
 				{view === "gossip" && !isClass && <Gossip />}
-				{view === "overview" && hunter !== null && (
-					<Hunt state={hunter} isCurrent={!isServerLost() && network.conditionOf(network.nodes[0]!) !== "stopped"} />
+				{view === "overview" && clubMember !== null && (
+					<Hunt
+						state={clubMember}
+						isCurrent={!isServerLost() && network.conditionOf(network.nodes[0]!) !== "stopped"}
+					/>
 				)}
 				{view === "search" && <Search />}
 				{view === "nodes" && <Nodes />}
@@ -120,7 +123,7 @@ function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);
 	const hasRange = states.some(({ search }) => search.to !== null || search.from > 2);
 	if (states.length > 0) defaultView ??= network.nodes.length === 1 || hasRange ? "search" : "gossip";
-	const fallback = hunterState() === null ? defaultView : "overview";
+	const fallback = clubMemberState() === null ? defaultView : "overview";
 	return Object.keys(VIEW_TITLES).find((name) => location.hash === `#${name}`) ?? fallback ?? "gossip";
 }
 

@@ -55,13 +55,13 @@ export function createPauses(
 	let saving = Promise.resolve<string | undefined>(undefined);
 	let stopWatching: (() => void) | undefined;
 	/** The pause state that the user requested, if it could not be stored or must end with this process. */
-	let unstoredWish: boolean | undefined;
+	let unstoredRequest: boolean | undefined;
 	const isPauseWanted = (): boolean =>
-		unstoredWish ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));
+		unstoredRequest ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));
 	/** Stores the requested pause state. Returns the reason if that fails. */
-	const storeWish = (isPause: boolean): string | undefined => {
+	const storeRequest = (isPause: boolean): string | undefined => {
 		const refusal = setMarker(dataDir, "paused", isPause);
-		unstoredWish = refusal === undefined ? undefined : isPause;
+		unstoredRequest = refusal === undefined ? undefined : isPause;
 		return refusal;
 	};
 
@@ -123,7 +123,7 @@ export function createPauses(
 		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
 		obey: async (command: "pause" | "resume"): Promise<string> => {
 			const wasPaused = reason !== undefined;
-			const refusal = storeWish(command === "pause");
+			const refusal = storeRequest(command === "pause");
 			const caveat = refusal === undefined ? "" : `; a restart will undo this, because ${refusal}`;
 			check();
 			if (reason === undefined) return `${wasPaused ? "continues" : "was not paused"}${caveat}`;
@@ -140,8 +140,8 @@ export function createPauses(
 			const isPausing = !isPauseWanted();
 			// Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job.
 			const isForThisJob = isPausing && slurmJob() !== undefined;
-			if (isForThisJob) unstoredWish = true;
-			const refusal = isForThisJob ? undefined : storeWish(isPausing);
+			if (isForThisJob) unstoredRequest = true;
+			const refusal = isForThisJob ? undefined : storeRequest(isPausing);
 			if (refusal !== undefined) log(`cannot save the pause state: ${refusal}`);
 			check();
 		},

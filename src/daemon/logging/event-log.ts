@@ -12,7 +12,7 @@ const MAX_LINES_PER_MINUTE = 100;
  * Connection events have a higher limit, because a healthy node reconnects to each peer a few times while a large
  * network forms.
  */
-const MEETING_LINES = {
+const CONNECTION_LINES = {
 	names: new Set<EventName>(["link-opened", "link-closed", "peer-joined", "peer-evicted"]),
 	perMinute: 400,
 };
@@ -62,5 +62,5 @@ export function logEvents(
 }
 
 function limitOf(name: EventName): number {
-	return MEETING_LINES.names.has(name) ? MEETING_LINES.perMinute : MAX_LINES_PER_MINUTE;
+	return CONNECTION_LINES.names.has(name) ? CONNECTION_LINES.perMinute : MAX_LINES_PER_MINUTE;
 }

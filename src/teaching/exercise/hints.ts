@@ -11,7 +11,7 @@ const EVICTION = {
 };
 
 /** The final hint for each rule, which completes "One way is to ...". */
-const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
+const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 	alive: {
 		js: 'begin with the action { do: "hear", peer: message.msg_forwarder }, and include it in every list that you return',
 		py: "call update_last_heard_from(msg_forwarder) in the first line",
@@ -58,7 +58,7 @@ const WAYS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> = {
 
 const EVICTION_WRITTEN = { js: /"evict"/, py: /del.*STATE|\.pop\(/ };
 
-/** Patterns that detect, in code without whitespace, whether the student has already written what WAYS suggests. */
+/** Patterns that detect, in code without whitespace, whether the student has already written what SUGGESTIONS suggests. */
 const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
 	alive: { js: /peer:[\w.]*msg_forwarder/, py: /update_last_heard_from\((peer=)?msg_forwarder\)/ },
 	pong: { js: /msg_type["']?:["']PONG/, py: /msg_type["']?[:=]["']?PONG/ },
@@ -83,7 +83,7 @@ export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | 
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
 	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];
 	const isWritten = WRITTEN[rule][source.language].test(withoutComments(source).replaceAll(/\s/g, ""));
-	if (!isWritten) return [reminder, `One way is to ${WAYS[rule][source.language]}.`];
+	if (!isWritten) return [reminder, `One way is to ${SUGGESTIONS[rule][source.language]}.`];
 	return [
 		reminder,
 		"Follow this call through your code, line by line: which lines run, and with which values? What your code prints is shown here.",

@@ -152,11 +152,11 @@ async function listFolder(
 	return { ...place, isClone: true, children: await ownFilesIn(folder, repository, source.read) };
 }
 
-async function ownFilesIn(clone: Entry, { cameWithIt, skeleton }: Repository, read: ReadFile): Promise<Entry[]> {
+async function ownFilesIn(clone: Entry, { isUpstreamFile, skeleton }: Repository, read: ReadFile): Promise<Entry[]> {
 	const isUntouched = (await inspect(insideOf(clone) + skeleton, read)).respond === "starter";
 	return leavesOf(clone).filter((file) => {
 		const path = file.path.slice(insideOf(clone).length);
-		return path === skeleton ? !isUntouched : !cameWithIt(path);
+		return path === skeleton ? !isUntouched : !isUpstreamFile(path);
 	});
 }
 

@@ -20,14 +20,14 @@ const javaScript =
 		? { ...(await import("../../daemon/respond/link.ts")), ...(await import("../exercise/load-javascript.ts")) }
 		: undefined;
 
-if (job === undefined) giveBack(await makeSnapshot());
+if (job === undefined) transferToParent(await makeSnapshot());
 else {
 	// Ignore unhandled rejections in the student's code, as a browser does.
 	process.on("unhandledRejection", () => {});
 	const readUsage = process.threadCpuUsage.bind(process);
 	hideNode();
 	const interpreter = snapshot && (await startFromSnapshot(snapshot));
-	if (snapshot !== undefined) giveBack(snapshot);
+	if (snapshot !== undefined) transferToParent(snapshot);
 	const startInterpreter = async () => interpreter!;
 	const checker = new SubmissionChecker({
 		startInterpreter,
@@ -40,7 +40,7 @@ else {
 }
 
 /** Moves the buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
-function giveBack(python: PythonSnapshot): void {
+function transferToParent(python: PythonSnapshot): void {
 	post(python, buffersOf(python));
 }
 

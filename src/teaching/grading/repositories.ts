@@ -6,7 +6,7 @@ import { type Code, withoutComments } from "../exercise/languages.ts";
 export interface Repository {
 	/** A folder with any of these paths is a clone. */
 	readonly landmark: RegExp;
-	readonly cameWithIt: (path: string) => boolean;
+	readonly isUpstreamFile: (path: string) => boolean;
 	/** The repository's file that students may fill in. */
 	readonly skeleton: string;
 }
@@ -20,12 +20,12 @@ const OUR_RESPOND_FILES = /^(archives|coverage|dist|test\/[^/]+)\/|^src\/protoco
 export const REPOSITORIES: readonly Repository[] = [
 	{
 		landmark: /^(bin\/gimps-node\.js$|docs\/course\/starters\/|src\/teaching\/|test\/(\w+\/)?judge\/solutions\/)/,
-		cameWithIt: (path) => (RESPOND_FILE.test(path) ? OUR_RESPOND_FILES : OUR_FILES).test(path),
+		isUpstreamFile: (path) => (RESPOND_FILE.test(path) ? OUR_RESPOND_FILES : OUR_FILES).test(path),
 		skeleton: "docs/course/starters/respond.ts",
 	},
 	{
 		landmark: /^backendy_stuff\//,
-		cameWithIt: (path) => /^(backendy_stuff|frontend)\//.test(path),
+		isUpstreamFile: (path) => /^(backendy_stuff|frontend)\//.test(path),
 		skeleton: "node.py",
 	},
 ];

@@ -30,7 +30,7 @@ let snapshot: Promise<PythonFiles> | undefined;
 /** Grades one submission. Rejects with a GradingError if the browser cannot grade, or Python cannot be loaded. */
 export function gradeInSandbox(submission: Submission | Unreadable): Promise<Report> {
 	return gradeWith(submission, async (job) => {
-		await (locking ??= leaveNetwork());
+		await (locking ??= blockNetwork());
 		const runJob = job.submission.language === "py" ? runPython : runJavaScript;
 		const run = await runJob(job);
 		// Retry once if the code had to be stopped: browsers do not report CPU time, so a busy machine can make correct
@@ -105,7 +105,7 @@ async function runInWorker(
 	}
 }
 
-async function leaveNetwork(): Promise<void> {
+async function blockNetwork(): Promise<void> {
 	// Load Python now, before the policy blocks the network. A failure matters only if a submission needs Python.
 	await loadInterpreter("py").catch(() => {});
 	const meta = Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: POLICY });

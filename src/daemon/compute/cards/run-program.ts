@@ -14,7 +14,7 @@ const GRACE_MS = 30_000;
 /** On some systems mprime waits for more work after its result. */
 const EXIT_AFTER_RESULT_MS = 3_000;
 /** How many times a program may roll back without passing its furthest iteration. */
-const MAX_RETURNS = 8;
+const MAX_ROLLBACKS = 8;
 
 interface RunOptions {
 	readonly nice: number;
@@ -37,7 +37,7 @@ export async function runProgram(
 	const lastLines = new LastLines();
 	let latest = 0;
 	let furthest = 0;
-	let returns = 0;
+	let rollbacks = 0;
 	// Stall time is counted in polls, which excludes any time that the machine spends suspended.
 	let stalledMs = 0;
 	let finishedMs = 0;
@@ -45,8 +45,8 @@ export async function runProgram(
 		lastLines.add(line);
 		const iteration = Math.min(exponent, Number(program.progress.exec(line)?.[1] ?? latest));
 		if (iteration === latest) return;
-		if (iteration < latest) returns++;
-		if (iteration > furthest) [furthest, returns] = [iteration, 0];
+		if (iteration < latest) rollbacks++;
+		if (iteration > furthest) [furthest, rollbacks] = [iteration, 0];
 		latest = iteration;
 		stalledMs = 0;
 		onIteration(iteration);
@@ -61,7 +61,7 @@ export async function runProgram(
 		if (stalledMs > timeoutMsAt(latest)) {
 			ending ||= `it was stopped after ${Math.floor(stalledMs / 1_000)} s without progress (--program-timeout); `;
 		}
-		if (returns > MAX_RETURNS) ending ||= `it was stopped because it keeps going back from iteration ${furthest}; `;
+		if (rollbacks > MAX_ROLLBACKS) ending ||= `it was stopped because it keeps going back from iteration ${furthest}; `;
 		if (ending !== "" || finishedMs > EXIT_AFTER_RESULT_MS) stop.abort();
 	}, POLL_INTERVAL_MS);
 	await runSupervised([run.path, ...settings.args], {

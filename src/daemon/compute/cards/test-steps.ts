@@ -123,7 +123,7 @@ export async function stepsOfTest(
 	}
 
 	/** Returns a handler that turns disk errors into CardError, because they would affect every test. */
-	function blameDisk({ name }: ProgramWorker): (error: unknown) => never {
+	function rethrowDiskError({ name }: ProgramWorker): (error: unknown) => never {
 		return (error) => {
 			if (!isSystemError(error) && !(error instanceof StorageError)) throw error;
 			const reason = error instanceof StorageError ? error.message : explainFileError(error);
@@ -145,8 +145,8 @@ export async function stepsOfTest(
 			factoring
 				.factorBeforeTest(exponent, { ...depth, triedElsewhere }, { signal: until, onOverall: reportAhead })
 				.finally(reportWaiting),
-		runOn: (worker) => runUntilProof(worker).catch(blameDisk(worker)),
-		tryOut: (worker) => tryOut(worker).catch(blameDisk(worker)),
+		runOn: (worker) => runUntilProof(worker).catch(rethrowDiskError(worker)),
+		tryOut: (worker) => tryOut(worker).catch(rethrowDiskError(worker)),
 		async verify() {
 			const { worker, ending } = lastRun;
 			reportCheck({ iteration: 0, iterations: 1, msPerIteration: 0 });
