@@ -1,7 +1,6 @@
-// The search of a single node for the next Mersenne prime above a given exponent, as a state
-// machine without I/O. Nodes in the mode "alone" use it for everything; the shared search uses it
-// for the exponents that are too small to share. Several exponents may be tested at the same time,
-// but a prime is reported only after all smaller exponents are done.
+// The search of a single node for the next Mersenne prime above a given exponent, as a state machine without I/O. Nodes
+// in the mode "alone" use it for everything; the shared search uses it for the exponents that are too small to share.
+// Several exponents may be tested at the same time, but a prime is reported only after all smaller exponents are done.
 import { candidatesAbove, LARGEST_EXPONENT } from "./exponents.ts";
 import { claimsPrime } from "./record.ts";
 import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } from "./shared/events.ts";
@@ -9,17 +8,14 @@ import { event, type SharedInput, type SharedOutput, type SharedSearchOptions } 
 type SoloOptions = Pick<SharedSearchOptions, "from" | "to" | "testsAtOnce">;
 
 export type SoloInput =
-	/**
-	 * Searches for the first prime with an exponent greater than `above`. Replaces a running search.
-	 */
+	/** Searches for the first prime with an exponent greater than `above`. Replaces a running search. */
 	| { readonly type: "search"; readonly above: number }
 	| Extract<SharedInput, { readonly type: "stop-search" | "tested" | "test-failed" }>;
 
 export type SoloOutput =
 	| Extract<SharedOutput, { readonly type: "test" | "cancel" | "found" | "event" }>
 	/**
-	 * The search ended without a prime: a test failed, or a range without an upper bound has reached
-	 * LARGEST_EXPONENT.
+	 * The search ended without a prime: a test failed, or a range without an upper bound has reached LARGEST_EXPONENT.
 	 */
 	| { readonly type: "search-ended"; readonly above: number };
 
@@ -33,19 +29,16 @@ export class SoloSearch {
 	above: number | null = null;
 	/** The range has no prime above this exponent, as a completed search has shown. */
 	#doneAbove = Number.POSITIVE_INFINITY;
-	/**
-	 * The latest searches have found no prime in this interval, so an interrupted one need not start
-	 * over.
-	 */
+	/** The latest searches have found no prime in this interval, so an interrupted one need not start over. */
 	#withoutPrime = { above: 0, upTo: 0 };
-	/** Composites above that interval, whose tests had ended when a search was interrupted. */
+	/** Exponents above `#withoutPrime` that had already tested composite when a search was interrupted. */
 	readonly #compositesAhead = new Set<number>();
-	/** The search has left the exponents up to this one behind. */
+	/** The highest exponent that the search has tested or skipped. */
 	passedUpTo: number;
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
-	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null
-	 * while the test is running.
+	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null while the test is
+	 * running.
 	 */
 	readonly #tests = new Map<number, boolean | null>();
 	#outputs: SoloOutput[] = [];
@@ -57,14 +50,13 @@ export class SoloSearch {
 		this.isDone = options.from > (options.to ?? LARGEST_EXPONENT);
 	}
 
-	/** Whether the running search has left this exponent of its range behind. */
+	/** Whether the exponent is in range, but the running search has already moved past it. */
 	hasPassed(exponent: number): boolean {
 		return exponent >= this.#options.from && exponent <= (this.above ?? 0);
 	}
 
 	/**
-	 * Ignores the inputs that only concern the shared search, so that the caller can treat both kinds
-	 * of search alike.
+	 * Ignores the inputs that only concern the shared search, so that the caller can treat both kinds of search alike.
 	 */
 	handle(input: SoloInput | SharedInput): SoloOutput[] {
 		this.#outputs = [];
@@ -81,7 +73,7 @@ export class SoloSearch {
 	}
 
 	/**
-	 * If the search moves up, the tests that are still needed keep running. If it moves down, all
+	 * Starts or moves the search. If it moves up, the tests that are still needed keep running. If it moves down, all
 	 * tests are cancelled.
 	 */
 	#start(above: number): void {
@@ -98,9 +90,7 @@ export class SoloSearch {
 		this.#advance();
 	}
 
-	/**
-	 * Reports finished tests in ascending order. Stops at a prime, and otherwise requests more tests.
-	 */
+	/** Reports finished tests in ascending order. Stops at a prime, and otherwise requests more tests. */
 	#advance(): void {
 		for (const [exponent, isPrime] of this.#tests) {
 			if (isPrime === null) break;
@@ -124,8 +114,7 @@ export class SoloSearch {
 		if (this.#tests.values().next().value === false) return this.#advance();
 		// If no test is running, the candidates are used up, unless this node runs no tests at all.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
-		// A range without an upper bound cannot be completed: the larger exponents remain, but the
-		// engine cannot test them.
+		// A range without an upper bound cannot be completed: the larger exponents remain, but the engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();
 		this.#doneAbove = this.above!;
 		this.#stop();

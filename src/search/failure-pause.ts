@@ -1,13 +1,11 @@
-// The core replaces a failed test at once, so an engine that always fails would keep a node busy.
-// Therefore, from the second failure in a row, the core is told only after a pause that is as long
-// as the failures have lasted.
+// Backoff for failing tests. The core replaces a failed test immediately, so an engine that always fails would cause a
+// busy loop. From the second consecutive failure on, the report to the core is therefore delayed by as long as the
+// failures have lasted.
 
 const PAUSE_MS = { min: 1_000, max: 300_000 };
 
 export class FailurePause {
-	/**
-	 * When the first of the latest failures in a row happened; null if the latest test had a result.
-	 */
+	/** When the current streak of failures began; null if the latest test had a result. */
 	#failingSince: number | null = null;
 
 	onResult(): void {

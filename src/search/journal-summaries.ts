@@ -1,28 +1,27 @@
-// What each key has published, in a few numbers, with its latest status and the name that it has
-// given itself. A name is a record of the journal, so it is signed, and known while its owner is
-// switched off. Nodes of earlier releases pass it on without reading it.
+// Summarizes each key's journal for display: its result counts, latest status and chosen name. The name is a journal
+// record, so it is signed and remains known while its owner is offline. Older releases forward it without reading it.
 import { printableName } from "../common/printable-name.ts";
 import type { Batch } from "./batch.ts";
 import { type MemberStatus, statusIn } from "./member-status.ts";
 import type { WireRecord } from "./record.ts";
 
 const MAX_NAME_LENGTH = 64;
-/** Bounds the memory. Repeated tests of further exponents count as first tests. */
+/** How many exponents are tracked, to bound memory. Beyond this, repeated tests count as first tests. */
 const MAX_FIRST_TESTS = 65_536;
-/** Further tests of one exponent count as checks. */
+/** How many tests are tracked per exponent. Any further tests count as checks. */
 const MAX_TESTS_PER_EXPONENT = 8;
 /** At least this many of the latest batches with results are kept, to measure the pace of a club. */
 const LATEST_BATCHES = 512;
-/** Every record begins with an exponent. No journal has a result for this one. */
+/** The placeholder exponent of name records, since every record must begin with one. No journal has a result for 3. */
 export const NAME_EXPONENT = 3;
 
 export interface BatchSummary extends Pick<Batch, "key" | "seq" | "time"> {
 	readonly name: string | undefined;
 	readonly status: MemberStatus | undefined;
-	/** The exponents of its tests, and the shift of each. */
+	/** The exponents tested in the batch. `shifts` holds the shift of each test. */
 	readonly tested: readonly number[];
 	readonly shifts: readonly number[];
-	/** The exponents of its factors, without those from imported lists. */
+	/** The exponents factored in the batch, excluding factors from imported lists. */
 	readonly factored: readonly number[];
 	readonly proofsChecked: number;
 }
@@ -32,7 +31,7 @@ export type ResultBatch = Pick<BatchSummary, "time" | "tested" | "factored">;
 
 interface JournalSummary {
 	name: string;
-	/** The number of the batch with that name; 0 if there is none. */
+	/** The number of the batch that set `name`; 0 if there is none. */
 	nameSeq: number;
 	status?: MemberStatus;
 	statusSeq?: number;
@@ -73,16 +72,16 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 }
 
 /**
- * The dates of the batches decide which of two tests is the check, so a node that joins late counts
- * like the others. A key can state any date, so these numbers are only for display.
+ * Counts each key's tests, factors and checks. Of two tests of one exponent, the one with the later batch date is the
+ * check, so a node that joins late gets the same counts. A key can forge dates, so the counts are only for display.
  */
 export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
-	/** By exponent, the earliest first. */
+	/** The published tests of each exponent, earliest first. */
 	readonly #tests = new Map<number, readonly PublishedTest[]>();
 	/** The exponents with a test or a factor, and the journal that had it first. */
 	readonly #withResult = new Map<number, JournalSummary>();
-	/** The results for which that map had no room. */
+	/** The number of results that did not fit into `#withResult`. */
 	#furtherResults = 0;
 	#latest: ResultBatch[] = [];
 
@@ -164,7 +163,7 @@ export class JournalSummaries {
 	}
 }
 
-/** Within one second the key decides, and not the order of arrival, which differs between nodes. */
+/** Orders tests by time. Ties are broken by key, because the order of arrival differs between nodes. */
 function compareTests(a: PublishedTest, b: PublishedTest): number {
 	return a.time - b.time || Number(a.key > b.key) - Number(a.key < b.key);
 }

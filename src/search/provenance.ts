@@ -1,6 +1,5 @@
-// The records that say which program ran a test with a proof. The search does not read them: they let
-// any member report the test to GIMPS under the right name. Nodes of earlier releases pass them on,
-// and write none.
+// The records that say which program ran a test with a proof. The search does not read them: they let any member report
+// the test to GIMPS under the right name. Nodes of earlier releases pass them on, and write none.
 import { isCount } from "../common/json-values.ts";
 import type { WireRecord } from "./record.ts";
 
@@ -19,10 +18,10 @@ interface OtherProgramRun {
 	readonly programLine: string;
 }
 
-/** The lines of GIMPS's programs have about 1,000 characters. */
+/** The result lines of GIMPS's programs have about 1,000 characters. */
 const MAX_LINE_LENGTH = 4_000;
 
-/** In a journal the record follows that of the proof. */
+/** Encodes a provenance record. In a journal it follows the record that describes the proof. */
 export function provenanceToWire(exponent: number, provenance: Provenance): WireRecord {
 	if ("programLine" in provenance) {
 		const { programLine } = provenance;

@@ -1,7 +1,6 @@
-// Schedules an action that is requested often but should run rarely, such as sending announcements.
-// The action is due a short delay after the first request, so that later requests share it, and
-// never sooner than a minimum interval after its last run. The owner watches `dueAt` and runs the
-// action.
+// Schedules an action that is requested often but should run rarely, such as sending announcements. The action is due a
+// short delay after the first request, so that later requests share it, and never sooner than a minimum interval after
+// its last run. The owner watches `dueAt` and runs the action.
 
 export interface Timing {
 	readonly delayMs: number;
@@ -14,7 +13,7 @@ const HURRIED_INTERVAL_MS = 200;
 export class Throttle {
 	readonly #timing: Timing;
 	#lastRunAt = Number.NEGATIVE_INFINITY;
-	/** Infinity while the action is not requested. */
+	/** When the action is due; infinity while it is not requested. */
 	dueAt = Number.POSITIVE_INFINITY;
 
 	constructor(timing: Timing) {

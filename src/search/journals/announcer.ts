@@ -1,10 +1,9 @@
-// Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has
-// grown here. A journal is the signed log of one key's results, and its head is its last batch. Two
-// methods from A. Demers et al., "Epidemic Algorithms for Replicated Database Maintenance" (1987)
-// are combined:
+// Sends the HAVE messages that tell partners (peers in the shared search) how far each journal has grown here. A
+// journal is the signed log of one key's results, and its head is its last batch. Two methods from A. Demers et al.,
+// "Epidemic Algorithms for Replicated Database Maintenance" (1987) are combined:
 // - Gossip: new heads are announced to a few random partners soon after they change.
-// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which
-//   reveals gaps that the gossip has left in them.
+// - Anti-entropy: every 30 s one random partner is sent a checksum of all trusted journals, which reveals gaps that the
+//   gossip has left in them.
 import { MAX_HEADS_PER_MESSAGE, MAX_JOURNALS } from "../limits.ts";
 import { type Have, type Head, headOf } from "../payloads.ts";
 import { SHARED_VERSION } from "../../protocol/messages/shared.ts";
@@ -14,19 +13,19 @@ import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /**
- * Waiting lets one message announce many batches, and saves announcing a batch to partners that
- * announce it themselves in the meantime.
+ * Announcements are delayed so that one message covers many batches, and so that partners that announce a batch
+ * meanwhile need not be sent it.
  */
 export const ANNOUNCE_TIMING = { delayMs: 500, minIntervalMs: 2_000 };
 export const ANNOUNCE_FANOUT = 4;
 export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
 /**
- * At the end of a search, a new checksum is sent without delay. The interval is for the partners'
- * rate limit on HAVE.
+ * At the end of a search, a new checksum is sent without delay. The minimum interval respects the partners' rate limit
+ * on HAVE.
  */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 
-/** More would overflow the send queue of a link. The next checksum mismatch announces the rest. */
+/** Announcing more heads would overflow a link's send queue. The rest follow after the next checksum mismatch. */
 const MAX_HEADS_AT_ONCE = MAX_JOURNALS;
 
 /** A node that is about to exit asks this often whether its last batch has arrived. */
@@ -86,7 +85,7 @@ export class Announcer {
 	hurry(now: number): void {
 		const { partners, table } = this.#dependencies;
 		if (!this.#changed.has(table.own)) return;
-		// A checksum comes with the head of this node's journal.
+		// A partner that was sent the current checksum got this node's journal head in the same message.
 		if (partners.active().every(({ sentChecksum }) => sentChecksum === table.checksum)) return;
 		this.#announcements.hurry(now);
 		if (now >= this.#announcements.dueAt) this.#announceChanges(now);
@@ -96,10 +95,7 @@ export class Announcer {
 		this.#changed.delete(journal);
 	}
 
-	/**
-	 * Announces new forks (keys that signed two versions of a batch) to all partners, and new heads
-	 * to a few.
-	 */
+	/** Announces new forks (keys that signed two versions of a batch) to all partners, and new heads to a few. */
 	#announceChanges(now: number): void {
 		const { forks, partners, random } = this.#dependencies;
 		this.#announcements.onRun(now);
@@ -116,8 +112,8 @@ export class Announcer {
 	}
 
 	/**
-	 * Sends the first HAVE on a link. It shows that this node takes part in the search, and says how
-	 * many leases it knows.
+	 * Sends the first HAVE on a link. It shows that this node takes part in the search, and says how many leases it
+	 * knows.
 	 */
 	greet(partner: PartnerState, leaseCount: number): void {
 		this.#sendChecksum([partner], { leases: leaseCount });
@@ -128,8 +124,8 @@ export class Announcer {
 	}
 
 	/**
-	 * At the end of a search, partners wait for confirmation that their journals have arrived here.
-	 * So they are sent the checksum when it changes.
+	 * At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent the
+	 * checksum when it changes.
 	 */
 	onRangeResolved(now: number): void {
 		const { partners, table } = this.#dependencies;
@@ -138,7 +134,10 @@ export class Announcer {
 		}
 	}
 
-	/** A partner answers a checksum with its own, or with its head of this node's journal. */
+	/**
+	 * Schedules a checksum for partners that have not confirmed this node's journal. A partner replies with its own
+	 * checksum, or with its head of that journal.
+	 */
 	askForConfirmation(now: number): void {
 		if (this.#unconfirmed.length > 0) this.#confirmations.request(now);
 	}
@@ -149,14 +148,14 @@ export class Announcer {
 	}
 
 	/**
-	 * Answers with this node's heads of the journals that the partner listed, and of those in which
-	 * the partner seems to be behind.
+	 * Answers with this node's heads of the journals that the partner listed, and of those in which the partner seems to
+	 * be behind.
 	 */
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, random } = this.#dependencies;
 		const listed = partnerHeads.flatMap(([key]) => table.find(key) ?? []).filter(({ seq }) => seq > 0);
-		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this
-		// node has told it about.
+		// partner.heads is what the partner is believed to have; partner.announcedHeads is what this node has told it
+		// about.
 		const missing = table.all().filter(({ key, seq }) => partner.heads.get(key) < seq);
 		const wasAnnounced = ({ key, seq }: Journal): boolean => partner.announcedHeads.get(key) >= seq;
 		// The partner may have lost earlier announcements, so some are repeated.
@@ -167,17 +166,15 @@ export class Announcer {
 	}
 
 	/**
-	 * The checksum does not cover untrusted journals. One of them may belong to the partner, which
-	 * needs to know its head if it has lost its database.
+	 * The checksum does not cover untrusted journals. One of them may belong to the partner, which needs to know its head
+	 * if it has lost its database.
 	 */
 	announceUntrusted(partner: PartnerState): void {
 		const untrusted = this.#dependencies.table.all().filter(({ trust }) => trust !== "trusted");
 		this.#sendHeads(partner, untrusted);
 	}
 
-	/**
-	 * Sends the checksum, together with the head of this node's journal and the latest known forks.
-	 */
+	/** Sends the checksum, together with the head of this node's journal and the latest known forks. */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
 		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;
@@ -191,7 +188,7 @@ export class Announcer {
 		const heads = journals.map(({ key, seq, hash }) => headOf(key, seq, hash));
 		while (heads.length > 0) {
 			const part = heads.splice(0, MAX_HEADS_PER_MESSAGE);
-			// The checksum comes with only the latest forks.
+			// A checksum message lists only the latest forks, so forks are also reported with the heads.
 			const forks = part.map(([key]) => key).filter((key) => this.#dependencies.forks.has(key));
 			this.#send([partner], { heads: part, forks });
 		}

@@ -1,6 +1,6 @@
-// What the parts of the journals (announcer, fetcher, server, writer, ...) share: three tables, and
-// the functions through which they reach the rest of the search. Each part picks what it needs, and
-// names in its own file the few functions that it needs from other parts.
+// The dependencies shared by the journal components (announcer, fetcher, server, writer, ...): three tables, and
+// callbacks into the rest of the search. Each component picks what it needs, and declares in its own file what it needs
+// from the other components.
 import type { Batch } from "../batch.ts";
 import type { Ask, Fork, Journal, SharedOutput, SharedSearchDependencies, VerifiedBatch } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
@@ -14,8 +14,8 @@ export interface JournalsDependencies extends Pick<SharedSearchDependencies, "ha
 	/** Converts a time of this node to Unix milliseconds. */
 	readonly unixMs: (time: number) => number;
 	/**
-	 * Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed
-	 * journals are deleted before confirmed ones.
+	 * Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are
+	 * deleted before confirmed ones.
 	 */
 	readonly isConfirmed: (journal: Journal) => boolean;
 }
@@ -30,7 +30,7 @@ export interface Common extends JournalsDependencies {
 		batches: readonly Batch[],
 		onVerified: (now: number, answers: readonly VerifiedBatch[]) => void,
 	) => void;
-	/** Has a journal announced, because it has grown or is forked. */
+	/** Schedules the announcement of a journal that has grown or forked. */
 	readonly onJournalChanged: (now: number, journal: Journal) => void;
 }
 

@@ -1,8 +1,7 @@
-// Downloads the batches that this node is missing. A journal is the signed log of one key's
-// results, and consists of numbered batches. When a partner (a peer in the shared search) announces
-// that it has more of a journal, the key is queued. In each round of requests, queued journals are
-// requested with WANT, each from a single partner. A batch that arrives in a RESULT is appended
-// only if its signature is valid and it has the hash of the previous one.
+// Downloads the batches that this node is missing. A journal is the signed log of one key's results, and consists of
+// numbered batches. When a partner (a peer in the shared search) announces that it has more of a journal, the key is
+// queued. In each round of requests, queued journals are requested with WANT, each from a single partner. A batch that
+// arrives in a RESULT is appended only if its signature is valid and it has the hash of the previous one.
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import type { Batch, HashedBatch } from "../batch.ts";
@@ -14,22 +13,23 @@ import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /**
- * Batches that are requested but have not arrived are "in flight". This many of the largest size
- * fill three quarters of a link's send queue.
+ * The limit on batches that are requested from one link but have not arrived. At their largest, they fill three
+ * quarters of its send queue.
  */
 const MAX_IN_FLIGHT_PER_LINK = 24;
 /**
- * Batches of untrusted keys are requested only while the link has fewer in flight, which leaves
- * room for trusted journals during a flood.
+ * Batches of untrusted keys are requested only while the link has fewer in flight, which leaves room for trusted
+ * journals during a flood.
  */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 /**
- * Beyond this, an untrusted batch is requested only on an idle link, which a flood cannot block.
+ * With this many batches in flight overall, untrusted batches are requested only on idle links, so that a flood on
+ * other links cannot block them.
  */
 const MAX_IN_FLIGHT = 256;
 /** Waiting after an announcement lets one WANT request many batches. */
 const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };
-/** Four fifths of what a partner accepts (protocol/limits.ts); it drops any further WANT. */
+/** The rate limit for sending WANT: 80% of the rate above which a partner drops them (protocol/limits.ts). */
 const REQUEST_RATE: Rate = { burst: 80, perSecond: 40 };
 /** Bounds the work of a round in which most partners are busy. */
 const MAX_JOURNALS_PER_ROUND = 256;
@@ -45,9 +45,7 @@ interface Request {
 	activeAt: number;
 	/** Whether a partner announced more batches of the journal while the request was open. */
 	isMoreAnnounced: boolean;
-	/**
-	 * Batches that wait to be appended, by number. Their signature checks may finish out of order.
-	 */
+	/** Batches that wait to be appended, by number. Their signature checks may finish out of order. */
 	readonly checked: Map<number, { readonly batch: Batch; readonly verified: VerifiedBatch }>;
 }
 
@@ -66,11 +64,9 @@ export class Fetcher {
 	readonly #requests = new Map<string, Request>();
 	/** The keys whose journals may have batches that are not requested yet. */
 	readonly #queue = new Set<string>();
-	/** The same for trusted keys, which must not wait behind keys that anybody can make up. */
+	/** Trusted keys have their own queue, so that they never wait behind keys that anybody can create. */
 	readonly #trustedQueue = new Set<string>();
-	/**
-	 * Links on which a request timed out and no batch has arrived since. Other links are preferred.
-	 */
+	/** Links on which a request timed out and no batch has arrived since. Other links are preferred. */
 	readonly #unresponsive = new Set<number>();
 	readonly #rateByLink = new Map<number, TokenBucket>();
 	/** By link: when a part of a long line last arrived. */
@@ -80,7 +76,7 @@ export class Fetcher {
 	readonly rounds = new Throttle(ROUND_TIMING);
 	/** While the database is failing, the fetcher requests nothing. */
 	isStorageWorking = true;
-	/** Nor does it before the start, because new results must be compared with all stored ones. */
+	/** Nothing is requested before start-up is complete, because new results must be compared with all stored ones. */
 	isStarted = false;
 
 	constructor(dependencies: Dependencies) {
@@ -111,7 +107,7 @@ export class Fetcher {
 		this.#sendRequests(now);
 	}
 
-	/** A line that is still arriving may be the answer. */
+	/** When the request times out. A partly received line extends the deadline, because it may be the answer. */
 	#deadlineOf({ link, activeAt }: Request): number {
 		const lastSignAt = Math.max(activeAt, this.#receivingAt.get(link) ?? activeAt);
 		return Math.min(lastSignAt + WANT_TIMEOUT_MS, activeAt + SLOW_LINE_TIMEOUT_MS);
@@ -143,7 +139,7 @@ export class Fetcher {
 	// Sending requests
 
 	/**
-	 * Queues a journal of which a partner has more batches. Pass the partner's link if it has just
+	 * Queues a journal for which a partner has batches that this node lacks. Pass the partner's link if it has just
 	 * announced them.
 	 */
 	enqueue(key: string, link?: number): void {
@@ -159,8 +155,8 @@ export class Fetcher {
 		this.#queueFor(key).add(key);
 		const { capacity } = this.#dependencies.table;
 		if (this.#queue.size <= capacity) return;
-		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a
-		// Set is slow to find its first entry after many deletions.
+		// Drop the oldest keys; a later announcement queues them again. Drop many at once, because a Set is slow to find
+		// its first entry after many deletions.
 		for (const oldest of [...this.#queue].slice(0, EVICTION_FRACTION * capacity)) this.#queue.delete(oldest);
 	}
 
@@ -200,7 +196,7 @@ export class Fetcher {
 			const sources = partners.withBatch(key, nextSeq);
 			if (sources.length === 0) continue;
 			if (!table.hasRoom(now, key)) {
-				// A trusted journal only has to wait.
+				// A trusted journal is only throttled, so it stays in the queue.
 				if (journal?.trust !== "trusted") continue;
 				this.#trustedQueue.add(key);
 				this.rounds.request(now);
@@ -234,8 +230,8 @@ export class Fetcher {
 	}
 
 	/**
-	 * A node that has lost its journal fetches that first. Otherwise its results would seem to
-	 * confirm those of keys that have copied them.
+	 * The keys to request in this round. A node that has lost its own journal fetches it first. Otherwise its results
+	 * would seem to confirm keys that merely copied them.
 	 */
 	#keysOfRound(): ReadonlySet<string> {
 		const { isRecovering, partners, table } = this.#dependencies;
@@ -246,7 +242,7 @@ export class Fetcher {
 		return new Set([this.#trustedQueue, this.#queue].flatMap((queue) => [...queue].slice(0, MAX_JOURNALS_PER_ROUND)));
 	}
 
-	/** If the limit is reached, a later round tries again. */
+	/** Whether another WANT may be sent to the partner now. If not, schedules a later round. */
 	#passRateLimit(now: number, { link }: Partner): boolean {
 		const bucket = this.#rateByLink.get(link) ?? new TokenBucket(now, REQUEST_RATE);
 		this.#rateByLink.set(link, bucket);
@@ -261,10 +257,7 @@ export class Fetcher {
 		return candidates[Math.floor(this.#dependencies.random() * candidates.length)];
 	}
 
-	/**
-	 * The partner did not deliver what it had announced. Forgets its announcement, so that another
-	 * partner is asked.
-	 */
+	/** The partner did not deliver what it had announced. Forgets its announcement, so that another partner is asked. */
 	#fail(request: Request): void {
 		this.#dependencies.partners.get(request.link)?.heads.set(request.key, 0);
 		this.#requeue(request);
@@ -278,8 +271,8 @@ export class Fetcher {
 	// Receiving batches
 
 	/**
-	 * Verifies and appends the batches that were requested on this link. Those that the fork detector
-	 * requested go there; the rest are ignored.
+	 * Verifies and appends the batches that were requested on this link. Those that the fork detector requested go there;
+	 * the rest are ignored.
 	 */
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
@@ -291,8 +284,8 @@ export class Fetcher {
 		}
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
-		// A partner answers in order, so its later requests get more time too, unless another partner
-		// is free to answer them.
+		// A partner answers in order, so its later requests get more time too, unless another partner is free to answer
+		// them.
 		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
 		const answered = new Set(expected.map(({ request }) => request));
 		for (const request of onLink.slice(onLink.findIndex((each) => answered.has(each)))) {
@@ -316,22 +309,22 @@ export class Fetcher {
 		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
 		this.#sendRequests(now);
 		for (const { journal } of appended) onJournalChanged(now, journal);
-		// Evaluating a batch may make this node continue its own journal, which must be stored by then.
-		// It may also reject a key, which must be stored before the batch that shows why.
+		// Evaluating a batch may make this node continue its own journal, which must be stored by then. It may also reject
+		// a key, which must be stored before the batch that shows why.
 		this.#store(appended.filter(({ journal }) => journal === table.own));
 		for (const { journal, batch } of appended) emit({ type: "batch", journal, batch, link });
 		this.#store(appended.filter(({ journal }) => journal !== table.own));
 	}
 
-	/** Durably, because the next HAVE tells their owner that it may delete its own copy. */
+	/** Stores batches durably, because the next HAVE tells their author that it may delete its own copy. */
 	#store(appended: readonly Appended[]): void {
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
 		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: true });
 	}
 
 	/**
-	 * Appends the checked batches of the request in order, and yields each. Closes the request after
-	 * its last batch, or at one that cannot be appended.
+	 * Appends the checked batches of the request in order, and yields each. Closes the request after its last batch, or
+	 * at one that cannot be appended.
 	 */
 	*#appendChecked(now: number, request: Request): Generator<Appended, void> {
 		const { key, link, checked, lastSeq } = request;
@@ -367,8 +360,8 @@ export class Fetcher {
 		// An honest node checks a batch before it forwards it, so the partner is to blame.
 		if (!isSignatureValid) emit({ type: "bad-signature", link });
 		emit(event("page-refused", { peer: partner?.peer ?? 0, key, seq }));
-		// A signed batch that does not continue the journal suggests a fork: the key may have signed a
-		// second version of the previous batch.
+		// A signed batch that does not continue the journal suggests a fork: the key may have signed a second version of
+		// the previous batch.
 		if (isSignatureValid && seq > 1 && partner !== undefined) investigateFork(now, partner, key, seq - 1);
 	}
 }

@@ -1,14 +1,13 @@
-// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and
-// signed batches. If it signs two different batches with the same number, its journal has forked,
-// and these two batches are the proof. This node investigates when a partner reports a fork,
-// announces another hash for the last batch, or delivers a batch that does not continue the
-// journal. It accepts a fork only after verifying both signatures.
+// Detects forks (equivocation). Each key publishes its results in a journal, a log of numbered and signed batches. If
+// it signs two different batches with the same number, its journal has forked, and these two batches are the proof.
+// This node investigates when a partner reports a fork, announces another hash for the last batch, or delivers a batch
+// that does not continue the journal. It accepts a fork only after verifying both signatures.
 import { type Batch, batchText, byteLength } from "../batch.ts";
 import type { Fork, Partner } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
-/** Without a limit, false reports of forks could make a node read its whole database. */
+/** Limits fork investigations per link. Otherwise false reports could make a node read its whole database. */
 const REQUESTS_PER_LINK = { max: 64, withinMs: 120_000 };
 
 interface Dependencies extends Pick<
@@ -26,8 +25,8 @@ export class ForkDetector {
 	}
 
 	/**
-	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A
-	 * request is not repeated as long as it counts towards the limit.
+	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A request is not repeated as
+	 * long as it counts towards the limit.
 	 */
 	investigate(now: number, partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;
@@ -43,14 +42,12 @@ export class ForkDetector {
 	}
 
 	/**
-	 * Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which
-	 * are for the fetcher.
+	 * Handles the batches of a RESULT that answer investigate(). Returns the remaining ones, which are for the fetcher.
 	 */
 	onResult(from: Partner, batches: readonly Batch[]): readonly Batch[] {
 		const [first, second] = batches;
 		const isPair = first !== undefined && first.key === second?.key && first.seq === second.seq;
-		// Two batches with the same key and number answer the request for a proof, which has the number
-		// 0.
+		// Two batches with the same key and number are a fork proof, which is requested as batch 0.
 		if (isPair && this.#markAnswered(from, first.key, 0)) {
 			this.#verifyFork(first, second);
 			return [];
@@ -62,7 +59,7 @@ export class ForkDetector {
 		});
 	}
 
-	/** Returns false if no such request is pending on the link. */
+	/** Marks a request as answered. Returns false if it was not pending on the link. */
 	#markAnswered({ link }: Partner, key: string, seq: number): boolean {
 		const request = this.#dependencies.partners.get(link)?.forkRequests.get(`${key} ${seq}`);
 		if (request?.isPending !== true) return false;
@@ -79,10 +76,7 @@ export class ForkDetector {
 		);
 	}
 
-	/**
-	 * Verifies both signatures, even that of a batch from the database, because a disk can corrupt
-	 * it.
-	 */
+	/** Verifies both signatures, even that of a batch from the database, because a disk can corrupt it. */
 	#verifyFork(a: Batch, b: Batch): void {
 		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b)) {
 			return;

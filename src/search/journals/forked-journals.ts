@@ -1,10 +1,10 @@
-// Reads the forked journals of this node's former keys, so that it can publish their results again
-// under its present key. Other nodes ignore everything that a forked key has signed, although the
-// usual cause is harmless: a restored backup, or a copied data folder.
+// Reads the forked journals of this node's former keys, so that it can publish their results again under its present
+// key. Other nodes ignore everything that a forked key has signed, although the usual cause is harmless: a restored
+// backup, or a copied data folder.
 //
-// The database has one branch of such a journal, and partners may have others. Each branch is read
-// backwards from its head, until it joins one that was read before. Nothing is stored about this,
-// and every start repeats it, so neither a crash nor a peer that returns months later loses a result.
+// The database has one branch of such a journal, and partners may have others. Each branch is read backwards from its
+// head, until it joins one that was read before. Nothing is stored about this, and every start repeats it, so neither a
+// crash nor a peer that returns months later loses a result.
 import type { Batch } from "../batch.ts";
 import { MAX_BATCHES_PER_WANT, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
@@ -12,7 +12,7 @@ import type { Partner, VerifiedBatch } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
-/** A partner is given up after this many unanswered requests, until it connects again. */
+/** A partner is skipped after this many unanswered requests, until it connects again. */
 const MAX_TIMEOUTS = 3;
 
 /** The download of one partner's branch. */
@@ -79,7 +79,7 @@ export class ForkedJournals {
 		emit({ type: "send", to: [download.partner], payload: { msg_type: "WANT", data: [wantOf(download)] } });
 	}
 
-	/** Takes the batches that it has requested from a RESULT, and ignores the others. */
+	/** Handles the batches in a RESULT that belong to the current download, and ignores the rest. */
 	onResult(from: Partner, batches: readonly Batch[]): void {
 		const download = this.#download;
 		if (download?.partner.link !== from.link) return;

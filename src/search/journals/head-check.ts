@@ -1,32 +1,31 @@
-// Asks the peers for the head (last batch) of this node's own journal before the node signs anything
-// after a start. Its folder may have been restored from a backup, and it cannot tell: peers then
-// have later batches, and using their numbers again would fork the journal.
+// Asks the peers for the head (last batch) of this node's own journal before the node signs anything after a start. Its
+// folder may have been restored from a backup, which it cannot detect: peers then have later batches, and using their
+// numbers again would fork the journal.
 //
-// Nearly every start is an ordinary one, so the wait ends soon after the first peer has answered,
-// unlike that after a known loss (recovery.ts). Tests run meanwhile, and their results are stored
-// unsigned. If the peers with the later batches are switched off, the journal does fork, and
-// forked-journals.ts saves its results.
+// Nearly every start is an ordinary one, so the wait ends soon after the first peer has answered, unlike the wait after
+// a known data loss (recovery.ts). Tests run meanwhile, and their results are stored unsigned. If the peers with the
+// later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
-/** After the first greeting, that partner and those dialled with it get this long to answer. */
+/** How long partners get to report this node's journal head, counted from the first partner's greeting. */
 const ANSWER_MS = 2_000;
-/** Anybody can announce batches, so the wait for each is limited. It allows for a second source. */
+/** How long to wait for an announced batch, which may not exist. Long enough to try a second source. */
 const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
 const POLL_INTERVAL_MS = 250;
 
 interface Dependencies extends Pick<Common, "partners" | "table"> {
 	readonly isReceiving: (now: number, link: number) => boolean;
-	/** The node may sign batches. `hasGrown`: the peers had more of its journal. */
+	/** Called when the node may sign batches. `hasGrown` is true if peers supplied batches that its journal lacked. */
 	readonly onEnded: (now: number, hasGrown: boolean) => void;
 }
 
 export class HeadCheck {
 	readonly #dependencies: Dependencies;
 	isWaiting = false;
-	/** The wait ends then, unless a partner has further batches. */
+	/** When the wait ends, unless a partner has further batches. */
 	#endsAt = Number.POSITIVE_INFINITY;
 	#hasPartner = false;
 	#storedSeq = 0;

@@ -1,39 +1,38 @@
-// The index of all journals. A journal is the signed append-only log of one key's results, and
-// consists of numbered batches, which are in the database. The table holds each journal's last
-// batch number and hash, size, and trust level. It gives each key a small number (this node's is
-// 0), and tracks quotas.
+// The index of all journals. A journal is the signed append-only log of one key's results, and consists of numbered
+// batches, which are in the database. The table holds each journal's last batch number and hash, size, and trust level.
+// It gives each key a small number (this node's is 0), and tracks quotas.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { fnv1a } from "../blocks.ts";
 import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
 import type { Journal, TrustLevel } from "../shared/events.ts";
 
 /**
- * The quota of all untrusted keys together: about a million records. It grows in proportion if the
- * table has room for more than MAX_JOURNALS.
+ * The quota of all untrusted keys together: about a million records. It grows in proportion if the table has room for
+ * more than MAX_JOURNALS.
  */
 const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
 /** The quota of one untrusted key: roughly two million imported factors. */
 export const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
 /**
- * Up to this size the journal of a trusted key may grow at any speed: a million records, for which
- * a thousand processors need days.
+ * Up to this size the journal of a trusted key may grow at any speed: a million records, for which a thousand
+ * processors need days.
  */
 const UNTHROTTLED_BYTES_PER_KEY = 64 * 1_048_576;
 /**
- * The same for all trusted keys together: roughly a factor or a residue for every candidate
+ * Up to this total size, trusted journals may grow at any speed. It holds roughly one result for every candidate
  * exponent below 200 million.
  */
 const UNTHROTTLED_BYTES = 256 * 1_048_576;
 /**
- * Beyond either size, a trusted journal may grow by about one single-record batch per second. No
- * machine produces more at such high exponents. Unlike a fixed quota, this lets the search continue
+ * Beyond UNTHROTTLED_BYTES or UNTHROTTLED_BYTES_PER_KEY, a trusted journal may grow by about one single-record batch
+ * per second. No machine produces more at such high exponents. Unlike a fixed quota, this lets the search continue
  * forever, and a faulty node still cannot fill the disk quickly.
  */
 const THROTTLED_BYTES_PER_SECOND = 256;
 const MAX_REMEMBERED_DELETIONS = 16_384;
 /**
- * A deleted journal is not fetched again for as long as its download would take at this rate.
- * Otherwise a few large journals would evict each other without a pause.
+ * A deleted journal is not fetched again for as long as its download would take at this rate. Otherwise a few large
+ * journals would evict each other without a pause.
  */
 const REFETCHED_BYTES_PER_SECOND = 1_024;
 
@@ -46,16 +45,16 @@ export class JournalTable {
 	/** The numbers of deleted journals, for reuse. */
 	readonly #freeNumbers: number[] = [];
 	/**
-	 * A checksum of the last batches of all trusted keys, below 2^52. It is equal on nodes that trust
-	 * the same keys and have the same batches of them.
+	 * A checksum of the last batches of all trusted keys, below 2^52. It is equal on nodes that trust the same keys and
+	 * have the same batches of them.
 	 */
 	checksum = 0;
 	#trustedBytes = 0;
-	/** Includes the journals of rejected keys. */
+	/** The total size of the journals of untrusted and rejected keys. */
 	#untrustedBytes = 0;
 	/**
-	 * The number of the last batch of each deleted journal; infinity for a rejected key. A journal is
-	 * fetched again only if it has further batches, and after a pause.
+	 * The number of the last batch of each deleted journal; infinity for a rejected key. A journal is fetched again only
+	 * if it has further batches, and after a pause.
 	 */
 	readonly #deleted = new Map<string, { readonly seq: number; readonly pausedUntil: number }>();
 
@@ -89,8 +88,8 @@ export class JournalTable {
 	}
 
 	/**
-	 * Call this when a valid signature of the key arrives. Returns its journal, which is created if
-	 * necessary; undefined if the table is full.
+	 * Call this when a valid signature of the key arrives. Returns its journal, which is created if necessary; undefined
+	 * if the table is full.
 	 */
 	admit(now: number, key: string): Journal | undefined {
 		let entry = this.#byKey.get(key);
@@ -125,10 +124,7 @@ export class JournalTable {
 		entry.trust = trust;
 	}
 
-	/**
-	 * Makes the batch with this number and hash the last one of the journal, which has grown by
-	 * `bytes`.
-	 */
+	/** Makes the batch with this number and hash the last one of the journal, which has grown by `bytes`. */
 	advance(now: number, { number }: Journal, seq: number, hash: string, bytes: number): void {
 		const entry = this.#byNumber[number]!;
 		const before = checksumOf(entry);
@@ -145,18 +141,15 @@ export class JournalTable {
 		if (entry.trust === "trusted") this.#trustedBytes += bytes;
 		else this.#untrustedBytes += bytes;
 		const isLarge = entry.bytes >= UNTHROTTLED_BYTES_PER_KEY || this.#trustedBytes >= UNTHROTTLED_BYTES;
-		// This node's journal is never throttled: if it was lost, all of it must be fetched before the
-		// node can write again.
+		// This node's journal is never throttled: if it was lost, all of it must be fetched before the node can write
+		// again.
 		if (isLarge && entry !== this.own) {
 			entry.throttledUntil = Math.max(now, entry.throttledUntil) + (1_000 * bytes) / THROTTLED_BYTES_PER_SECOND;
 		}
 		this.#deleted.delete(entry.key);
 	}
 
-	/**
-	 * Whether the key's quota allows another batch now. For a key without a journal, others can be
-	 * evicted.
-	 */
+	/** Whether the key's quota allows another batch now. For a key without a journal, others can be evicted. */
 	hasRoom(now: number, key: string): boolean {
 		const journal = this.#byKey.get(key);
 		if (journal === undefined || journal.seq === 0) return now >= (this.#deleted.get(key)?.pausedUntil ?? now);
@@ -172,16 +165,14 @@ export class JournalTable {
 		return seq > (this.#deleted.get(key)?.seq ?? 0);
 	}
 
-	/**
-	 * False for a rejected key whose journal was deleted: the proof of a fork would change nothing.
-	 */
+	/** Whether a fork proof is worth fetching. It is not if the key is already rejected and its journal deleted. */
 	wantsForkProof(key: string): boolean {
 		return this.#deleted.get(key)?.seq !== Number.POSITIVE_INFINITY;
 	}
 
 	/**
-	 * Chooses journals to delete to make room: rejected ones, then unconfirmed ones, then other
-	 * untrusted ones. In each group, least recently seen first.
+	 * Chooses journals to delete to make room: rejected ones, then unconfirmed ones, then other untrusted ones. In each
+	 * group, least recently seen first.
 	 */
 	chooseEvictions(newKeys: number, newBytes: number, isConfirmed: (journal: Journal) => boolean): readonly Journal[] {
 		const toFree = (needed: number, max: number): number =>
@@ -216,10 +207,7 @@ export class JournalTable {
 	}
 }
 
-/**
- * What one journal adds to the checksum. It has 32 bits, so that the sum over all journals stays
- * exact.
- */
+/** What one journal adds to the checksum. It has 32 bits, so that the sum over all journals stays exact. */
 function checksumOf({ seq, hash }: Journal): number {
 	return seq === 0 ? 0 : fnv1a(hash);
 }

@@ -1,10 +1,8 @@
-// Replicates the journals of all keys. A journal is the signed append-only log in which a node
-// publishes its results. It consists of numbered batches of records, each with the hash of the
-// previous batch. Partners (peers in the shared search) announce batches with HAVE, request them
-// with WANT, and deliver them with RESULT. A key that signs two different batches with the same
-// number has forked its journal, and the two batches prove it. This class connects the parts that
-// do all this. It does not evaluate records: SharedSearch does, and reports back which keys it
-// trusts.
+// Replicates the journals of all keys. A journal is the signed append-only log in which a node publishes its results.
+// It consists of numbered batches of records, each with the hash of the previous batch. Partners (peers in the shared
+// search) announce batches with HAVE, request them with WANT, and deliver them with RESULT. A key that signs two
+// different batches with the same number has forked its journal, and the two batches prove it. This class connects the
+// parts that do all this. It does not evaluate records: SharedSearch does, and reports back which keys it trusts.
 import { type Batch, MAX_BATCH_BYTES } from "../batch.ts";
 import type { Have } from "../payloads.ts";
 import {
@@ -51,7 +49,7 @@ export class Journals {
 	readonly #forkedJournals: ForkedJournals;
 	#mayBeBackup = false;
 	/**
-	 * The partner whose link ended last. `seq`: this node's last batch then, if the partner had it.
+	 * The partner that disconnected last. `seq` is this node's last batch at that time, or null if the partner lacked it.
 	 */
 	#lastPartner = { leftAt: Number.NEGATIVE_INFINITY, seq: null as number | null };
 	#deliveredToFormerPartners = 0;
@@ -105,16 +103,16 @@ export class Journals {
 	}
 
 	/**
-	 * Whether this node can no longer use its key, because its journal has forked, has a wrong
-	 * result, or was lost and no peer could be asked for it.
+	 * Whether this node can no longer use its key, because its journal has forked, has a wrong result, or was lost and no
+	 * peer could be asked for it.
 	 */
 	get isKeyUnusable(): boolean {
 		return this.recovery.isGivenUp || this.writer.isRetired || this.forks.has(this.table.own.key);
 	}
 
 	/**
-	 * Whether every partner has confirmed all batches of this node's journal. A partner whose
-	 * link has just ended gets the time to connect again, if there is no other.
+	 * Whether every partner has confirmed all batches of this node's journal. If the last partner has just disconnected,
+	 * it gets RECONNECT_MS to return.
 	 */
 	isReplicated(now: number): boolean {
 		if (this.#forkedJournals.isBusy) return false;
@@ -125,15 +123,15 @@ export class Journals {
 	}
 
 	/**
-	 * Whether all records are signed, or are stored unsigned because no peer has answered since the
-	 * start. A later run can sign those.
+	 * Whether all records are signed, or are stored unsigned because no peer has answered since the start. A later run
+	 * can sign those.
 	 */
 	get areRecordsStored(): boolean {
 		if (this.writer.pendingCount === 0) return true;
 		return this.#headCheck.isWaiting && this.partners.active().length === 0 && this.writer.isSaved;
 	}
 
-	/** The first partner after a start gets the same time, unless there is nothing to send to it. */
+	/** After a start, allows RECONNECT_MS for the first partner to connect, unless there is nothing to send to it. */
 	expectPartner(now: number): void {
 		this.#lastPartner = { leftAt: now, seq: 0 };
 		this.#headCheck.isWaiting = this.#mayBeBackup;
@@ -153,10 +151,9 @@ export class Journals {
 
 	/** Loads what the database holds. Call this before start(). */
 	restore(now: number, stored: StoredJournals): void {
-		// Other options may have allowed more journals. None of them is left out.
+		// An earlier run may have had a larger capacity. All stored journals are loaded regardless.
 		this.table.capacity = Math.max(this.table.capacity, stored.journals.length + 1);
-		// What was stored in earlier runs does not count towards the limit on how fast a journal may
-		// grow.
+		// What was stored in earlier runs does not count towards the limit on how fast a journal may grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
 		for (const { key, seq, hash, bytes } of stored.journals) {
 			const journal = this.table.admit(0, key);
@@ -205,14 +202,14 @@ export class Journals {
 		if (now >= this.server.timerAt) this.server.serve(now);
 		if (now >= this.recovery.timerAt) this.recovery.onTimer(now);
 		if (now >= this.#headCheck.timerAt) this.#headCheck.onTimer(now);
-		// The missing end of the journal may have those results already.
+		// Republishing waits for recovery, because the missing batches may already contain the former keys' results.
 		if (!this.#isRecovering) this.#forkedJournals.onTimer(now);
 		if (now >= this.writer.timerAt) this.writer.write(now);
 	}
 
 	/**
-	 * Announcements and requests normally wait, so that one message serves many batches. A node that
-	 * has run out of work calls this instead, because the end of the search waits for these batches.
+	 * Announcements and requests normally wait, so that one message serves many batches. A node that has run out of work
+	 * calls this instead, because the end of the search waits for these batches.
 	 */
 	hurry(now: number): void {
 		this.announcer.hurry(now);
@@ -228,8 +225,8 @@ export class Journals {
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
 		if (partner?.isActive === true) {
-			// A partner that exits waits for the batches that it has requested, and may not confirm them.
-			// There is no point in waiting for its return, but neither is it known to have them.
+			// An exiting partner waits for the batches that it requested, but may not confirm them. So this node does not
+			// wait for it to return, but does not count the batches as delivered either.
 			const { key, seq } = this.table.own;
 			const hasAll = this.partners.hasOwnJournal(partner) || partner.heads.get(key) >= seq;
 			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
@@ -249,8 +246,8 @@ export class Journals {
 	}
 
 	/**
-	 * Returns the journal of a key that has signed a lease. Creates an empty one if necessary;
-	 * undefined if there is no room for it.
+	 * Returns the journal of a key that has signed a lease. Creates an empty one if necessary; undefined if there is no
+	 * room for it.
 	 */
 	admit(now: number, key: string): Journal | undefined {
 		this.#makeRoom(now, 1, 0);
@@ -258,8 +255,8 @@ export class Journals {
 	}
 
 	/**
-	 * Requests the batches that this node is missing, follows up signs of forks, and announces the
-	 * batches that the partner is missing.
+	 * Requests the batches that this node is missing, follows up signs of forks, and announces the batches that the
+	 * partner is missing.
 	 */
 	onHave(now: number, from: Partner, have: Have): void {
 		const { announcer, fetcher, forkDetector, table } = this;
@@ -290,8 +287,8 @@ export class Journals {
 	}
 
 	/**
-	 * Verifies signatures, and makes room for the batches. An oversized batch counts as invalid,
-	 * because the two batches of a fork must fit on one line.
+	 * Verifies signatures, and makes room for the batches. An oversized batch counts as invalid, because the two batches
+	 * of a fork must fit on one line.
 	 */
 	#verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
 		this.#dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {

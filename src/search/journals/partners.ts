@@ -1,13 +1,13 @@
-// The partners of this node, which are the peers that take part in the shared search, and how much
-// each of them has of every journal. A journal is the signed log of one key's results, and consists
-// of numbered batches. Partners report the last batch that they have, its head, in HAVE messages.
+// The partners of this node, which are the peers that take part in the shared search, and how much each of them has of
+// every journal. A journal is the signed log of one key's results, and consists of numbered batches. Partners report
+// the last batch that they have, its head, in HAVE messages.
 import type { Have } from "../payloads.ts";
 import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
 /**
- * For the heads of journals that this node does not have, the partners share as many places as its
- * table has, but each gets at least this many. A partner repeats the other heads over time.
+ * Each partner may list at least this many heads of journals that this node lacks. Otherwise the limit is an equal
+ * share of the table's capacity. Heads that don't fit are announced again later.
  */
 const MIN_UNKNOWN_KEYS = 2_048;
 
@@ -16,15 +16,12 @@ type Table = Pick<JournalTable, "capacity" | "checksum" | "find" | "isNew" | "ow
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
 	isActive: boolean;
-	/**
-	 * The latest checksum of all trusted journals that the partner sent, and the latest that it was
-	 * sent.
-	 */
+	/** The latest checksum of all trusted journals that the partner sent, and the latest that it was sent. */
 	checksum?: number | undefined;
 	sentChecksum?: number;
 	/**
-	 * What the partner has of each journal, judging by its HAVE messages. For this node's journal,
-	 * the batches that it was sent count too.
+	 * What the partner has of each journal, judging by its HAVE messages. For this node's journal, the batches that it
+	 * was sent count too.
 	 */
 	readonly heads: Heads;
 	/** The last batch of this node's journal that the partner has said it has, and so has evaluated. */
@@ -69,7 +66,7 @@ export class Partners {
 		return this.#byLink.get(link);
 	}
 
-	/** A head may be lower than before, because the partner may have lost its database. */
+	/** Records a partner's HAVE. A head may be lower than before, because the partner may have lost its database. */
 	onHave(partner: PartnerState, { heads, sum }: Have): void {
 		if (!partner.isActive) this.#active = null;
 		partner.isActive = true;
@@ -82,8 +79,8 @@ export class Partners {
 	}
 
 	/**
-	 * Whether the partner has all of this node's journal. An equal checksum implies that. One that
-	 * sends no checksums cannot be asked, and is taken to have what it was sent.
+	 * Whether the partner has all of this node's journal. An equal checksum implies that. A partner that sends no
+	 * checksums cannot be asked, and is assumed to have what it was sent.
 	 */
 	hasOwnJournal({ checksum, confirmedSeq, heads }: PartnerState): boolean {
 		const { own } = this.#table;
@@ -91,7 +88,7 @@ export class Partners {
 		return checksum === this.#table.checksum || confirmedSeq >= own.seq;
 	}
 
-	/** The last batch of this node's journal that is on the partner's disk, by its own statement. */
+	/** The last batch of this node's journal that the partner has reported as stored. */
 	confirmedSeqOf({ checksum, confirmedSeq }: PartnerState): number {
 		return checksum === this.#table.checksum ? this.#table.own.seq : confirmedSeq;
 	}
@@ -115,8 +112,8 @@ export class Partners {
 	}
 
 	/**
-	 * The active partners that have this batch of the key's journal. The older of two links to a peer
-	 * is the last resort: it may be dead, but it may also be the one that stays.
+	 * The active partners that have this batch of the key's journal. The older of two links to a peer is the last resort:
+	 * it may be dead, but it may also be the one that stays.
 	 */
 	withBatch(key: string, seq: number): PartnerState[] {
 		const hasBatch = ({ isActive, heads }: PartnerState): boolean => isActive && heads.get(key) >= seq;
@@ -129,8 +126,8 @@ export class Partners {
 class Heads {
 	readonly #table: Table;
 	/**
-	 * There may be thousands of journals for each of dozens of partners. To save memory, set() stores
-	 * the text of a key only if this node lacks its journal.
+	 * There may be thousands of journals for each of dozens of partners. To save memory, set() stores the text of a key
+	 * only if this node lacks its journal.
 	 */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();
@@ -157,8 +154,8 @@ class Heads {
 	}
 
 	/**
-	 * If this many unknown keys would not fit, frees the places of those whose journals have arrived
-	 * in the meantime, even if they were deleted again.
+	 * If `count` more unknown keys would not fit, removes the entries whose journals have since arrived, even if those
+	 * were deleted again.
 	 */
 	makeRoom(count: number, maxUnknownKeys: number): void {
 		this.#maxUnknownKeys = maxUnknownKeys;

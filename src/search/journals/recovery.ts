@@ -1,20 +1,19 @@
-// Recovers this node's journal (the signed log of its results) after its database was lost or
-// damaged. Peers may hold batches of the journal that the node no longer has. If it signed another
-// batch with one of their numbers, that would count as a fork, and nobody would trust its key
-// again. So the node signs no batch until it has fetched its journal back and no peer has delivered
-// more of it for a while. If it finds no peer, it gives up its key.
+// Recovers this node's journal (the signed log of its results) after its database was lost or damaged. Peers may hold
+// batches of the journal that the node no longer has. If it signed another batch with one of their numbers, that would
+// count as a fork, and nobody would trust its key again. So the node signs no batch until it has fetched its journal
+// back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /**
- * The journal counts as complete after this long without a new batch. Waiting for an announced
- * batch restarts the period.
+ * The journal counts as complete after this long without a new batch. Waiting for an announced batch restarts the
+ * period.
  */
 const QUIET_PERIOD_MS = 15_000;
 /**
- * How long to wait for batches that a partner announces but does not deliver. Even a slow
- * connection needs less time for a batch.
+ * How long to wait for batches that a partner announces but does not deliver. Even a slow connection needs less time
+ * for a batch.
  */
 const DELIVERY_TIMEOUT_MS = 120_000;
 const POLL_INTERVAL_MS = 1_000;
@@ -22,7 +21,7 @@ const POLL_INTERVAL_MS = 1_000;
 const MAX_POLL_DELAY_MS = 5_000;
 
 interface Dependencies extends Pick<Common, "emit" | "partners" | "table"> {
-	/** The node may sign batches again. */
+	/** Called when the node may sign batches again. */
 	readonly onRecovered: (now: number) => void;
 	readonly isStorageWorking: () => boolean;
 }
@@ -89,7 +88,7 @@ export class Recovery {
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.#noteAnnouncements();
-		// Without a partner the silence shows nothing.
+		// The quiet period counts only while a partner is connected.
 		if (partners.active().length === 0) {
 			this.#quietSince = null;
 			return this.start(now);

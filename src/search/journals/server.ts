@@ -1,8 +1,7 @@
-// Answers the requests of partners (peers in the shared search): for batches of signed results, for
-// the two batches that prove a fork of a journal, and for pieces of the proof files of PRP tests.
-// Partners are served round-robin, one message at a time, and a link gets its next message only
-// after it has sent the previous one. A rate limit for all partners together keeps endless requests
-// from slowing down this node's own work.
+// Answers the requests of partners (peers in the shared search): for batches of signed results, for the two batches
+// that prove a fork of a journal, and for pieces of the proof files of PRP tests. Partners are served round-robin, one
+// message at a time, and a link gets its next message only after it has sent the previous one. A rate limit for all
+// partners together keeps endless requests from slowing down this node's own work.
 import { MAX_CONCURRENT_PROOFS, MAX_WANTS_PER_MESSAGE } from "../limits.ts";
 import type { JournalsPayload, ProofPiece, Want } from "../payloads.ts";
 import type { BatchesRead, Partner } from "../shared/events.ts";
@@ -14,10 +13,7 @@ import { forkBytes } from "./fork-detector.ts";
  * CPU core.
  */
 const BYTES_PER_MS = 2_000;
-/**
- * A burst may be as large as what that rate allows in this time: enough for a new node that is
- * missing a million records.
- */
+/** A burst may be BYTES_PER_MS times this duration: enough for a new node that is missing a million records. */
 const BURST_MS = 32_000;
 
 interface Requests {
@@ -46,8 +42,8 @@ export class Server {
 	}
 
 	/**
-	 * Queues the requests that this node can answer. If the link has too many, the new ones are
-	 * dropped: the partner will ask again, or ask another node.
+	 * Queues the requests that this node can answer. If the link has too many, the new ones are dropped: the partner will
+	 * ask again, or ask another node.
 	 */
 	onWant(now: number, from: Partner, newWants: readonly Want[]): void {
 		const { table, forks } = this.#dependencies;
@@ -62,8 +58,8 @@ export class Server {
 	}
 
 	/**
-	 * Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a
-	 * time of each file that it is fetching.
+	 * Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a time of each file
+	 * that it is fetching.
 	 */
 	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(from);
@@ -106,8 +102,8 @@ export class Server {
 	}
 
 	/**
-	 * Answers with at most one message: the proof of a fork if one was requested, otherwise batches,
-	 * otherwise a piece of a file. Queues the rest again.
+	 * Answers with at most one message: the proof of a fork if one was requested, otherwise batches, otherwise a piece of
+	 * a file. Queues the rest again.
 	 */
 	#answer(now: number, { to, wants, pieces }: Requests): void {
 		const { ask, forks } = this.#dependencies;
@@ -136,8 +132,8 @@ export class Server {
 			const requests = this.#requestsOf(to);
 			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
 			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
-			// The partner ignores batches that come too late, so they must be announced again. Only the
-			// head of this node's journal is repeated anyway, with every checksum.
+			// The partner ignores batches that come too late, so they must be announced again. Only the head of this node's
+			// journal is repeated anyway, with every checksum.
 			for (const { key, seq } of batches) if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
 		}
 		this.serve(now);

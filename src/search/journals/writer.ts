@@ -1,8 +1,8 @@
-// Writes this node's journal, the signed append-only log of its results. Records are collected for
-// up to a few seconds and then signed as one batch, which contains the hash of the previous batch.
-// A batch is stored durably before it is announced, so that a crash cannot make the node sign two
-// different batches with the same number. Other nodes would take that for a fork and reject the
-// key. Users can read a record as soon as it is stored, signed or not, so its time is fixed then.
+// Writes this node's journal, the signed append-only log of its results. Records are collected for up to a few seconds
+// and then signed as one batch, which contains the hash of the previous batch. A batch is stored durably before it is
+// announced, so that a crash cannot make the node sign two different batches with the same number. Other nodes would
+// take that for a fork and reject the key. Users can read a record as soon as it is stored, signed or not, so its time
+// is fixed then.
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
 import { BATCH_INTERVAL_MS } from "../limits.ts";
@@ -12,8 +12,8 @@ import { event, type SearchChange } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
 /**
- * The first batch is written sooner, because other nodes cannot begin to trust the key until they
- * have results to check.
+ * The first batch is written sooner, because other nodes cannot begin to trust the key until they have results to
+ * check.
  */
 const FIRST_BATCH_DELAY_MS = 1_000;
 /** An upper bound for the size of a batch without its records. */
@@ -28,7 +28,7 @@ interface Dependencies extends Pick<
 
 interface Pending {
 	readonly record: WireRecord;
-	/** In Unix seconds. Undefined if the record has never been stored. */
+	/** The time for the record's batch, in Unix seconds; undefined until the record is first stored. */
 	time: number | undefined;
 }
 
@@ -36,9 +36,9 @@ export class Writer {
 	readonly #dependencies: Dependencies;
 	/** The records that are not in a batch yet. */
 	#pending: Pending[] = [];
-	/** What the database has as its list of unwritten records. */
+	/** The pending records as last saved in the database. */
 	#saved: readonly Pending[] = [];
-	/** Whether the key has been given up because of a wrong result. */
+	/** Whether the key has been retired because of a wrong result. */
 	isRetired = false;
 	/** When the next batch is due. */
 	timerAt = Number.POSITIVE_INFINITY;
@@ -68,8 +68,8 @@ export class Writer {
 	}
 
 	/**
-	 * If no other result is expected while the record would wait, the batch is due at once: waiting
-	 * would only risk losing the record.
+	 * Queues a record for the next batch. If no other result is expected soon, the batch is due immediately, since
+	 * waiting would only risk losing the record.
 	 */
 	add(now: number, record: WireRecord, nextResultInMs = 0): void {
 		this.#add(now, { record, time: undefined }, nextResultInMs);
@@ -81,7 +81,7 @@ export class Writer {
 	}
 
 	#add(now: number, pending: Pending, nextResultInMs: number): void {
-		// Peers would refuse the batch, and so all later ones. That can happen if a factor is too long.
+		// Drop an invalid record, such as an overlong factor. Peers would refuse its batch, and hence all later ones.
 		if (!isWireRecord(pending.record)) return;
 		this.#pending.push(pending);
 		const delayMs = this.#dependencies.table.own.seq === 0 ? FIRST_BATCH_DELAY_MS : BATCH_INTERVAL_MS;
@@ -89,10 +89,7 @@ export class Writer {
 		if (this.#pending.length >= MAX_RECORDS_PER_BATCH && !this.#isBlocked) this.write(now);
 	}
 
-	/**
-	 * Signs nothing more with this key. The pending records that pass the filter are saved for the
-	 * next one.
-	 */
+	/** Stops signing with this key. Pending records that pass the filter are saved for the next key. */
 	retire(now: number, isKept: (record: WireRecord) => boolean): void {
 		this.isRetired = true;
 		this.#pending = this.#pending.filter(({ record }) => isKept(record));
@@ -105,18 +102,15 @@ export class Writer {
 		while (this.#pending.length > 0 && !this.#isBlocked);
 	}
 
-	/**
-	 * No batch may be signed while the journal is being recovered from peers, or after it has forked
-	 * or been retired.
-	 */
+	/** No batch may be signed while the journal is being recovered from peers, or after it has forked or been retired. */
 	get #isBlocked(): boolean {
 		const { isRecovering, forks, table } = this.#dependencies;
 		return isRecovering() || this.isRetired || forks.has(table.own.key);
 	}
 
 	/**
-	 * Writes as many pending records as fit into one batch, in a batch for each of their times. While
-	 * that is blocked, saves them instead.
+	 * Signs up to one batch's worth of pending records, using a separate batch for each timestamp. If signing is blocked,
+	 * saves the records unsigned instead.
 	 */
 	write(now: number): void {
 		if (this.#isBlocked) return this.#savePending(now);
@@ -142,8 +136,7 @@ export class Writer {
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + BATCH_INTERVAL_MS : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
-		// If the database has a list of unwritten records, the same transaction removes the written
-		// ones from it.
+		// If the database has a list of unwritten records, the same transaction removes the written ones from it.
 		const unwritten = this.#saved.length > 0 ? this.#markSaved(now) : {};
 		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
 		emit(event("page-written", { seq: unsigned.seq, records: records.length }));
@@ -151,8 +144,7 @@ export class Writer {
 	}
 
 	/**
-	 * Stores the pending records unsigned, so that they survive a restart. The node may then write
-	 * them under a new key.
+	 * Stores the pending records unsigned, so that they survive a restart. The node may then write them under a new key.
 	 */
 	#savePending(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;

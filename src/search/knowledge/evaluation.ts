@@ -1,44 +1,40 @@
-// Decides the state of one exponent from the results that nodes have published for it. A result is
-// a factor or the residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key
-// of its node. All correct tests of one kind give the same residue. The first rule that applies
-// decides:
-// 1. A factor is certain. So is a residue whose proof this node has checked, or which its own test
-//    has reproduced. A key is wrong if, and only if, it contradicts a certain result.
-// 2. The residue with the most trusted keys, if these are at least two, is the "majority" and
-//    counts. But anybody can create keys, so a majority never overrules this node's own test, and
-//    shows nobody to be wrong.
+// Decides the state of one exponent from the results that nodes have published for it. A result is a factor or the
+// residue (final value) of a Lucas-Lehmer or PRP test, and is signed with the key of its node. All correct tests of one
+// kind give the same residue. The first rule that applies decides:
+// 1. A factor is certain. So is a residue whose proof this node has checked, or which its own test has reproduced. A
+//    key is wrong if, and only if, it contradicts a certain result.
+// 2. The residue with the most trusted keys, if these are at least two, is the "majority" and counts. But anybody can
+//    create keys, so a majority never overrules this node's own test, and shows nobody to be wrong.
 // 3. Without a majority, the exponent is disputed if any trusted results contradict each other.
-// knowledge.ts calls evaluate() for these rules, disputeOf() to learn whether keys disagree, and
-// effectOf() to report how a new result compares with the earlier ones.
+//
+// knowledge.ts calls evaluate() for these rules, disputeOf() to learn whether keys disagree, and effectOf() to report
+// how a new result compares with the earlier ones.
 import { FACTOR, LL, PRP } from "../record.ts";
 import { DISPUTED, DOUBLE_CHECKED, FACTORED, OPEN, PRIME, TESTED } from "./exponent-states.ts";
 import { type Entry, isByProof } from "./table.ts";
 
 /** What the evaluation needs to know about this node. Keys are identified by small numbers. */
 export interface Evaluator {
-	/**
-	 * Whether the result counts: a residue if its key is trusted, a factor unless its key is
-	 * rejected.
-	 */
+	/** Whether the result counts: a residue if its key is trusted, a factor unless its key is rejected. */
 	readonly isTrusted: (entry: Pick<Entry, "key" | "kind">) => boolean;
 	readonly ownKey: number;
 	/** Whether a test of the exponent is short enough for this node to repeat it when in doubt. */
 	readonly isShortTest: (exponent: number) => boolean;
-	/** Whether a test of this node ended with this residue when it was already known. */
+	/** Whether a test by this node has reproduced this residue after it was already known. */
 	readonly isRepeated: (exponent: number, entry: Entry) => boolean;
 }
 
 /**
- * Whether the residue, whose two halves are `high` and `low`, is that of a prime: 0 for a
- * Lucas-Lehmer test, 1 for a PRP test.
+ * Whether the residue, whose two halves are `high` and `low`, indicates a prime: 0 for a Lucas-Lehmer test, 1 for a PRP
+ * test.
  */
 export function isPrimeEntry({ kind, high, low }: Pick<Entry, "kind" | "high" | "low">): boolean {
 	return kind !== FACTOR && high === 0 && low === (kind === LL ? 0 : 1);
 }
 
 /**
- * Whether two results contradict each other. Residues of different kinds can only be compared in
- * whether they indicate a prime.
+ * Whether two results contradict each other. Residues of different kinds can only be compared in whether they indicate
+ * a prime.
  */
 function differ(a: Entry, b: Entry): boolean {
 	if (a.kind === b.kind) return a.high !== b.high || a.low !== b.low;
@@ -56,8 +52,8 @@ function confirmedStateOf(entry: Entry): number {
 }
 
 /**
- * One of the states in exponent-states.ts; OPEN if there is no trusted result. `entries` are all
- * results for the exponent, trusted or not.
+ * One of the states in exponent-states.ts; OPEN if there is no trusted result. `entries` are all results for the
+ * exponent, trusted or not.
  */
 export function evaluate(exponent: number, entries: readonly Entry[], evaluator: Evaluator): number {
 	const trusted = entries.filter(evaluator.isTrusted);
@@ -86,21 +82,21 @@ function certainOf(exponent: number, entries: readonly Entry[], { ownKey, isRepe
 }
 
 /**
- * untrusted: the trusted keys agree with each other. The other kinds say how many trusted keys have
- * contradicting results.
+ * Who disagrees. "untrusted": the trusted keys agree with each other, so only untrusted ones dissent. "two-trusted" and
+ * "many-trusted": two, or more than two, trusted keys are involved.
  */
 export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
 
 /**
- * Whether keys disagree in a way that a check by this node would decide; null if not. `residues`
- * are those of all keys that are not rejected.
+ * Whether keys disagree in a way that a check by this node would decide; null if not. `residues` are those of all keys
+ * that are not rejected.
  */
 export function disputeOf(exponent: number, residues: readonly Entry[], evaluator: Evaluator): DisputeKind | null {
 	const disagree = (some: readonly Entry[]): boolean => hasConflict(some) && keysOf(some).length > 1;
 	if (!disagree(residues) || certainOf(exponent, residues, evaluator).length > 0) return null;
 	const trusted = residues.filter(evaluator.isTrusted);
 	if (!disagree(trusted)) return "untrusted";
-	// A test of the other kind takes no side, unless it is disputed whether the number is prime.
+	// A test of the other kind is irrelevant to the dispute, unless the dispute is about whether the number is prime.
 	const ofDisputedKinds = [LL, PRP].map((kind) => trusted.filter((entry) => entry.kind === kind)).filter(disagree);
 	const isAboutPrime = trusted.some(isPrimeEntry);
 	const involved = ofDisputedKinds.length > 0 && !isAboutPrime ? ofDisputedKinds.flat() : trusted;
@@ -108,8 +104,7 @@ export function disputeOf(exponent: number, residues: readonly Entry[], evaluato
 }
 
 /**
- * The residue that at least two keys have published, and more keys than any other residue;
- * undefined if there is none.
+ * The residue that at least two keys have published, and more keys than any other residue; undefined if there is none.
  */
 function majorityOf(residues: readonly Entry[]): Entry | undefined {
 	if (residues.length < 2) return undefined;
@@ -120,7 +115,10 @@ function majorityOf(residues: readonly Entry[]): Entry | undefined {
 	return largest!.length === second?.length ? undefined : largest![0];
 }
 
-/** Rule 2. `majorities` holds the residue of the majority for one kind of test, or for both. */
+/**
+ * Applies the majority rule (rule 2 in the file header). `majorities` holds the residue of the majority for one kind of
+ * test, or for both.
+ */
 function evaluateMajorities(
 	exponent: number,
 	majorities: readonly Entry[],
@@ -137,8 +135,8 @@ function evaluateMajorities(
 	if (ownTests.some(isInMajority)) return confirmedStateOf(winner);
 	if (ownTests.some(contradictsMajority)) return DISPUTED;
 
-	// Keys may have copied the residue from each other. For a long test they therefore count as a
-	// double check only if a trusted key has checked a proof.
+	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if a
+	// trusted key has checked a proof.
 	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
 	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
 	return isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner);
@@ -164,9 +162,9 @@ export interface Effect {
 	/**
 	 * first: there is no other result to compare it with.
 	 * compared: it agrees with or contradicts the result of another key.
-	 * duplicate: it was not stored, because the key has already published this residue or two smaller
-	 * ones; or it is the key's second factor. irrelevant: the exponent needs no test anyway: it is
-	 * not prime, a factor is known, or it is too small to share and this node has tested it.
+	 * duplicate: it was not stored, because the key has already published this residue or two smaller ones; or it is the
+	 * key's second factor. irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is
+	 * too small to share and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
 	/** The other keys with the same residue, trusted or not; ascending. */

@@ -1,12 +1,11 @@
-// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for
-// each odd number, in chunks of 8,192 exponents. A chunk is created, and sieved for prime
-// exponents, when a result or the search first reaches it. The slower search for small factors
-// mostly waits until the search is about to test the chunk. Each chunk counts its states, so that
-// finished chunks can be skipped and summaries are fast.
+// Stores the state of each exponent (open, tested, factored ...) for knowledge.ts: one byte for each odd number, in
+// chunks of 8,192 exponents. A chunk is created, and sieved for prime exponents, when a result or the search first
+// reaches it. The slower search for small factors mostly waits until the search is about to test the chunk. Each chunk
+// counts its states, so that finished chunks can be skipped and summaries are fast.
 import { hasSmallFactor, isPrime, LARGEST_EXPONENT } from "../exponents.ts";
 import { type Block, blockOf } from "../blocks.ts";
 
-// The states. Their order matters: those from FACTORED to PRIME come from a result, and those from
+// The states of an exponent. Their order matters: those from FACTORED to PRIME come from a result, and those from
 // UNCHECKED up may need a test.
 
 /** Not an odd prime, so that no test is needed. */
@@ -40,8 +39,8 @@ const STATE_NAMES = [
 export type State = (typeof STATE_NAMES)[number];
 
 /**
- * A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime
- * exponents take about 10 MB.
+ * A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take about 10
+ * MB.
  */
 export const CHUNK_WIDTH = 8_192;
 
@@ -78,8 +77,8 @@ export class Chunk {
 	}
 
 	/**
-	 * Tries the UNCHECKED exponents in the interval for small factors, which takes about 2 us each.
-	 * Returns how many there were.
+	 * Tries the UNCHECKED exponents in the interval for small factors, which takes about 2 us each. Returns how many
+	 * there were.
 	 */
 	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
@@ -102,11 +101,11 @@ export class Chunk {
 }
 
 /**
- * One column of the progress bar: how many exponents of an interval are in each state. NOT_PRIME
- * and SMALL_FACTOR are left out.
+ * One column of the progress bar: how many exponents of an interval are in each state. NOT_PRIME and SMALL_FACTOR are
+ * left out.
  */
 export interface Column {
-	/** An estimate where the exponents have not been tried for small factors yet. */
+	/** How many exponents need a test. This is an estimate where they have not been tried for small factors yet. */
 	readonly open: number;
 	/** Tested, but not double-checked. */
 	readonly tested: number;
@@ -131,25 +130,22 @@ export class ExponentStates {
 	}
 
 	/**
-	 * The state in readable form. Unlike state(), this tries the exponent for small factors if that
-	 * has not been done yet.
+	 * The state in readable form. Unlike state(), this tries the exponent for small factors if that has not been done
+	 * yet.
 	 */
 	nameOf(exponent: number): State {
 		const state = this.state(exponent) ?? (isPrime(exponent) ? UNCHECKED : NOT_PRIME);
 		return state === UNCHECKED && hasSmallFactor(exponent) ? "refuted" : STATE_NAMES[state]!;
 	}
 
-	/**
-	 * Whether a published factor or a trusted residue has made further tests of the exponent
-	 * unnecessary.
-	 */
+	/** Whether a published factor or a trusted residue has made further tests of the exponent unnecessary. */
 	hasResult(exponent: number): boolean {
 		return isResolvedByResult(this.state(exponent) ?? NOT_PRIME);
 	}
 
 	/**
-	 * Sets the state that follows from the exponent's results. Returns the state that is stored,
-	 * which may be NOT_PRIME, SMALL_FACTOR or UNCHECKED instead.
+	 * Sets the state that follows from the exponent's results. Returns the state that is stored, which may be NOT_PRIME,
+	 * SMALL_FACTOR or UNCHECKED instead.
 	 */
 	set(exponent: number, evaluated: number): number {
 		if (exponent % 2 === 0) return NOT_PRIME;
@@ -168,12 +164,11 @@ export class ExponentStates {
 		return this.#chunks.get(start) ?? this.#chunks.set(start, new Chunk(start)).get(start)!;
 	}
 
-	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take
-	// little time.
+	// Summaries for display. They use the counts of whole chunks, so that millions of exponents take little time.
 
 	/**
-	 * Returns the "strip", the progress bar on the dashboard: one column for each interval between
-	 * ascending bounds. An interval excludes its upper bound.
+	 * Returns the "strip", the progress bar on the dashboard: one column for each interval between ascending bounds. An
+	 * interval excludes its upper bound.
 	 */
 	strip(bounds: readonly number[]): Column[] {
 		return bounds.slice(1).map((to, index) => this.#column(Math.max(0, Math.ceil(bounds[index]!)), Math.ceil(to)));
@@ -201,8 +196,8 @@ export class ExponentStates {
 	}
 
 	/**
-	 * The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open
-	 * exponent (`frontier`) up to the highest result.
+	 * The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open exponent (`frontier`) up
+	 * to the highest result.
 	 */
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
@@ -248,8 +243,8 @@ function stateToStore(exponent: number, before: number, evaluated: number): numb
 	if (evaluated !== OPEN && evaluated !== DISPUTED && evaluated !== PRIME) return evaluated;
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;
 	if (before === OPEN || before === DISPUTED) return evaluated;
-	// It is not known whether there is a small factor. Finding out is put off for open exponents,
-	// because very many may be reopened at once.
+	// It is not known whether there is a small factor. Finding out is put off for open exponents, because very many may
+	// be reopened at once.
 	if (evaluated === OPEN) return UNCHECKED;
 	return hasSmallFactor(exponent) ? SMALL_FACTOR : evaluated;
 }
@@ -260,17 +255,14 @@ function expectedCandidates(from: number, to: number): number {
 	return ((to - from) / Math.log(middle)) * shareWithoutFactor(middle);
 }
 
-/**
- * The share of prime exponents without a small factor. Measured: 0.75 at 3,000, 0.80 at a million,
- * 0.84 at 100 million.
- */
+/** The share of prime exponents without a small factor. Measured: 0.75 at 3,000, 0.80 at 10^6, 0.84 at 10^8. */
 function shareWithoutFactor(exponent: number): number {
 	return 0.68 + 0.0085 * Math.log(Math.max(3, exponent));
 }
 
 /**
- * The blocks of a chunk, except those in which no exponent ever needed a test. A chunk that is
- * missing or finished is returned as a single block.
+ * The blocks of a chunk, except those in which no exponent ever needed a test. A chunk that is missing or finished is
+ * returned as a single block.
  */
 function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly isOpen: boolean })[] {
 	const end = start + CHUNK_WIDTH;
@@ -278,18 +270,15 @@ function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly 
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
-		// By the order of the states, the highest one shows whether the block has any result or open
-		// exponent, and whether it is still open.
+		// By the order of the states, the highest one shows whether the block has any result or open exponent, and whether
+		// it is still open.
 		const maxState = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
 		if (maxState >= FACTORED) blocks.push({ ...block, isOpen: maxState >= UNCHECKED });
 	}
 	return blocks;
 }
 
-/**
- * The initial states of a chunk, by the sieve of Eratosthenes: UNCHECKED for primes, otherwise
- * NOT_PRIME.
- */
+/** The initial states of a chunk, by the sieve of Eratosthenes: UNCHECKED for primes, otherwise NOT_PRIME. */
 function sieve(start: number): Uint8Array {
 	const states = new Uint8Array(CHUNK_WIDTH / 2).fill(UNCHECKED);
 	if (start === 0) states[0] = NOT_PRIME;

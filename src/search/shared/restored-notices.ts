@@ -1,7 +1,6 @@
-// Buffers notices (journal records such as reservations; see ../notices.ts) while the journals are
-// loaded at startup, because they can be applied only once all results are known. The buffer is
-// bounded: a notice takes 8 bytes on disk but 300 in memory, so the journals of untrusted keys
-// could otherwise exhaust the heap on every startup.
+// Buffers notices (journal records such as reservations; see ../notices.ts) while the journals are loaded at startup,
+// because they can be applied only once all results are known. The buffer is bounded: a notice takes 8 bytes on disk
+// but 300 in memory, so the journals of untrusted keys could otherwise exhaust the heap on every startup.
 import { type Notice, reservationIn } from "../notices.ts";
 import { MAX_RESERVATIONS_PER_KEY } from "./work/reservations.ts";
 
@@ -9,7 +8,8 @@ export const MAX_RESTORED_NOTICES = 131_072;
 
 export class RestoredNotices {
 	/**
-	 * Oldest first. Indexed by public key, because a journal's number may be reassigned during loading.
+	 * Each key's notices, oldest first. Indexed by public key, because a journal's number may be reassigned during
+	 * loading.
 	 */
 	readonly byKey = new Map<string, Notice[]>();
 	readonly #trustedKeys: ReadonlySet<string>;
@@ -28,8 +28,8 @@ export class RestoredNotices {
 	}
 
 	/**
-	 * Truncates all lists to a common length, which frees half of the buffer. Active reservations are
-	 * dropped last, and a trusted key keeps them even if they exceed that length.
+	 * Truncates all lists to a common length, which frees half of the buffer. Active reservations are dropped last, and a
+	 * trusted key keeps them even if they exceed that length.
 	 */
 	#shorten(): void {
 		const share = fairShare([...this.byKey.values()].map(({ length }) => length));

@@ -1,24 +1,23 @@
-// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read
-// these.
+// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read these.
 import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { ResidueRecord } from "../record.ts";
 
 export interface StoredAgenda {
 	readonly tests: readonly BegunTest[];
-	/** How much of a test this node has left to others since its last result (begun-tests.ts). */
+	/** The work that this node has yielded to others since its last result, as a fraction of a test (begun-tests.ts). */
 	readonly lostShare: number;
 	/** The exponents whose tests the user has dropped. */
 	readonly dropped?: readonly number[] | undefined;
 	readonly checks: readonly OwedCheck[];
-	/** The exponents of those for which only a trusted key's proof may replace the test. */
+	/** The exponents in `checks` for which only a trusted key's proof may replace the test. */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
-	/** The state of the minimum of double checks, and of the final ones (double-checks.ts). */
+	/** `coveredResidues` and `finalChecks` track the minimum and the final double checks (double-checks.ts). */
 	readonly coveredResidues?: number | undefined;
 	readonly finalChecks?: readonly number[] | undefined;
-	/** Their times are stored as Unix milliseconds, as is the next one. */
+	/** The open disputes, with their times in Unix milliseconds. */
 	readonly disputes: readonly Dispute[];
-	/** The rate limit of the checks of disputes (gate.ts). */
+	/** When the rate limit allows the next check of a dispute (gate.ts), in Unix milliseconds. */
 	readonly disputesPausedUntil?: number | undefined;
 	readonly mistakes: readonly Mistake[];
 	/** One entry for each exponent that several keys have reserved (reservations.ts). */
@@ -58,30 +57,27 @@ export interface OwedCheck {
 
 export interface Test {
 	readonly exponent: number;
-	/**
-	 * own-block: the exponent is part of this node's own work. confirmation: the second run of its
-	 * own prime.
-	 */
+	/** own-block: the exponent is part of this node's own work. confirmation: the second run of its own prime. */
 	readonly reason: "own-block" | "confirmation" | CheckReason;
-	/** Set if the residue must be comparable with an earlier one. */
+	/** The kind of test to run, if the residue must be comparable with an earlier one. */
 	readonly kind?: ResidueRecord["kind"] | undefined;
 }
 
 export interface BegunTest extends Test {
 	/** The completed share, from 0 to 1. */
 	readonly done: number;
-	/** Set while the test is left to another key that says it is further. */
+	/** Set while the test is yielded to another key that reports more progress. */
 	readonly isLeft?: boolean | undefined;
-	/** When it was first left: Unix milliseconds. */
+	/** When the test was first yielded, in Unix milliseconds. */
 	readonly leftAt?: number | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;
 	/**
-	 * Set if the user has taken the exponent over: reservations of others count only if they were
-	 * written after this time, in Unix milliseconds.
+	 * Set if the user has taken the exponent over: reservations of others count only if they were written after this
+	 * time, in Unix milliseconds.
 	 */
 	readonly ignoresUntil?: number | undefined;
-	/** When the engine first failed in this test at that progress. */
+	/** When the engine's current streak of failures in this test began, and the progress at that time. */
 	readonly firstFailure?: { readonly at: number; readonly done: number } | undefined;
 }
 
@@ -92,8 +88,8 @@ export interface Dispute {
 }
 
 export interface Mistake {
-	/** The key that was retired for it. */
+	/** The key that was retired because of the mistake. */
 	readonly key: string;
-	/** When it was found: Unix milliseconds. */
+	/** When the mistake was found, in Unix milliseconds. */
 	readonly at: number;
 }

@@ -1,5 +1,5 @@
-// What new results mean for the rest of the search. evidence.ts and review.ts collect this, and
-// result-handler.ts acts on it.
+// What new results mean for the rest of the search. evidence.ts and review.ts collect this, and result-handler.ts acts
+// on it.
 
 interface VerifiedPrime {
 	readonly exponent: number;
@@ -7,7 +7,7 @@ interface VerifiedPrime {
 	readonly isFound: boolean;
 	/** The key that counts as the finder until a PRIME message names one. */
 	readonly claimant: string | undefined;
-	/** Set if this node verified it before a restart. It has then already published who the finder is. */
+	/** Set if this node verified the prime before a restart, and so has already published who found it. */
 	readonly isRestored?: true;
 }
 
@@ -21,8 +21,8 @@ export class Consequences {
 	readonly rejected: number[] = [];
 	readonly primes: VerifiedPrime[] = [];
 	/**
-	 * How many of the results were new to this node. A result from another key counts only if it is
-	 * the first one for its exponent.
+	 * How many of the results were new to this node. A result from another key counts only if it is the first one for its
+	 * exponent.
 	 */
 	newResults = 0;
 	/** Set if this node's new result contradicts another key's. It is then written at once. */

@@ -1,14 +1,13 @@
-// Meters the work that strangers can cause. Keys cost nothing, so anybody can claim primes,
-// contradict results or ask to be trusted without end. Each such check closes the gate to its kind
-// for its duration plus PAUSE_FACTOR times as long. The kinds are metered separately, so that a
-// flood of one does not hold up the others.
+// Rate-limits the checks that untrusted keys can trigger. Keys cost nothing, so anybody can endlessly claim primes,
+// contradict results or ask to be trusted. Each check blocks further checks of its kind for its own duration plus
+// PAUSE_FACTOR times as long. Each kind has its own limit, so that a flood of one does not delay the others.
 import { PAUSE_FACTOR } from "../../limits.ts";
 
 export type MeteredKind = "prime" | "dispute" | "untrusted";
 
 interface Charge {
 	readonly kind: MeteredKind;
-	/** Null for a charge of an earlier run. */
+	/** The exponent that was checked; null if the charge was restored from an earlier run. */
 	readonly exponent: number | null;
 	until: number;
 }
@@ -29,7 +28,7 @@ export class Gate {
 		this.#charges.push({ kind, exponent, until: now + closedMs(seconds) });
 	}
 
-	/** Reduces the charge for the exponent to that of a check of this many seconds, starting now. */
+	/** Shortens the pause charged for the exponent, as if its check started now and took `seconds`. */
 	refund(now: number, kind: MeteredKind, exponent: number | null, seconds: number): void {
 		for (const charge of this.#charges) {
 			const isMeant = charge.kind === kind && (charge.exponent === exponent || charge.exponent === null);

@@ -1,5 +1,4 @@
-// Chooses between a Lucas-Lehmer and a PRP test for a check, since only residues of the same kind
-// can be compared.
+// Chooses between a Lucas-Lehmer and a PRP test for a check, since only residues of the same kind can be compared.
 import type { KnownRecord } from "../../knowledge/table.ts";
 import type { TestKind } from "../events.ts";
 import type { Evidence } from "./evidence.ts";
@@ -7,9 +6,9 @@ import type { CheckReason } from "../stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 /**
- * The kind of test that gives a residue comparable with those of other keys, preferably one whose
- * residues differ; undefined if they have none. A node that has run both kinds repeats the one
- * that is contradicted, or else the one that can err. That ends its tests of the exponent.
+ * Chooses a kind of test that other keys have run, preferably one with conflicting residues; undefined if they have no
+ * residues. A node that has run both kinds repeats the contradicted one, or else the more error-prone Lucas-Lehmer
+ * test. It never tests the exponent again after that.
  */
 export function kindToCheck(evidence: Evidence, exponent: number, reason?: CheckReason): TestKind | undefined {
 	const { checks, knowledge, trust } = evidence;
@@ -22,7 +21,7 @@ export function kindToCheck(evidence: Evidence, exponent: number, reason?: Check
 	const trusted = records.filter(({ key }) => trust.isTrusted(key));
 	const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
 		kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
-	// Other keys must not draw a double check away to the other kind.
+	// A double check uses the trusted key's kind of test, whatever untrusted keys have published.
 	const isDoubleCheck = reason === "double-check" || checks.doubleChecks.drawn.has(exponent);
 	const doubleChecked = isDoubleCheck && !evidence.isTestedHere(exponent) ? kindOf(trusted) : undefined;
 	const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));

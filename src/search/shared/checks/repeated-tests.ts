@@ -1,12 +1,12 @@
-// The residues that a test of this node has reproduced: they were known before it ended, from another
-// key or from an earlier test here. No journal shows that order, so the agenda stores this list. Such
-// a residue is certain (../../knowledge/evaluation.ts), and its exponent is not tested again. There
-// are two kinds of test, so no exponent is tested more than three times.
+// The residues that a test of this node has reproduced: they were known before it ended, from another key or from an
+// earlier test here. No journal shows that order, so the agenda stores this list. Such a residue is certain
+// (../../knowledge/evaluation.ts), and its exponent is not tested again. There are two kinds of test, so no exponent is
+// tested more than three times.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { type PackedRecord, packRecord } from "../../record.ts";
 import type { RepeatedTest } from "../stored-agenda.ts";
 
-/** Each change rewrites the whole agenda. Forgetting a residue costs at most one more test. */
+/** The list is short because each change rewrites the stored agenda. Forgetting a residue costs at most one test. */
 const MAX_REPEATED_TESTS = 256;
 
 export class RepeatedTests {

@@ -1,6 +1,6 @@
-// Adds the results in the database to the Evidence at a start. They arrive in portions and in no
-// particular order, so no key is rejected and no dispute is started until all are known. Double
-// checks are not drawn again for the keys that were trusted before: the agenda has those.
+// Loads the stored results into the Evidence at startup. They arrive in chunks and in no particular order, so no key is
+// rejected and no dispute is started until all are loaded. Double checks are not drawn again for keys that were already
+// trusted, because the stored agenda (../agenda.ts) lists them.
 import { isPrimeEntry } from "../../knowledge/evaluation.ts";
 import { NOBODY, type PackedRecords } from "../../knowledge/table.ts";
 import { claimsPrime, FACTOR, PACKED_NUMBERS, type ResultRecord } from "../../record.ts";
@@ -10,12 +10,12 @@ import { OWN } from "./trust.ts";
 
 export class RestoredResults {
 	readonly #evidence: Evidence;
-	/** The keys that the stored list lacks, such as those that arrived in a run without workers. */
+	/** Keys that became trusted during loading, such as keys first seen in a run without workers. */
 	readonly #newlyTrusted: number[] = [];
 	readonly #contested = new Set<number>();
 	/**
-	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases
-	 * kept their key after such a mistake.
+	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases kept their key after
+	 * such a mistake.
 	 */
 	ownMistake: number | null = null;
 
@@ -24,8 +24,8 @@ export class RestoredResults {
 	}
 
 	/**
-	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal
-	 * indexes in the records to key numbers.
+	 * Adds stored results, and trusts the keys that they confirm. `keyNumbers` maps the journal indexes in the records to
+	 * key numbers.
 	 */
 	add(now: number, stored: PackedRecords, keyNumbers: Uint32Array): void {
 		const { checks, knowledge, review, trust } = this.#evidence;
@@ -49,7 +49,7 @@ export class RestoredResults {
 	}
 
 	/**
-	 * Call this once all stored results are added. `unwritten`: those that are not in a batch yet.
+	 * Evaluates the stored results once all are added. `unwritten` are this node's results that are not in a batch yet.
 	 */
 	finish(now: number, unwritten: readonly ResultRecord[]): Consequences {
 		const evidence = this.#evidence;
@@ -57,7 +57,7 @@ export class RestoredResults {
 		for (const record of unwritten) evidence.addOwnResult(now, record);
 		for (const { exponent } of disputes.all) this.#contested.add(exponent);
 		review.run(now, [...this.#contested], this.#newlyTrusted);
-		// An earlier run has reported these keys.
+		// An earlier run has already logged the newly trusted keys.
 		review.consequences.trusted.length = 0;
 		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
 		checks.limitRestoredPause(now);
@@ -71,8 +71,8 @@ export class RestoredResults {
 }
 
 /**
- * The stored records without those that this node ignored when it received them, and without the
- * factors in the journals of rejected keys, which may be millions of false ones.
+ * The stored records without those that this node ignored when it received them, and without the factors in the
+ * journals of rejected keys, which may be millions of false ones.
  */
 function sharedRows(rows: Uint32Array, isRejected: (journalIndex: number) => boolean): Uint32Array {
 	const kept = new Uint32Array(rows.length);

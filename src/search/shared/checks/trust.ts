@@ -1,8 +1,7 @@
-// Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms
-// a result of another key by publishing the same residue for the exponent, and a key with
-// CONFIRMATIONS_FOR_TRUST confirmed results becomes trusted. A key that is caught lying is
-// rejected, and its confirmations no longer count. review.ts reports agreements and lies. Keys
-// are given by the numbers of their journals (journals/journal-table.ts).
+// Decides which keys this node trusts: a web of trust rooted in its own key. A trusted key confirms a result of another
+// key by publishing the same residue for the exponent, and a key with CONFIRMATIONS_FOR_TRUST confirmed results becomes
+// trusted. A key that is caught lying is rejected, and its confirmations no longer count. review.ts reports agreements
+// and lies. Keys are given by the numbers of their journals (journals/journal-table.ts).
 import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../../limits.ts";
 import type { TrustLevel } from "../events.ts";
 
@@ -10,40 +9,31 @@ import type { TrustLevel } from "../events.ts";
 export const OWN = 0;
 
 /**
- * Keys and agreements among them cost nothing, and published residues can be copied. Only a result
- * that this node checks afterwards shows real work. So a node trusts this many keys, and
- * KEYS_PER_CHECK more for each such check. A newcomer to a network of 4,000 nodes thus needs 125
- * checks.
+ * Keys and agreements among them cost nothing, and published residues can be copied. Only a result that this node
+ * checks afterwards shows real work. So a node trusts this many keys, and KEYS_PER_CHECK more for each such check. A
+ * newcomer to a network of 4,000 nodes thus needs 125 checks.
  */
 export const KEYS_WITHOUT_CHECK = 16;
 export const KEYS_PER_CHECK = 32;
-/**
- * The journals of trusted keys are never deleted, so they must leave room for those of new keys.
- */
+/** The journals of trusted keys are never deleted, so they must leave room for those of new keys. */
 const MAX_TRUSTED_FRACTION = 3 / 4;
 export const MAX_TRUSTED_KEYS = MAX_TRUSTED_FRACTION * MAX_JOURNALS;
 /**
- * Any number of keys can publish the same residue, and their pairs grow with its square. So a
- * result is paired with at most this many earlier ones of trusted keys, and as many of others.
+ * Any number of keys can publish the same residue, and their pairs grow with its square. So a result is paired with at
+ * most this many earlier ones of trusted keys, and as many of others.
  */
 const MAX_PAIRS_PER_RESULT = 8;
 
 export class Trust {
 	#trusted = new Set([OWN]);
 	readonly #rejected = new Set<number>();
-	/** Keys with enough confirmations for which there is no room. */
+	/** Keys that have enough confirmations, but exceed the current limit on trusted keys. */
 	readonly #waiting = new Set<number>();
 	/** The exponents for which a test of this node has confirmed an earlier result of another key. */
 	readonly #checkedExponents = new Set<number>();
-	/**
-	 * The keys that are trusted without confirmations: this node's own, and those passed to
-	 * trustUnchecked().
-	 */
+	/** The keys that are trusted without confirmations: this node's own, and those passed to trustUnchecked(). */
 	readonly #roots = new Set([OWN]);
-	/**
-	 * For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the
-	 * same residue.
-	 */
+	/** For each pair of keys, up to CONFIRMATIONS_FOR_TRUST exponents for which both published the same residue. */
 	readonly #agreements = new Map<number, Map<number, number[]>>();
 	/** Whether the lists of trusted and rejected keys have to be stored again. */
 	isDirty = false;
@@ -84,15 +74,12 @@ export class Trust {
 		return [...this.#rejected];
 	}
 
-	/**
-	 * For how many different exponents trusted keys have confirmed the key's result. A key that waits
-	 * for room always needs one more check.
-	 */
+	/** The number of the key's results that trusted keys have confirmed. A key in `#waiting` always needs one more. */
 	confirmed(key: number): number {
 		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.confirmedExponents(key).size;
 	}
 
-	/** Stops collecting them once there are enough. */
+	/** The exponents for which trusted keys have confirmed the key's result. Stops once there are enough for trust. */
 	confirmedExponents(key: number): ReadonlySet<number> {
 		const confirmed = new Set<number>();
 		for (const [other, exponents] of this.#agreements.get(key) ?? []) {
@@ -108,8 +95,8 @@ export class Trust {
 	}
 
 	/**
-	 * Records that the key `later` has repeated the residue of the `earlier` keys, which are
-	 * ascending. Returns the keys that become trusted as a result.
+	 * Records that the key `later` has repeated the residue of the `earlier` keys, which are ascending. Returns the keys
+	 * that become trusted as a result.
 	 */
 	addAgreements(later: number, earlier: readonly number[], exponent: number): number[] {
 		const trusted = earlier.filter((key) => this.isTrusted(key)).slice(0, MAX_PAIRS_PER_RESULT);
@@ -137,8 +124,8 @@ export class Trust {
 	}
 
 	/**
-	 * Trusts those of the keys that have enough confirmations, and then, breadth first, the keys that
-	 * agree with them. Returns all newly trusted keys.
+	 * Trusts those of the keys that have enough confirmations, and then, breadth first, the keys that agree with them.
+	 * Returns all newly trusted keys.
 	 */
 	#trustConfirmed(keys: readonly number[], hasRoomFor: (key: number) => boolean = () => this.#hasRoom): number[] {
 		const trusted: number[] = [];
@@ -164,8 +151,8 @@ export class Trust {
 	}
 
 	/**
-	 * Trusts a key without confirmations, until it is rejected itself. Returns false if it is
-	 * rejected already, or there is no room.
+	 * Trusts a key without confirmations, until it is rejected itself. Returns false if it is rejected already, or there
+	 * is no room.
 	 */
 	trustUnchecked(key: number): boolean {
 		if (this.#trusted.size < this.#maxTrustedKeys && this.restore(key)) this.#roots.add(key);
@@ -173,8 +160,8 @@ export class Trust {
 	}
 
 	/**
-	 * Trusts a key that was trusted before a restart. As before, that depends on the keys that
-	 * confirmed it. Returns false if it is rejected.
+	 * Trusts a key that was trusted before a restart. As before, that depends on the keys that confirmed it. Returns
+	 * false if it is rejected.
 	 */
 	restore(key: number): boolean {
 		if (!this.isRejected(key)) this.#trusted.add(key);
@@ -182,8 +169,8 @@ export class Trust {
 	}
 
 	/**
-	 * Rejects the key. If it was trusted, rebuilds the web of trust from its roots. Returns the keys
-	 * that were trusted before and no longer are.
+	 * Rejects the key. If it was trusted, rebuilds the web of trust from its roots. Returns the keys that were trusted
+	 * before and no longer are.
 	 */
 	reject(key: number): number[] {
 		if (key === OWN || this.isRejected(key)) return [];
@@ -198,7 +185,7 @@ export class Trust {
 		return [...trustedBefore].filter((other) => !this.isTrusted(other));
 	}
 
-	/** Trusts waiting keys as far as there is room now, and returns them. */
+	/** Trusts as many waiting keys as the limit now allows, and returns them. */
 	trustWaiting(): number[] {
 		const trusted: number[] = [];
 		for (const key of this.#waiting) {
@@ -208,7 +195,7 @@ export class Trust {
 		return trusted;
 	}
 
-	/** The key must not be trusted. */
+	/** Removes all data about a key, which must not be trusted. */
 	forget(key: number): void {
 		this.#rejected.delete(key);
 		this.#waiting.delete(key);

@@ -1,8 +1,8 @@
-// Downloads the proof files of PRP tests from partners (peers in the shared search), for proofs.ts.
-// Several files can be downloaded at the same time, each piece by piece from one partner, at a rate
-// that the link's limit allows. If that partner lacks the file, leaves or is too slow, the download
-// continues from the same byte with the next one, or in a later attempt. The pieces go straight to
-// the disk, and the hash of the file is verified only when the proof is checked.
+// Downloads the proof files of PRP tests from partners (peers in the shared search), for proofs.ts. Several files can
+// be downloaded at the same time, each piece by piece from one partner, at a rate that the link's limit allows. If that
+// partner lacks the file, leaves or is too slow, the download continues from the same byte with the next one, or in a
+// later attempt. The pieces go straight to the disk, and the hash of the file is verified only when the proof is
+// checked.
 import type { Journals } from "../../journals/journals.ts";
 import { MAX_CONCURRENT_PROOFS, PROOF_PIECE_BYTES, WANT_TIMEOUT_MS } from "../../limits.ts";
 import { base64Length, type ProofPiece, type PublishedProof } from "../../payloads.ts";
@@ -10,23 +10,23 @@ import type { PartialDownload, Partner } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 
 /**
- * A partner that sends more slowly is replaced. A connection this slow is not good enough for
- * taking part in the search.
+ * A partner that sends more slowly is replaced. A connection this slow is not good enough for taking part in the
+ * search.
  */
 const MIN_BYTES_PER_MS = 16;
 /**
- * A node drops the PIECEs on a link beyond a burst of 100 and 50 a second (protocol/limits.ts).
- * Requests and answers count together, so two nodes that download from each other get half each.
+ * A node drops the PIECEs on a link beyond a burst of 100 and 50 a second (protocol/limits.ts). Requests and answers
+ * count together, so two nodes that download from each other get half each.
  */
 const REQUEST_RATE = { intervalMs: 1_000 / 48, burstMs: 800 };
 /** A partner counts as downloading for this long after its latest request. */
 const SHARED_RATE_MS = 2_000;
-/** This many interrupted downloads stay on the disk: the largest. */
+/** How many interrupted downloads stay on disk. The largest are kept. */
 const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
 
 interface Dependencies extends Pick<PartDependencies, "emit" | "random"> {
 	readonly journals: Pick<Journals, "partners">;
-	/** Whether the file is only passed on (proof-relay.ts). Default: none is. */
+	/** Whether the file is only relayed (proof-relay.ts), so that just its hash is checked. Default: false. */
 	readonly isHashOnly?: (exponent: number) => boolean;
 }
 
@@ -41,8 +41,8 @@ interface Download {
 	/** Whether any piece is on the disk. */
 	hasPieces: boolean;
 	/**
-	 * Set once the file has had a wrong hash. Each source must then send all of it, so that one liar
-	 * cannot spoil the pieces of the others.
+	 * Set once the file has had a wrong hash. Each source must then send all of it, so that one liar cannot spoil the
+	 * pieces of the others.
 	 */
 	isFromOneSource: boolean;
 	/** When the source was first asked, and for which byte. */
@@ -57,7 +57,7 @@ interface Download {
 export class ProofFetcher {
 	readonly #dependencies: Dependencies;
 	readonly #onFailure: OnFailure;
-	/** By exponent. A complete download stays here until its proof has been checked. */
+	/** The downloads, by exponent. A complete download stays here until its proof has been checked. */
 	readonly #downloads = new Map<number, Download>();
 	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
 	readonly #interrupted = new Map<string, number>();
@@ -66,8 +66,8 @@ export class ProofFetcher {
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
 	/**
-	 * The exponents whose files are being checked, and since when, even if their downloads were
-	 * aborted since. proofs.ts removes each when its verdict arrives.
+	 * When each running check began, by exponent, even if its download was aborted later. proofs.ts removes the entry
+	 * when the verdict arrives.
 	 */
 	readonly awaitingVerdict = new Map<number, number>();
 	/** When the rate limit allows a request that is waiting for it. */
@@ -79,10 +79,7 @@ export class ProofFetcher {
 		this.#onFailure = onFailure;
 	}
 
-	/**
-	 * Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer
-	 * wanted.
-	 */
+	/** Takes over the incomplete files of an earlier run. Deletes those whose proofs are no longer wanted. */
 	restore(downloads: readonly PartialDownload[], isWanted: (hash: string) => boolean): void {
 		for (const { hash, bytes } of downloads) {
 			if (isWanted(hash)) this.#keep(hash, bytes);
@@ -119,8 +116,7 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * The complete file had a wrong hash. If several partners sent parts of it, any of them may still
-	 * have the right one.
+	 * The complete file had a wrong hash. If several partners sent parts of it, any of them may still have the right one.
 	 */
 	onWrongFile(now: number, exponent: number): void {
 		const download = this.#downloads.get(exponent);
@@ -131,8 +127,8 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means
-	 * that the partner does not have the file.
+	 * Stores a piece if it was requested. A piece of the wrong length, such as an empty one, means that the partner does
+	 * not have the file.
 	 */
 	onPiece(now: number, from: Partner, { hash, at, bytes = "", stored }: ProofPiece): void {
 		if (stored === true) return this.#dependencies.emit({ type: "proof-delivered", hash });
@@ -151,7 +147,7 @@ export class ProofFetcher {
 		}
 	}
 
-	/** Has the engine check a file that is complete. */
+	/** Asks the engine to check a completely downloaded file. */
 	check(now: number, { exponent, hash }: PublishedProof): void {
 		const { emit } = this.#dependencies;
 		const isHashOnly = this.#dependencies.isHashOnly?.(exponent) === true;
@@ -170,8 +166,8 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources
-	 * that have disconnected or are too slow.
+	 * Sends the requests that waited for the rate limit, repeats lost ones, and replaces the sources that have
+	 * disconnected or are too slow.
 	 */
 	onTimer(now: number): void {
 		this.timerAt = Number.POSITIVE_INFINITY;
@@ -183,8 +179,8 @@ export class ProofFetcher {
 			if (source === undefined || !this.#isConnected(source) || isSlow || (isOverdue && !download.isDelivering)) {
 				this.#tryNextPartner(now, download);
 			} else if (requestedAt === null || isOverdue) {
-				// A node of an earlier release ignores the rate when it downloads from this one, so a piece
-				// can still be dropped.
+				// A node of an earlier release ignores the rate when it downloads from this one, so a piece can still be
+				// dropped.
 				if (isOverdue) download.isDelivering = false;
 				this.#requestPiece(now, download, source);
 			}
@@ -192,8 +188,8 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * Ends the download of a valid proof. The file stays on the disk, and is served to others. Its source
-	 * gets a receipt, and so knows that it no longer has the only copy.
+	 * Ends the download of a valid proof. The file stays on the disk, and is served to others. Its source gets a receipt,
+	 * and so knows that it no longer has the only copy.
 	 */
 	finish(exponent: number): void {
 		const download = this.#downloads.get(exponent);

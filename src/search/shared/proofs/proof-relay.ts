@@ -1,7 +1,6 @@
-// Stores and forwards proof files on a node without workers, so that nodes that are never switched
-// on together can check each other's tests. It downloads the files that journals offer, and keeps
-// those that have the offered hash. It checks only the proofs of primes, one at a time, and publishes
-// nothing about the others.
+// Stores and forwards proof files on a node without workers, so that nodes that are never switched on together can
+// check each other's tests. It downloads the files that journals offer, and keeps those that have the offered hash. It
+// checks only the proofs of primes, one at a time, and publishes nothing about the others.
 import { isKnownMersenne } from "../../exponents.ts";
 import { MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../../limits.ts";
 import type { Notice } from "../../notices.ts";
@@ -14,7 +13,7 @@ import type { PartDependencies } from "../part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { savesTest } from "./proof-offers.ts";
 
-/** When there are twice as many offers, each key keeps an equal share of this many: its newest. */
+/** The list of offers is trimmed to this size once it is twice as long. Each key keeps an equal share, newest first. */
 const KEPT_OFFERS = 1_024;
 /** A failed download is repeated after a delay that doubles, or when a partner connects. */
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
@@ -28,9 +27,11 @@ interface Dependencies extends Pick<
 
 interface Offer extends PublishedProof {
 	readonly journal: Journal;
-	/** The residue, if the proof is that of a prime and has yet to be checked; otherwise null. */
+	/** The residue of a claimed prime whose proof is still unchecked; otherwise null. */
 	primeResidue: string | null;
-	/** Stays set when the file is deleted for lack of room, so that it is not fetched again. */
+	/**
+	 * Whether the file has been stored. Stays set if the file is deleted to free space, so that it is not fetched again.
+	 */
 	isStored: boolean;
 	failures: number;
 	retryAt: number;
@@ -39,7 +40,7 @@ interface Offer extends PublishedProof {
 export class ProofRelay {
 	readonly #dependencies: Dependencies;
 	readonly fetcher: ProofFetcher;
-	/** The oldest first. */
+	/** The known offers, oldest first. */
 	#offers: Offer[] = [];
 	/** The offers whose files are being fetched, by exponent. */
 	readonly #running = new Map<number, Offer>();
@@ -56,7 +57,7 @@ export class ProofRelay {
 		return this.#offers.some(({ isStored }) => isStored);
 	}
 
-	/** Whether it is fetching or checking a file, or is about to. */
+	/** Whether the relay is fetching or checking a file, or is about to. */
 	hasUrgentWork(now: number): boolean {
 		return this.#running.size > 0 || this.#due(now).some(({ failures }) => failures === 0);
 	}
@@ -92,7 +93,7 @@ export class ProofRelay {
 		for (const offer of this.#offers) offer.retryAt = now;
 	}
 
-	/** Called about once a second. */
+	/** Advances running downloads and starts new ones. Called about once a second. */
 	onTick(now: number): void {
 		this.fetcher.onTimer(now);
 		this.#startDownloads(now);
@@ -150,8 +151,8 @@ export class ProofRelay {
 	}
 
 	/**
-	 * The offers whose turn has come. Only files that have arrived use up room, because an offer costs
-	 * nothing. The proof of a new prime needs no room, and no partner if it is on the disk already.
+	 * The offers to fetch or check now. Only stored files count against the disk quota, because offers cost nothing. The
+	 * proof of a new prime is exempt from the quota, and needs no partner if it is already on disk.
 	 */
 	#due(now: number): Offer[] {
 		const { evidence, journals, options } = this.#dependencies;
@@ -170,7 +171,9 @@ export class ProofRelay {
 		return due;
 	}
 
-	/** The useful offers: those of primes, then the newest of each key, then its second newest, and so on. */
+	/**
+	 * The useful offers by priority: proofs of primes, then each key's newest offer, then its second newest, and so on.
+	 */
 	#byPriority(): Offer[] {
 		const { knowledge } = this.#dependencies.evidence;
 		const useful = this.#offers.filter(
@@ -183,8 +186,8 @@ export class ProofRelay {
 	}
 
 	/**
-	 * Each key gets one slot, so that a slow one does not hold up the others. Primes share a slot of
-	 * their own, since a check takes hours.
+	 * Each key gets one slot, so that a slow one does not hold up the others. Primes share a slot of their own, since a
+	 * check takes hours.
 	 */
 	#hasFreeSlot({ exponent, hash, journal, primeResidue }: Offer): boolean {
 		const running = [...this.#running.values()];
@@ -194,7 +197,7 @@ export class ProofRelay {
 		return !running.some((other) => other.hash === hash || takesSlot(other));
 	}
 
-	/** An earlier run may have stored the file, without checking it. */
+	/** Downloads the file unless it is already on disk. An earlier run may have stored it without checking it. */
 	#start(offer: Offer): void {
 		this.#running.set(offer.exponent, offer);
 		this.#dependencies.ask({ type: "read-piece", hash: offer.hash, at: 0 }, (now, { bytes }) => {

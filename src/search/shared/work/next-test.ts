@@ -1,5 +1,5 @@
-// Decides what a free worker does next: continue a test that it has begun (begun-tests.ts), check a
-// result of another key (checks.ts), or test an exponent of this node's own blocks (scheduler.ts).
+// Decides what a free worker does next: continue a test that it has begun (begun-tests.ts), check a result of another
+// key (checks.ts), or test an exponent of this node's own blocks (scheduler.ts).
 import type { Evidence } from "../checks/evidence.ts";
 import { kindToCheck } from "../checks/kind-to-check.ts";
 import type { Proofs } from "../proofs/proofs.ts";
@@ -16,9 +16,7 @@ interface Search {
 	readonly tests: RunningTests;
 }
 
-/**
- * Faster nodes can supply an endless stream of double checks, which must not stop this node's own search.
- */
+/** Faster nodes can supply an endless stream of double checks, which must not stop this node's own search. */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
 /** Tests in progress come first, then checks of other keys' results, then this node's own blocks. */
@@ -47,7 +45,8 @@ function nextCheck(
 		const { exponent, reason } = check;
 		if (tests.has(exponent) || scheduler.begun.isPaused(now, exponent)) continue;
 		if (reason === "double-check") {
-			// This node relies on no result for an exponent that is open again, so it can wait for others.
+			// If the exponent has been reopened, nothing depends on its result, so the check can wait for whoever reserved
+			// it.
 			const isLeftToOthers =
 				!evidence.isResolved(exponent) && scheduler.reservations.rivalsOf(now, exponent).length > 0;
 			if (skipsDoubleChecks || isLeftToOthers) continue;

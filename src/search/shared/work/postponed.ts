@@ -1,20 +1,19 @@
-// The open exponents for which an untrusted key has published a residue. This node postpones its
-// own tests of them, because the key may become trusted in the meantime, which would make the tests
-// unnecessary. While it is open, an exponent is postponed only once, so that new keys cannot delay
-// its test forever.
+// The open exponents for which an untrusted key has published a residue. This node postpones its own tests of them,
+// because the key may become trusted in the meantime, which would make the tests unnecessary. While it is open, an
+// exponent is postponed only once, so that new keys cannot delay its test forever.
 import { isLongTest } from "../../limits.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Postponement } from "../stored-agenda.ts";
 
 /**
- * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough
- * to find out whether the key can be trusted.
+ * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough to find out whether
+ * the key can be trusted.
  */
 export const POSTPONE_MS = 300_000;
 export const POSTPONE_TESTS = 15;
 /** Replaces POSTPONE_MS in the endgame, when nothing else is left to test. */
 export const ENDGAME_POSTPONE_MS = 15_000;
-/** The further results of a key postpone nothing. */
+/** One key's results can postpone at most this many tests. */
 const MAX_POSTPONED_PER_KEY = 1_024;
 const MAX_POSTPONED = 65_536;
 const MAX_STORED = 256;
@@ -24,14 +23,14 @@ export class Postponed {
 	readonly #unixMs: (now: number) => number;
 	readonly #from: number;
 	/**
-	 * `until` is in Unix time, since it is stored. `endsAt` is on the clock of the inputs, in case
-	 * the other is set back.
+	 * Each postponement has two deadlines: `until` in Unix time, for storage, and `endsAt` on the clock of the inputs, in
+	 * case the system clock is set back.
 	 */
 	readonly #byExponent = new Map<number, { readonly key: number; until: number; readonly endsAt: number }>();
 	readonly #countByKey = new Map<number, number>();
-	/** The exponents of long tests, from the start of the range up. */
+	/** The postponed exponents of long tests, from the start of the range up. */
 	readonly #long = new Set<number>();
-	/** The lowest of them, until they change. */
+	/** The cached lowest exponents in `#long`; null after a change. */
 	#lowestLong: readonly number[] | null = null;
 	/** When the postponements of an earlier run end, by exponent. */
 	#restored = new Map<number, number>();
@@ -58,8 +57,8 @@ export class Postponed {
 	}
 
 	/**
-	 * The postponements of the lowest long tests. If each restart began them again, a machine that is
-	 * off at night would never run these tests.
+	 * The postponements of the lowest long tests. If each restart began them again, a machine that is off at night would
+	 * never run these tests.
 	 */
 	get toStore(): Postponement[] {
 		this.#lowestLong ??= [...this.#long].sort((a, b) => a - b).slice(0, MAX_STORED);
@@ -69,7 +68,7 @@ export class Postponed {
 		}));
 	}
 
-	/** Call this before the stored results are added. */
+	/** Restores the deadlines of an earlier run. Call this before the stored results are added. */
 	restore(stored: readonly Postponement[]): void {
 		this.#restored = new Map(stored.map(({ exponent, until }) => [exponent, until]));
 	}
@@ -83,7 +82,7 @@ export class Postponed {
 		return this.has(now + POSTPONE_MS - ENDGAME_POSTPONE_MS, exponent);
 	}
 
-	/** Unlike after delete(), no key can postpone the exponent again in this run. */
+	/** Ends the postponement but keeps its entry, so that no key can postpone the exponent again in this run. */
 	end(exponent: number): void {
 		const postponed = this.#byExponent.get(exponent);
 		if (postponed !== undefined) postponed.until = Number.NEGATIVE_INFINITY;
@@ -100,8 +99,8 @@ export class Postponed {
 	}
 
 	/**
-	 * Ends the postponements that this key caused. The entries remain, so that no other key can
-	 * postpone the exponents again.
+	 * Ends the postponements that this key caused. The entries remain, so that no other key can postpone the exponents
+	 * again.
 	 */
 	cancel(key: number, exponents: Iterable<number>): void {
 		this.#countByKey.delete(key);
