@@ -1,6 +1,5 @@
-// The command bench: measures how fast this machine squares large numbers, which is nearly all the
-// work of a test, and how fast it tries factors. Prints a table or JSON on stdout, and stores
-// nothing.
+// The `bench` command: measures how fast this machine squares large numbers, which is nearly all the work of a test,
+// and how fast it tries factors. Prints a table or JSON on stdout, and stores nothing.
 import { availableParallelism, cpus } from "node:os";
 import { plural } from "../common/plural.ts";
 import { SHARED_OPTIONS } from "../daemon/config/options.ts";

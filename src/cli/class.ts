@@ -1,5 +1,5 @@
-// The command class: a lesson on a LAN. The teacher's machine runs a network and its dashboard; every
-// student's machine adds a node of its own.
+// The `class` command: a lesson on a LAN. The teacher's machine runs a network and its dashboard; every student's
+// machine adds a node of its own.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -15,17 +15,11 @@ import { runCluster } from "./cluster.ts";
 import { builtInNodeCommand } from "./cluster-modes.ts";
 import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 
-/**
- * The network starts with this many nodes of gimps-node itself, so that students' nodes can be
- * given a neighbour that works.
- */
+/** A class starts with this many built-in nodes, so that each student's node can be given a working neighbour. */
 const BUILT_IN_NODES = 3;
-/** A hundred students, and room for those who return under another name or from another device. */
+/** Enough for 100 students, plus those who reconnect under another name or from another device. */
 const MAX_STUDENTS = 150;
-/**
- * If the default port of the page for browsers is in use, for example by another class, this many
- * ports are tried.
- */
+/** How many ports to try for the visitors' page if its default port is taken, for example by another class. */
 const VISITORS_PORTS_TRIED = 10;
 const ADDRESS_CHECK_INTERVAL_MS = 3_000;
 
@@ -79,7 +73,7 @@ export const classCommand = defineCommand(CLASS_OPTIONS, {
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
 		const isDefaultPort = argv["visitors"] === undefined && process.env[environmentName("visitors")] === undefined;
-		// The nodes that the class starts have options of the same names, which mean something else.
+		// Keep these variables from the child nodes, whose options of the same names mean something else.
 		for (const name of Object.keys(CLASS_OPTIONS)) delete process.env[environmentName(name)];
 		return config.join === null ? teach(config, isDefaultPort) : attend(config, config.join, command);
 	},
@@ -103,8 +97,7 @@ async function attend(
 }
 
 /**
- * A user may have no entry in the system's list of users, as in a container or with some logins of
- * a school.
+ * The username, or the hostname for root. userInfo() fails without a passwd entry, as in some containers and schools.
  */
 function defaultStudentName(): string {
 	const username = attempt(() => userInfo().username, process.env["USER"] ?? "");
@@ -115,7 +108,7 @@ function defaultStudentName(): string {
 async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void> {
 	const { port, http, "base-port": basePort, "data-dir": folder } = config;
 	const { visitors, "public-url": publicUrl } = config;
-	// A proxy expects the page at one port, so then it must not move either.
+	// With --public-url a proxy expects a fixed port, so no others are tried.
 	const portCount = isDefaultPort && publicUrl === null ? VISITORS_PORTS_TRIED : 1;
 	const visitorsPorts = visitors === null ? [] : Array.from({ length: portCount }, (_, index) => visitors + index);
 	const allIds = Array.from({ length: BUILT_IN_NODES + MAX_STUDENTS }, (_, index) => programNodeId(basePort, index));
@@ -153,8 +146,8 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 	};
 	// The JSON format turns off the live view, which would hide the command for the students.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
-	// Every student may learn of a built-in node and dial it. These dial few nodes themselves, so
-	// that the students carry the traffic.
+	// Every student may learn of a built-in node and dial it. Built-in nodes dial few nodes themselves, so that the
+	// students carry the traffic.
 	const nodeOptions = new Map(
 		Object.entries({ "data-dir": folder, links: "0", "max-links": String(2 * MAX_STUDENTS) }),
 	);
@@ -175,7 +168,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 }
 
 /**
- * How students join. It follows the address of this machine, which changes when a laptop joins the
+ * The instructions for joining the class. They track this machine's address, which changes when a laptop joins the
  * room's Wi-Fi.
  */
 class Invitation {

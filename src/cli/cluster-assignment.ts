@@ -1,5 +1,5 @@
-// What `gimps-node cluster --respond FILE` adds to the command cluster: the starter, the options of
-// its nodes, and what the terminal shows of the student's file.
+// Support for `gimps-node cluster --respond FILE`, the student assignment: writes the starter code, chooses the nodes'
+// options, and shows the feedback on the student's file in the terminal.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -18,8 +18,8 @@ import { createPaint, type Paint } from "./terminal/style.ts";
 const MIN_ROWS_FOR_RULES = 32;
 
 /**
- * Returns the options that the nodes get in addition. Their data is temporary: with the primes of
- * an earlier run they would need minutes for the next one, and have nothing to gossip about.
+ * Writes the starter code if needed, and returns extra options for the nodes. Their data folder is temporary: with the
+ * primes of an earlier run they would need minutes for the next one, and have nothing to gossip about.
  */
 export function prepareAssignment(file: string): Readonly<Record<"respond" | "search" | "data-dir", string>> {
 	if (!/\.(py|[cm]?[jt]s)$/i.test(file)) {
@@ -39,7 +39,7 @@ export function printAssignment(assignment: Assignment, { report: print }: Pick<
 	assignment.onError = (error) => print(errorLine(error));
 }
 
-/** For the live view. On a small terminal the rules take one line, so that the advice fits. */
+/** Renders the assignment for the live view. On a small terminal the rules take one line, so that the advice fits. */
 export function viewOfAssignment(
 	{ file, report, errors }: Pick<Assignment, "file" | "report" | "errors">,
 	paint: Paint,
@@ -58,7 +58,7 @@ export function viewOfAssignment(
 	return { file, lines: [...checked, ...errorLines] };
 }
 
-/** A student who is done can ask the dashboard for hints on the bonus. */
+/** How many hints to show. A student who has finished gets none here, but can ask the dashboard for bonus hints. */
 function hintCount({ statuses }: Report): number {
 	return isFinished(statuses) ? 0 : 1;
 }

@@ -1,5 +1,5 @@
-// A running cluster notes the address of its dashboard in its data folder, so that `status` finds it
-// on any port. The file is named after the cluster's first node, since clusters may share a folder.
+// A running cluster notes the address of its dashboard in its data folder, so that `status` finds it on any port. The
+// file is named after the cluster's first node, since clusters may share a folder.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -8,12 +8,12 @@ import { atExit } from "../platform/at-exit.ts";
 import { makeFolder } from "../storage/data-folder.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
-/** The note is only a convenience, so a folder that cannot be written is no error here. */
+/** Writes the dashboard's URL to the data folder. The file is only a convenience, so write errors are ignored. */
 export function noteDashboard(dataDir: string, basePort: number, url: string): void {
 	const file = join(dataDir, `cluster-${basePort}.json`);
 	attempt(() => {
 		makeFolder(dataDir);
-		// A second cluster on the same ports is about to fail, and must leave the first one's note.
+		// A second cluster on the same ports is about to fail, and must not overwrite the first one's file.
 		if (dashboardIn(file) !== undefined) return;
 		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
 		atExit(() => attempt(() => rmSync(file), undefined));
@@ -26,7 +26,7 @@ export function findDashboards(dataDir: string): string[] {
 	return notes.flatMap((name) => dashboardIn(join(dataDir, name)) ?? []);
 }
 
-/** Undefined if the note is missing or damaged, or if its cluster was killed. */
+/** The dashboard URL in a note file; undefined if the file is missing or damaged, or if its cluster was killed. */
 function dashboardIn(file: string): string | undefined {
 	return attempt(() => {
 		const { pid, dashboard } = fieldsOf(JSON.parse(readTextSync(file)));

@@ -1,7 +1,7 @@
-// The command cluster: runs several nodes as child processes, with a dashboard in the browser and a
-// live view on the terminal. The nodes run either gimps-node itself or a program of the user's.
-// This file only connects the parts, in runCluster(). cluster-modes.ts has what differs between the
-// kinds of cluster, and src/cluster/cluster.ts starts and supervises the processes.
+// The `cluster` command: runs several nodes as child processes, with a dashboard in the browser and a live view on the
+// terminal. The nodes run either gimps-node itself or a program of the user's. This file only connects the parts, in
+// runCluster(). cluster-modes.ts has what differs between the kinds of cluster, and src/cluster/cluster.ts starts and
+// supervises the processes.
 import { join } from "node:path";
 import {
 	checkCluster,
@@ -37,8 +37,8 @@ import { canUseFullScreen, chooseStyle, createPaint } from "./terminal/style.ts"
 import { warnIfDashboardIsOpen } from "../daemon/config/password.ts";
 
 /**
- * The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that
- * outgoing connections do not take them.
+ * The range for the HTTP ports of the nodes. It lies below the usual ephemeral ports, so that outgoing connections do
+ * not take them.
  */
 const HTTP_PORTS = { lowest: 10_000, highest: 15_000 } as const;
 
@@ -58,8 +58,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const listeners = searchers === null ? parsed.listeners : Math.max(0, nodes - searchers);
-		// The nodes of an assignment learn of each other only from new primes. At the lowest priority,
-		// a busy machine would delay those by many seconds.
+		// The nodes of an assignment learn of each other only from new primes. At the lowest priority, a busy machine would
+		// delay those by many seconds.
 		const nice = parsed.respond === null || parsed.given.has("nice") ? parsed.nice : 0;
 		const config = { ...parsed, listeners, nice };
 		checkCluster(config);
@@ -74,7 +74,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		}
-		// The other formats are made here, from the JSON of the nodes.
+		// Only pino needs the nodes' help. The cluster produces the other log formats from their JSON.
 		if (config["log-format"] === "pino") nodeOptions.set("log-format", "pino");
 		// The options from the config file are already included.
 		nodeOptions.delete("config");
@@ -100,7 +100,7 @@ export async function runCluster(plan: ClusterPlan): Promise<void> {
 	const servers = await startServers(plan, cluster, mode, warnings.warn);
 	const { dashboard } = servers;
 
-	// A script may send its signal as soon as it has read the first line.
+	// Install the handler before printing anything: a script may send a signal as soon as it reads the first line.
 	onStopSignal(requestStop);
 	lesson?.onReady(dashboard.visitorsPort ?? null);
 	const output = await openOutput(config, { cluster, dashboard, onQuit: requestStop }, mode.assignment);
@@ -132,7 +132,7 @@ class Warnings {
 	};
 }
 
-/** Its nodes do not start yet. */
+/** Creates the cluster and reserves its ports, without starting any node. */
 async function createCluster({ config, lesson }: ClusterPlan): Promise<Cluster> {
 	const ids = lesson?.ids ?? Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => clusterPort(config, index));
 	return new Cluster(config, await reserveSlots(ids));
@@ -161,8 +161,7 @@ async function startServers(
 function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: string): void {
 	void stopRequested.then(() => closeAll(parts, lastSentence)).then(() => process.exit(0));
 	process.on("exit", () => parts.cluster.killAll());
-	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after
-	// head has exited.
+	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
 	ignoreOutputErrors();
 }
 
@@ -195,8 +194,8 @@ async function closeAll(
 }
 
 /**
- * Opens the live view if stdout can show it and JSON is not wanted. Otherwise the nodes' logs go to
- * stdout, and messages of the cluster to stderr.
+ * Opens the live view if stdout can show it and JSON is not wanted. Otherwise the nodes' logs go to stdout, and
+ * messages of the cluster to stderr.
  */
 async function openOutput(
 	config: ClusterConfig,
@@ -274,8 +273,8 @@ interface VisitorsDependencies {
 }
 
 /**
- * Serves the page on which browsers become nodes, on the first of the ports that is free. Their
- * connections are forwarded to the nodes of the cluster.
+ * Serves the page on which browsers become nodes, on the first of the ports that is free. Their connections are
+ * forwarded to the nodes of the cluster.
  */
 async function openVisitors(
 	config: ClusterConfig,
@@ -325,17 +324,14 @@ async function openVisitors(
 	return open(ports.at(-1)!).catch(explainBusyPort("choose another port with --visitors, 1024 or higher"));
 }
 
-/**
- * Reserves a port for the HTTP server of each node. Other clusters do not get these ports while
- * this process runs.
- */
+/** Reserves a port for the HTTP server of each node. Other clusters do not get these ports while this process runs. */
 async function reserveSlots(ids: readonly number[]): Promise<Slot[]> {
 	const allocator = createPortAllocator(MAX_CLUSTER_NODES + 1, HTTP_PORTS);
 	const ports: number[] = [];
 	while (ports.length < ids.length) {
 		const first = await allocator.row();
-		// The ports of the nodes and their programs are still free at this point, so a row that
-		// overlaps them has to be skipped.
+		// The ports of the nodes and their programs are still free at this point, so a range that overlaps them has to be
+		// skipped.
 		if (first <= ids.at(-1)! + PORT_OFFSET && first + MAX_CLUSTER_NODES >= ids[0]!) continue;
 		ports.push(...Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => first + index));
 	}

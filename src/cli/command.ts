@@ -1,6 +1,6 @@
-// What the files of all commands share: defineCommand(), which turns a table of options into a
-// command for yargs, and common arguments and error texts. yargs only splits the command line into
-// strings; daemon/config/reading.ts parses them.
+// What the files of all commands share: defineCommand(), which turns a table of options into a command for yargs, and
+// common arguments and error texts. yargs only splits the command line into strings; daemon/config/reading.ts parses
+// them.
 import type { ArgumentsCamelCase, Argv, CommandModule, Options as YargsOption } from "yargs";
 import {
 	type Config,
@@ -25,18 +25,15 @@ export interface Command {
 /** A command line, in which $0 stands for gimps-node, and what it does. */
 type Example = [line: string, meaning: string];
 
-/** The reference has all of them. */
+/** How many examples --help shows. The reference documentation lists all of them. */
 const EXAMPLES_IN_HELP = 2;
 
 interface Definition<Table extends Options, Args> extends Pick<CommandModule, "command" | "describe"> {
 	/** Adds positional arguments, and options that exist only on the command line. */
 	readonly builder?: (yargs: Argv) => Argv<Args>;
-	/** The most useful ones come first. */
+	/** Example command lines, most useful first. */
 	readonly examples?: readonly Example[];
-	/**
-	 * Runs the command. config: the parsed options of the table. argv: the command line as yargs has
-	 * split it.
-	 */
+	/** Runs the command. config: the parsed options of the table. argv: the command line as yargs has split it. */
 	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Args>) => void | Promise<void>;
 }
 
@@ -89,8 +86,8 @@ export function parseFileArgument(text: string): string {
 }
 
 /**
- * How a user might start a node of their own. The quotes are for PowerShell, which would treat
- * {port} as a block of code.
+ * How a user might start a node of their own. The quotes are for PowerShell, which would treat {port} as a block of
+ * code.
  */
 export const EXAMPLE_COMMAND = 'python3 node.py "{port}" "{peers}"';
 /** PowerShell drops a bare -- when it calls the script that npm installs for gimps-node. */
@@ -108,7 +105,7 @@ export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly s
 
 /**
  * Returns an option as the user has to type it: "--http 8081", or "npm start -- --http 8081" if the program was started
- * by `npm start`. That whole command keeps the user's other options, which may be the remedy for an earlier error.
+ * by `npm start`. The npm form repeats the user's other options, which may be the remedy for an earlier error.
  */
 export function asTyped(option: string): string {
 	if (!isNpmScript("assignment") && !isNpmStart()) return option;
@@ -127,8 +124,8 @@ function isNpmScript(name: string): boolean {
 }
 
 /**
- * Returns a handler for catch() that turns the error of a busy or forbidden port into a message
- * with this remedy, and rethrows other errors.
+ * Returns a handler for catch() that turns the error of a busy or forbidden port into a message with this remedy, and
+ * rethrows other errors.
  */
 export function explainBusyPort(remedy: string): (error: NodeJS.ErrnoException & { readonly port?: number }) => never {
 	return (error) => {

@@ -1,10 +1,10 @@
-// The commands by name. Their modules are loaded on demand, because loading all of them takes
-// longer than testing a small exponent.
+// The commands by name. Their modules are loaded on demand, because loading all of them takes longer than testing a
+// small exponent.
 import type { Command } from "./command.ts";
 
 type Loaders = Readonly<Record<string, () => Promise<Command>>>;
 
-/** By who needs them, under the headings and in the order of the help. */
+/** The commands grouped by audience, with the headings and order that the help uses. */
 export const COMMAND_GROUPS: Readonly<Record<string, Loaders>> = {
 	"Running nodes": {
 		run: () => import("./run.ts").then((module) => module.runCommand),

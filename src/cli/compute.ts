@@ -1,8 +1,7 @@
-// The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for
-// a factor), verify (check the proof that a PRP test was done correctly), and certify (do the
-// squarings that GIMPS's server needs to verify such a proof). Each prints its result as a GIMPS
-// JSON line on stdout, and progress on stderr. All but verify write save files, from which the same
-// command resumes after an interruption.
+// The commands that run one computation on the engine: test (is 2^p - 1 prime?), factor (search for a factor), verify
+// (check the proof that a PRP test was done correctly), and certify (do the squarings that GIMPS's server needs to
+// verify such a proof). Each prints its result as a GIMPS JSON line on stdout, and progress on stderr. All but verify
+// write save files, from which the same command resumes after an interruption.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import type { Argv } from "yargs";
@@ -36,8 +35,8 @@ import { chooseProof, PROOF_OPTIONS } from "./proof-choice.ts";
 const JSON_OPTION = switchOption("print only the result, as one JSON line, without progress");
 
 /**
- * Runs a task and prints its result; with `json`, nothing else. subject: what it is about, such as
- * "M11213". Returns undefined if it is interrupted.
+ * Runs a task and prints its result. `json` suppresses all other output. `subject` names the task in messages, such as
+ * "M11213". Returns undefined if interrupted.
  */
 async function runTask<Result>(
 	{ json, subject, ...settings }: TaskOptions & { readonly json: boolean; readonly subject: string },
@@ -134,8 +133,8 @@ function parseExponent(text: string): number {
 }
 
 /**
- * Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such
- * squarings, and can go higher.
+ * Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such squarings, and can
+ * go higher.
  */
 function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);

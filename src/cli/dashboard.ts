@@ -1,5 +1,5 @@
-// The dashboard command: shows running nodes on one web page, either those in a data folder or those at the given
-// HTTP addresses. It does not start or stop their processes.
+// The dashboard command: shows running nodes on one web page, either those in a data folder or those at the given HTTP
+// addresses. It does not start or stop their processes.
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
 import { CLUSTER_OPTIONS, HTTP_ACCESS_OPTIONS } from "../daemon/config/options.ts";

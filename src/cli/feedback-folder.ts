@@ -1,5 +1,5 @@
-// The folder of `judge --feedback`. Each run gets an empty one (feedback, feedback-2, and so on), so
-// the lecturer's edits are never overwritten, and outdated files are never uploaded with current ones.
+// The folder of `judge --feedback`. Each run gets an empty one (feedback, feedback-2, and so on), so the lecturer's
+// edits are never overwritten, and outdated files are never uploaded with current ones.
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { explainFileError } from "../platform/file-error.ts";
@@ -23,7 +23,7 @@ export function prepareFeedbackFolder(wanted: string): string {
 	}
 }
 
-/** Returns the notes for the lecturer. */
+/** Writes a feedback file for each student, and returns the notes to print for the lecturer. */
 export async function writeFeedback(folder: string, wanted: string, rows: readonly Row[]): Promise<string[]> {
 	const files = await feedbackFiles(rows);
 	try {
@@ -42,7 +42,7 @@ export async function writeFeedback(folder: string, wanted: string, rows: readon
 	];
 }
 
-/** The feedback of an earlier run may lie among the submissions, where it would look like a student. */
+/** Removes earlier feedback folders from the submissions, where they would be mistaken for students. */
 export function withoutFeedback(downloads: readonly Download[], wanted: string): Download[] {
 	const stem = resolve(stemOf(wanted));
 	const isFeedback = (entry: Entry): boolean => {

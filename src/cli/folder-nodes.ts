@@ -1,5 +1,5 @@
-// Finds the nodes that run in a data folder, for `gimps-node dashboard`. They don't need --http, because requests
-// reach them through the control channel, which only the folder's owner can open.
+// Finds the nodes that run in a data folder, for `gimps-node dashboard`. They don't need --http, because requests reach
+// them through the control channel, which only the folder's owner can open.
 import { setTimeout as delay } from "node:timers/promises";
 import { remoteHolder } from "../storage/folder-lease.ts";
 import { connectHttp, isListening } from "../daemon/control/channel.ts";

@@ -1,5 +1,5 @@
-// The text of `gimps-node --help`: how to start a node, and the commands grouped by who needs them.
-// yargs writes the help of each command, which has all its options.
+// The text of `gimps-node --help`: how to start a node, and the commands grouped by who needs them. yargs writes the
+// help of each command, which has all its options.
 import { COMMAND_GROUPS } from "./commands.ts";
 
 const NAME_COLUMNS = 18;

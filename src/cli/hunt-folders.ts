@@ -1,6 +1,6 @@
-// The part of `gimps-node status` that covers all folders of a hunt, also those in which nothing runs:
-// who has each one, its half-done tests, and how to resume those that no job will continue. It only
-// reads, so it can be used on a cluster's login host at any time.
+// The part of `gimps-node status` that lists all node and job folders, including idle ones: who is using each, its
+// unfinished tests, and how to resume tests that no job will continue. It is read-only, so it is safe to use on a
+// compute cluster's login host at any time.
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
@@ -18,15 +18,15 @@ import { StorageError } from "../storage/types.ts";
 import type { NodeChoice } from "./local-nodes.ts";
 
 interface Folder extends Occupant {
-	/** The saved share of each test, by exponent. */
+	/** The saved progress of each test, from 0 to 1, by exponent. */
 	readonly tests: Map<number, number>;
 }
 
-/** Empty if there is nothing to add to what the running nodes say themselves. */
+/** The report on the folders; empty if it would add nothing to the running nodes' own reports. */
 export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 	const occupants = await findOccupants(choice, {
 		awaitsHeartbeats: true,
-		// The work in the folder itself has a report of its own.
+		// A `gimps-node work` in the top-level folder has its own report.
 		only: ({ name, number }) => (choice.node === null ? name !== "work" : number === choice.node),
 	});
 	const folders = await Promise.all(occupants.map(withSavedTests));
@@ -57,7 +57,7 @@ async function withSavedTests(occupant: Occupant): Promise<Folder> {
 	return { ...occupant, tests };
 }
 
-/** A save stays behind if another node finishes its test. The database that changed last knows most. */
+/** Hides leftover saves of tests that another node has finished, according to the most recently changed database. */
 function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): void {
 	if (idle.every(({ tests }) => tests.size === 0)) return;
 	const changedAt = (path: string): number =>

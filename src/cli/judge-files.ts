@@ -1,5 +1,5 @@
-// `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the
-// exercise page. The exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
+// `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the exercise page. The
+// exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
 // it still reports the students who have been graded.
 import { existsSync, statSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
@@ -34,7 +34,7 @@ import type { Paint } from "./terminal/style.ts";
 interface Options {
 	readonly format: "text" | "csv" | "json";
 	readonly layout: Layout;
-	/** The folder that gets a text for each student. */
+	/** The folder that receives a feedback file for each student. */
 	readonly feedback: string | undefined;
 	/** The file, folder or zip that the students started from. */
 	readonly template: string | undefined;
@@ -42,7 +42,7 @@ interface Options {
 
 const NO_SANDBOX =
 	"Files are not sandboxed: they run with your permissions. For other people's files, use the grading page: run gimps-node page gossip.html, then open gossip.html#grade";
-/** What one grader needs for a submission that uses all the memory that it may. */
+/** The memory that one grader needs for a submission that uses its whole allowance. */
 const GRADER_BYTES = 900 * 2 ** 20;
 
 export async function judgeFiles(paths: readonly string[], options: Options, paint: Paint): Promise<void> {
@@ -65,7 +65,7 @@ export async function judgeFiles(paths: readonly string[], options: Options, pai
 			const lines = isDetailed ? detailsOf(rows[0]!, paint, columns) : gradesTable(rows, paint, columns);
 			process.stdout.write(`${lines.join("\n")}\n`);
 		}
-		// A folder with the texts of only some students could be handed back by mistake.
+		// Write no feedback after an interruption: an incomplete folder could be handed out by mistake.
 		if (feedback !== undefined && !signal.aborted) printNotes(await writeFeedback(feedbackFolder, feedback, rows));
 		process.exitCode = passed ? 0 : 1;
 		if (!signal.aborted) return;
@@ -78,7 +78,7 @@ function printNotes(notes: readonly string[]): void {
 	for (const note of notes) process.stderr.write(`${sanitize(note)}\n`);
 }
 
-/** Among several paths, one that cannot be read may be a student's, and so costs only its own row. */
+/** Reads the submissions. An unreadable path gets an error row, and is fatal only if no path can be read. */
 async function readAll(
 	paths: readonly string[],
 	{ layout, feedback, template: templatePath }: Options,
@@ -151,7 +151,7 @@ async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: Abo
 	}
 }
 
-/** One for each core, as far as the memory of this machine or container allows. */
+/** One grader per core, limited by the memory of this machine or container. */
 function countGraders(): number {
 	const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
 	return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / GRADER_BYTES)));

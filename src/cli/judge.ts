@@ -1,7 +1,7 @@
-// The command judge: runs a conformance test (teaching/judge/) on a node that a user has written, and
-// prints the report on stdout. The checks are grouped into levels of increasing difficulty. The
-// exit code is 0 if all of them pass. Ctrl-C also stops the processes that it has started. Given files
-// instead of a command, it grades their functions (judge-files.ts).
+// The `judge` command: runs a conformance test (teaching/judge/) on a node that a user has written, and prints the
+// report on stdout. The checks are grouped into levels of increasing difficulty. The exit code is 0 if all of them
+// pass. Ctrl-C also stops the processes that it has started. Given files instead of a command, it grades their
+// functions (judge-files.ts).
 import { sanitize } from "../common/printable-name.ts";
 import { NODE_OPTIONS } from "../daemon/config/options.ts";
 import { closestMatch } from "../common/closest-match.ts";
@@ -27,18 +27,14 @@ import { parseMessage } from "../protocol/messages/parse.ts";
 import { chooseStyle, createPaint } from "./terminal/style.ts";
 import { defineCommand, EXAMPLE_COMMAND, NODE_COMMAND_HINT, nodeCommand, switchOption } from "./command.ts";
 
-/**
- * How long the checks up to each level usually take, for the message at the start. Level 5 has two
- * parts.
- */
+/** How long the checks up to each level usually take, for the message at the start. Level 5 has two parts. */
 const USUAL_SECONDS: Readonly<Record<Part, number>> = { 1: 3, 2: 12, 3: 20, 4: 20, "5a": 40, "5b": 40, 6: 45, 7: 45 };
 const MAX_LEVEL = PARTS.at(-1);
 const paint = createPaint(chooseStyle("pretty", { isTerminal: process.stdout.isTTY }) === "coloured");
 
 const JUDGE_OPTIONS = {
 	...optionGroup("Judge:", {
-		// Level 7 was added later. It is off by default, so that nodes that have passed before still
-		// pass.
+		// Level 7 was added later. It is off by default, so that nodes that have passed before still pass.
 		level: {
 			help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 consists of 5a and 5b`,
 			fallback: "6",
@@ -189,9 +185,7 @@ export const judgeCommand = defineCommand(JUDGE_OPTIONS, {
 	},
 });
 
-/**
- * Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding.
- */
+/** Measures a network of the user's nodes, and compares it with gimps-node and with plain flooding. */
 async function judgeAsNetwork(command: readonly string[], startWithinMs: number, isJson: boolean): Promise<void> {
 	const { judgeNetwork } = await import("../teaching/judge/network.ts");
 	const report = (text: string): void => void process.stderr.write(`${text}\n`);
@@ -210,8 +204,8 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 }
 
 /**
- * For a failed check, the report shows the conversation: the messages between the node and the
- * judge. Only its beginning is printed.
+ * For a failed check, the report shows the conversation: the messages between the node and the judge. Only its
+ * beginning is printed.
  */
 const MAX_SHOWN_ENTRIES = 12;
 const MAX_SHOWN_CHARACTERS = 200;
@@ -246,8 +240,8 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 		if (isFolded) return `${title}  ${paint.green("ok")}, all ${partChecks.length} checks\n`;
 		return `${title}\n${partChecks.map(checkReport).join("")}`;
 	});
-	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program,
-	// so the output of one of them is enough.
+	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program, so the output of
+	// one of them is enough.
 	const withOutput = failedNodes.filter(
 		({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "",
 	);
@@ -280,8 +274,8 @@ function formatEntry({ at, by, peer, link, what, text }: Entry): string {
 }
 
 /**
- * Abbreviates a message. Returns null if the user should see the JSON, because the message is
- * invalid or has an unusual type or fields.
+ * Abbreviates a message. Returns null if the user should see the JSON, because the message is invalid or has an unusual
+ * type or fields.
  */
 function abbreviate(text: string): string | null {
 	const read = parseMessage(text);

@@ -1,5 +1,5 @@
-// The command known: imports lists of factors and tests that GIMPS publishes into a data folder, so
-// that its nodes need not repeat that work. It can be used while the nodes are running.
+// The `known` command: imports lists of factors and tests that GIMPS publishes into a data folder, so that its nodes
+// need not repeat that work. It can be used while the nodes are running.
 import { excerpt } from "../common/printable-name.ts";
 import { checkRange, SHARED_OPTIONS } from "../daemon/config/options.ts";
 import { type Config, optionGroup } from "../daemon/config/reading.ts";
@@ -45,14 +45,12 @@ export const knownCommand = defineCommand(KNOWN_OPTIONS, {
 	},
 });
 
-/**
- * A list may start with this many lines of titles and notes before its format must be recognized.
- */
+/** A list may start with this many lines of titles and notes before its format must be recognized. */
 const MAX_PREAMBLE_LINES = 10;
 
 /**
- * Imports a list, and prints what was imported and what was skipped. Throws CommandError and
- * imports nothing if the format is unknown.
+ * Imports a list, and prints what was imported and what was skipped. Throws CommandError and imports nothing if the
+ * format is unknown.
  */
 async function importList(
 	store: KnownStore,

@@ -1,5 +1,5 @@
-// Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job
-// that is queued in Slurm or unreachable gets a marker file, which it reads when it next starts.
+// Delivers pause, resume and leave to the nodes and jobs of a folder. Running ones get it directly. A job that is
+// queued in Slurm or unreachable gets a marker file, which it reads when it next starts.
 import { type Answer, refuse, say } from "../daemon/control/channel.ts";
 import { hasMarker, type Marker, setMarker } from "../daemon/control/markers.ts";
 import { describeWhereabouts, findUnstartedJobs, isRunning, type Occupant } from "../daemon/control/occupants.ts";
@@ -42,7 +42,7 @@ export async function deliver(
 	);
 }
 
-/** Also prints a warning for each array that cannot be reached. */
+/** The selected Slurm jobs that have not started yet. Warns about each job array that cannot be reached. */
 async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 	const { node, occupants } = selection;
 	const isChosen = ({ index }: Job): boolean => node === null || index === String(node);
@@ -55,7 +55,7 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 	return unstarted.filter(({ job }) => isChosen(job!));
 }
 
-/** A cancelled job must lose its marker too, or it would idle when it is submitted again. */
+/** Whether the request applies. A cancelled job's marker is cleared too, or the job would idle when resubmitted. */
 function isAffected({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: MarkerChange): boolean {
 	if (state !== "stopped" || mayBeQueued) return true;
 	return (job !== undefined || kind === "work") && !isSet && hasMarker(folder, marker);

@@ -1,4 +1,4 @@
-// The commands leave and drop, with which the owner of a running node gives up work.
+// The `leave` and `drop` commands, with which the owner of a running node gives up work.
 import { parseOption, UsageError } from "../daemon/config/reading.ts";
 import { integer } from "../daemon/config/values.ts";
 import type { Answer } from "../daemon/control/channel.ts";
@@ -65,7 +65,7 @@ export const dropCommand = defineCommand(LOCAL_NODE_OPTIONS, {
 	},
 });
 
-/** Only one node must take the tests. Those that are not paused, and have the least work left, are asked first. */
+/** Asks the nodes in turn until one takes over the tests. Unpaused nodes with the least work left are asked first. */
 async function takeOver({ runningNodes }: Selection, target: number | string): Promise<Answer[]> {
 	const candidates = await Promise.all(
 		runningNodes.map(async ({ name, folder }) => {
@@ -84,7 +84,7 @@ async function takeOver({ runningNodes }: Selection, target: number | string): P
 	return [...refusals.values()];
 }
 
-/** Throws CommandError if there was nobody to ask, or all have refused. */
+/** Prints the nodes' answers. Throws CommandError if there are none, or if all are refusals. */
 function report(selection: Selection, answers: readonly Answer[]): void {
 	if (answers.length === 0) {
 		const hasWork = selection.occupants.some(({ kind }) => kind === "work");

@@ -1,5 +1,5 @@
-// Chooses among the occupants of a folder (daemon/control/occupants.ts) by --node, and sends commands to
-// them (daemon/control/channel.ts).
+// Selects the nodes and jobs in a data folder (its "occupants", daemon/control/occupants.ts) according to --node, and
+// sends them commands over the control channel (daemon/control/channel.ts).
 import { accessSync, constants } from "node:fs";
 import { resolve } from "node:path";
 import { sanitize } from "../common/printable-name.ts";
@@ -38,17 +38,17 @@ export interface NodeChoice extends Place {
 
 export interface Selection extends NodeChoice {
 	readonly occupants: readonly Occupant[];
-	/** Those that --node means; without it, all. */
+	/** The occupants that --node selects, or all of them without that option. */
 	readonly chosen: readonly Occupant[];
-	/** The chosen nodes that run here or elsewhere. */
+	/** The chosen nodes that are running, on this host or another. */
 	readonly runningNodes: readonly Occupant[];
 	/** Whether `dir` itself is a folder of `gimps-node work`. */
 	readonly hasWork: boolean;
 }
 
 /**
- * A folder is named after only one of a node's numbers. Unless a node runs in the folder with the
- * given number, the running ones are asked for their port and their id.
+ * Resolves --node, which may be a port, an id or a job number. A folder's name shows only one of these, so if no active
+ * folder matches, the running nodes are asked for their ports and ids.
  */
 export async function select({ "data-dir": dataDir, dir = ".", node }: NodeChoice): Promise<Selection> {
 	const choice = { "data-dir": dataDir, dir, node };
@@ -82,7 +82,7 @@ export function describeNoNode({ "data-dir": dataDir, node, occupants }: Selecti
 	return `${problem} (--data-dir selects another folder${hint})`;
 }
 
-/** As in "node-5001 (runs here), node-3 (job 3 is in the queue)". */
+/** Returns a list such as "node-5001 (runs here), node-3 (job 3 is in the queue)". */
 export function listOccupants(occupants: readonly Occupant[]): string {
 	const named = occupants.slice(0, MAX_NAMED_OCCUPANTS).map((each) => `${each.name} (${describeWhereabouts(each)})`);
 	const more = occupants.length - named.length;
@@ -99,7 +99,10 @@ export function isClosed(folder: string): boolean {
 	}
 }
 
-/** Throws CommandError if no node is running. A node that cannot be asked counts as refusing. */
+/**
+ * Sends the request to each selected node. Throws CommandError if no node is running. A node that cannot be asked
+ * counts as refusing.
+ */
 export async function askNodes(selection: Selection, request: Request): Promise<Answer[]> {
 	const { runningNodes } = selection;
 	if (runningNodes.length === 0) throw new CommandError(describeNoNode(selection));
@@ -124,7 +127,7 @@ export function textOfAnswers(answers: readonly Answer[]): string {
 	return lines.map((line) => `${line}\n`).join("");
 }
 
-/** Asks the process that has locked the folder. `subject` names it if it cannot be asked. */
+/** Sends a request to the process that has locked the folder. `subject` names that process in error messages. */
 export async function ask(folder: string, request: Request, subject = `the node in ${folder}`): Promise<Answer> {
 	const fail = (problem: string): Answer => ({ ...refuse(`${subject} ${problem}`), isUnreached: true });
 	const host = remoteHolder(folder)?.host;

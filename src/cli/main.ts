@@ -1,7 +1,6 @@
-// The entry point of the command line: parses the arguments with yargs, runs the command, and turns
-// expected errors into one-line messages. Results, logs and the help go to stdout; progress and
-// errors go to stderr. Exit codes: 0 done, 1 failed, 2 wrong usage, 130 interrupted before a
-// result.
+// The entry point of the command line: parses the arguments with yargs, runs the command, and turns expected errors
+// into one-line messages. Results, logs and the help go to stdout; progress and errors go to stderr. Exit codes: 0
+// done, 1 failed, 2 wrong usage, 130 interrupted before a result.
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
@@ -19,13 +18,11 @@ import { decodeArgument } from "./service/encoded-argument.ts";
 type Parsed = Extract<Argv["parsed"], object>;
 
 const MAX_HELP_COLUMNS = 110;
-/** A message may quote an input of any length. */
+/** Error messages are truncated, because they may quote input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 const HELP_WORDS = ["--help", "-h", "help"];
-/**
- * The names of errors whose messages are written for users. They are printed without a stack trace.
- */
+/** The names of errors whose messages are written for users. They are printed without a stack trace. */
 const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
 
 installProcessHandlers();
@@ -34,9 +31,7 @@ await bypassProxyForLocalhost();
 
 // 1. Find the command, and load its module.
 const args = process.argv.slice(2).map(decodeArgument);
-/**
- * "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`.
- */
+/** "--" and what follows it: the command line of another program, as in `judge -- python3 node.py`. */
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 const guessed = await loadCommands(guessCommand());
@@ -50,12 +45,11 @@ const commentStart = args.findIndex((arg, index) => arg === "#" && !takesValue(a
 if (commentStart !== -1) args.length = commentStart;
 // `help run` means `run --help`.
 if (args[0] === "help" && ALL_COMMANDS.includes(args[1] ?? "")) args.splice(0, 2, args[1]!, "--help");
-// The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the
-// value of --json.
+// The command is moved to the front. Otherwise yargs would take `test` in `--json test 61` as the value of --json.
 const commandArg = extractCommand();
 const helpColumns = Math.min(process.stdout.columns || 80, MAX_HELP_COLUMNS);
 const wantsOverview = commandArg.length === 0 && args.length === 1 && HELP_WORDS.includes(args[0]!);
-// With options and no command, the help is that of the default command.
+// With options but no command, show the help for the default command.
 if (commandArg.length === 0 && args.length > 1 && args.some(isHelpOption)) commandArg.push("run");
 
 // 2. Configure the parser.
@@ -111,15 +105,14 @@ async function bypassProxyForLocalhost(): Promise<void> {
 	const excluded = process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "";
 	if (excluded !== "*") process.env["no_proxy"] = `${excluded},localhost,127.0.0.1,::1,[::1]`;
 	if (process.env["NODE_USE_ENV_PROXY"] !== "1") return;
-	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it
-	// needs a new agent.
+	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it needs a new agent.
 	const { default: http } = await import("node:http");
 	http.globalAgent = new http.Agent({ keepAlive: true, proxyEnv: process.env });
 }
 
 /**
- * Names the one command that has to be loaded: the first argument, or `run` if there are only
- * options. Returns undefined if it could be any.
+ * Names the one command that has to be loaded: the first argument, or `run` if there are only options. Returns
+ * undefined if it could be any.
  */
 function guessCommand(): string | undefined {
 	if (args[0]?.startsWith("-") === false) return args[0];
@@ -129,18 +122,15 @@ function guessCommand(): string | undefined {
 }
 
 /**
- * Removes the command, the first argument that is not part of an option, from `args`. Returns
- * [command], or [] if there is none.
+ * Removes the command, the first argument that is not part of an option, from `args`. Returns [command], or [] if there
+ * is none.
  */
 function extractCommand(): string[] {
 	const index = args.findIndex((arg, i) => !arg.startsWith("-") && !takesValue(args[i - 1]));
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
 }
 
-/**
- * Chat programs and word processors replace -- by a long dash. The value of an option may begin
- * with one.
- */
+/** Chat programs and word processors replace -- by a long dash. The value of an option may begin with one. */
 function refuseLongDashes(): void {
 	for (const [index, arg] of args.entries()) {
 		const name = /^-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]?([a-z][\w\u2010-\u2015\u2212-]*|)(=|$)/i.exec(
@@ -161,8 +151,8 @@ function takesValue(arg = ""): boolean {
 }
 
 /**
- * Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the
- * file "-", which yargs would drop.
+ * Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the file "-", which yargs
+ * would drop.
  */
 function normalizeArgument(arg: string): string {
 	if (arg === "-" && commandArg[0] === "known") return "/dev/stdin";
@@ -175,8 +165,8 @@ function checkArguments(argv: Parsed["argv"]): void {
 	if (foreignArgs.length > 1 && !["judge", "cluster", "class"].includes(String(argv._[0]))) {
 		throw new UsageError(`unknown argument ${foreignArgs[1]} after --`);
 	}
-	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these
-	// values are parsed again.
+	// yargs reads --flag=VALUE as false for every value except "true", even a misspelt one, so these values are parsed
+	// again.
 	for (const arg of args) {
 		const [, name = "", text = ""] = /^--([\w-]+)=(.*)$/s.exec(arg) ?? [];
 		if (typeof argv[toKebabCase(name)] === "boolean") {
@@ -190,8 +180,8 @@ function checkArguments(argv: Parsed["argv"]): void {
 }
 
 /**
- * After a failed parse, names the first unknown command or option, with a suggestion. Returns
- * undefined if all are known.
+ * After a failed parse, names the first unknown command or option, with a suggestion. Returns undefined if all are
+ * known.
  */
 function describeUnknownName(): string | undefined {
 	if (!parser.parsed) return undefined;
@@ -213,8 +203,8 @@ function describeUnknownName(): string | undefined {
 }
 
 /**
- * The shell passes `--peers 5002, 5003` as three arguments, so that the last is left over. Returns
- * undefined unless a left-over argument seems to continue the list of an option.
+ * The shell passes `--peers 5002, 5003` as three arguments, so that the last is left over. Returns undefined unless a
+ * left-over argument seems to continue the list of an option.
  */
 function describeSplitList(leftOver: readonly string[]): string | undefined {
 	const words = args.flatMap((arg) => (arg.startsWith("--") ? arg.split(/=(.*)/s, 2) : arg));

@@ -1,5 +1,5 @@
-// The command page: writes an HTML file that simulates a network in the browser, without a server.
-// It overwrites only files that it wrote itself.
+// The `page` command: writes an HTML file that simulates a network in the browser, without a server. It overwrites only
+// files that it wrote itself.
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
@@ -11,13 +11,13 @@ import { howToBuild, howToInstallOptionalPackages } from "../platform/install-ad
 import { attempt } from "../common/attempt.ts";
 import { waitForBuiltFile } from "../platform/built-files.ts";
 
-/** A file of the build. Its copies are recognized by the marker, a text in them. */
+/** A built file to copy. `marker` is a string in it, by which earlier copies are recognized. */
 interface BuiltFile {
 	readonly source: URL;
 	readonly marker: string;
 }
 
-/** Far more than either built file. */
+/** An existing file above this size cannot be an earlier copy, since both built files are far smaller. */
 const MAX_COPY_BYTES = 2 ** 26;
 
 const PAGE: BuiltFile = {

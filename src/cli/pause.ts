@@ -1,5 +1,5 @@
-// The commands pause and resume, for nodes and for `gimps-node work`. Whatever runs in the folder is
-// asked, and answers. For `work` and for a job in a queue they also take effect if it is started later.
+// The `pause` and `resume` commands, for nodes and for `gimps-node work`. Running processes get the request directly.
+// For `work` and for queued jobs, a marker file also applies it at the next start.
 import { join } from "node:path";
 import { type Answer, hasChannel, say } from "../daemon/control/channel.ts";
 import { hasMarker, setMarker } from "../daemon/control/markers.ts";
@@ -39,7 +39,7 @@ function define(command: "pause" | "resume", describe: string): Command {
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
 			const text = textOfAnswers(answers);
 			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
-			// If nothing runs, the marker is all that this command does.
+			// If nothing is running, the marker file is the command's only effect, so failing to set it is an error.
 			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));
 			if (refusal !== undefined && !isAnswered) throw new CommandError(refusal);
 			process.stderr.write(text);
@@ -47,7 +47,7 @@ function define(command: "pause" | "resume", describe: string): Command {
 	});
 }
 
-/** Never a refusal: work that does not answer finds the marker later. */
+/** Pauses or resumes `gimps-node work`. Never refuses: a process that does not answer finds the marker file later. */
 async function commandWork(command: "pause" | "resume", dir: string): Promise<Answer> {
 	const dataDir = join(dir, DATA_DIR);
 	const subject = `the GIMPS work in ${dir}`;

@@ -1,7 +1,6 @@
-// The commands key and dht, for private networks. key writes a new network key to a file that (on
-// Unix) only its owner can read, and never overwrites a file. dht runs a bootstrap node of a
-// distributed hash table, through which nodes with --join find each other. It learns their
-// addresses, but cannot read their messages.
+// The `key` and `dht` commands, for private networks. key writes a new network key to a file that (on Unix) only its
+// owner can read, and never overwrites a file. dht runs a bootstrap node of a distributed hash table, through which
+// nodes with --join find each other. It learns their addresses, but cannot read their messages.
 import { randomBytes } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { isIPv4 } from "node:net";
@@ -45,8 +44,8 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 /** The DHT uses four consecutive ports. */
 const MAX_FIRST_PORT = 65_532;
 /**
- * Without --host, the DHT is reopened when the machine's address changes, for example because the
- * network came up after the start.
+ * Without --host, the DHT is reopened when the machine's address changes, for example because the network came up after
+ * the start.
  */
 const ADDRESS_CHECK_INTERVAL_MS = 5_000;
 
@@ -90,8 +89,7 @@ async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnSta
 }
 
 /**
- * Returns a function that closes the node. isDetected: whether the address was chosen by this
- * command, not by the user.
+ * Returns a function that closes the node. isDetected: whether the address was chosen by this command, not by the user.
  */
 async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
 	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
@@ -119,8 +117,8 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 }
 
 /**
- * Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an
- * address that nodes can connect to.
+ * Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an address that nodes can
+ * connect to.
  */
 function parseHost(text: string): string | null {
 	if (text === "0.0.0.0") return null;

@@ -1,5 +1,5 @@
-// Shows the progress of tests and of searches for factors: on a terminal as one line that is
-// updated in place, otherwise as a new line every 30 s.
+// Shows the progress of tests and of searches for factors: on a terminal as one line that is updated in place,
+// otherwise as a new line every 30 s.
 import { plural } from "../common/plural.ts";
 import { EstimateCheck, RemainingTime } from "../common/remaining-time.ts";
 import type { FactorProgress, StepProgress, TestProgress } from "../engine/engine.ts";
@@ -8,14 +8,13 @@ import { canDraw } from "./terminal/style.ts";
 import { isBacklogged } from "../platform/output.ts";
 
 /**
- * For output that is not a terminal. The first line comes sooner, to show that the work has
- * started.
+ * The interval between progress lines when not on a terminal. The first comes sooner, to show that work has started.
  */
 const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
 /**
- * Tuning and the gcd only guess their progress from the time spent. From this share on they have
- * taken longer than expected, and nobody knows how much is left.
+ * Tuning and the GCD estimate their progress from elapsed time. Beyond this fraction they are overdue, and the
+ * remaining time is unknown.
  */
 const MAX_GUESSED_SHARE = 0.9;
 const CLEAR_LINE = "\r\u001B[K";
@@ -32,9 +31,7 @@ export interface ProgressOptions {
 type ExtraParts = (secondsToGo: number | undefined) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
-	/**
-	 * Smooths the remaining time. It starts afresh for each computation, which the label identifies.
-	 */
+	/** Smooths the remaining time. It starts afresh for each computation, which the label identifies. */
 	let estimate = { label: "", check: new EstimateCheck(), smoother: new RemainingTime() };
 	let nextLineAt = now() + FIRST_LINE_DELAY_MS;
 	let isDrawn = false;
@@ -111,10 +108,7 @@ export function remainingSeconds(progress: Progress): number {
 	return (Math.max(0, iterations - iteration) * msPerIteration) / 1_000;
 }
 
-/**
- * Shortens a line at a comma or, failing that, at a space, so that it never ends in the middle of a
- * number.
- */
+/** Shortens a line at a comma or, failing that, at a space, so that it never ends in the middle of a number. */
 function cutAtComma(line: string, columns: number): string {
 	const end = [",", " "].map((separator) => line.lastIndexOf(separator, columns)).find((index) => index > 0);
 	return line.length <= columns ? line : line.slice(0, end ?? 0);

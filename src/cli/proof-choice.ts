@@ -1,7 +1,6 @@
-// Chooses the proof that a PRP test makes, so that others can check the test without repeating it.
-// A proof of power n is checked in about 1/2^n of the test's time, but the test must store 2^n
-// intermediate values on disk. The power is the default or the user's choice, lowered if disk space
-// is short.
+// Chooses the proof that a PRP test makes, so that others can check the test without repeating it. A proof of power n
+// is checked in about 1/2^n of the test's time, but the test must store 2^n intermediate values on disk. The power is
+// the default or the user's choice, lowered if disk space is short.
 import { dirname } from "node:path";
 import { optionGroup, UsageError } from "../daemon/config/reading.ts";
 import { gib, integer } from "../daemon/config/values.ts";
@@ -34,8 +33,8 @@ interface ProofRequest {
 }
 
 /**
- * Returns the proof's options, if any, and a description for the user. Rejects if the power is too
- * high for the exponent, or a folder is not writable.
+ * Returns the proof's options, if any, and a description for the user. Rejects if the power is too high for the
+ * exponent, or a folder is not writable.
  */
 export async function chooseProof(request: ProofRequest) {
 	const { exponent, power: requested, diskGib, file, dataDir, workers = 1, patience } = request;

@@ -1,5 +1,5 @@
-// Reads the states of nodes over HTTP, from a node or a dashboard. Any program may answer at an
-// address, so answers are bounded, and count only if they are the state of a node.
+// Reads the states of nodes over HTTP, from a node or a dashboard. Any program may answer at an address, so answers are
+// bounded, and count only if they are the state of a node.
 import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { fieldsOf, textOf } from "../common/loose-json.ts";
@@ -7,15 +7,15 @@ import { CommandError } from "../platform/shutdown.ts";
 import type { Password } from "../common/password.ts";
 
 /**
- * Longer than a dashboard waits for a node that does not answer, so that the other nodes are still
- * shown.
+ * The request timeout is longer than a dashboard waits for a node that does not answer, so that the other nodes are
+ * still shown.
  */
 const ANSWER_TIMEOUT_MS = 8_000;
-/** The state of a node has about 10 KB. */
+/** The size limit for a response. A node's state is about 10 KB. */
 const MAX_ANSWER_BYTES = 16 * 1_048_576;
 const MAX_NODES = 1_000;
 
-/** A server answers, but not without its password. */
+/** The server is reachable, but the password is missing or was not accepted. */
 export class PasswordError extends CommandError {}
 
 /** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
@@ -41,8 +41,7 @@ export async function fetchStates(
 }
 
 /**
- * Returns the state of a node, or the list, at a URL, or null if the server answers with an error status such
- * as 404.
+ * Returns the state of a node, or the list, at a URL, or null if the server answers with an error status such as 404.
  */
 async function fetchJson(url: string, password: Password | null, isList = false): Promise<object | null> {
 	const { origin } = new URL(url);
@@ -72,7 +71,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 		JSON.stringify(parsed, null, 1);
 		return parsed;
 	}, null);
-	// Every node reports its largest prime, also one that has only the base protocol.
+	// Every node reports its largest prime, even one that speaks only the base protocol.
 	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
 	throw new CommandError(`another program is listening at ${origin}, not a node: ${remedy}`);
 }

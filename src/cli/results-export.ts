@@ -1,6 +1,5 @@
-// `gimps-node results --export`: writes the results that a node computed itself, with their proofs,
-// into a folder for GIMPS; with --all, those of the other members too. With --primenet it also has
-// AutoPrimeNet upload that folder.
+// `gimps-node results --export`: writes the results that a node computed itself, with their proofs, into a folder for
+// GIMPS; with --all, those of the other members too. With --primenet it also has AutoPrimeNet upload that folder.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { plural } from "../common/plural.ts";
@@ -44,8 +43,8 @@ export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 type ExportConfig = Config<typeof EXPORT_OPTIONS> & Selection;
 
 /**
- * GIMPS settled all smaller exponents decades ago, and a demonstration produces thousands of results
- * for them. They are uploaded only if --from asks for them.
+ * GIMPS settled all smaller exponents decades ago, and a demonstration produces thousands of results for them. They are
+ * uploaded only if --from asks for them.
  */
 const MIN_USEFUL_EXPONENT = 1_000_000;
 
@@ -53,7 +52,7 @@ const log = (line: string): void => void process.stderr.write(`${line}\n`);
 const describe = (results: number, proofs: number): string =>
 	`${plural(results, "result")} and ${plural(proofs, "proof")}`;
 
-/** `folder` is the value of --export. */
+/** Exports the results to `folder`, the value of --export, and uploads them if --primenet is set. */
 export async function exportForGimps(nodeFolders: NodeFolders, folder: string, config: ExportConfig): Promise<void> {
 	if (config.primenet && config.user === null) {
 		throw new UsageError("--primenet needs --user: your name on mersenne.org, or ANONYMOUS");
@@ -62,7 +61,7 @@ export async function exportForGimps(nodeFolders: NodeFolders, folder: string, c
 	let lock: FolderLock | undefined;
 	try {
 		mkdirSync(folder, { recursive: true });
-		// Two exports at once would add the same results, and upload them twice.
+		// Concurrent exports would add the same results, and upload them twice.
 		lock = await lockFolder(join(folder, DATA_DIR, "export"), { protects: folder });
 		removeAutoPrimeNetLocks(folder, "export", log);
 		const stored = await resultsToExport(nodeFolders, config);
@@ -118,7 +117,7 @@ async function exportOwn(results: readonly StoredResult[], target: ExportFolder)
 	await target.add(results.filter((result) => !lacksLine(result)));
 }
 
-/** Returns false if the user has interrupted it. */
+/** Exports the results of all members. Returns false if interrupted. */
 async function exportAll(stored: HuntResults, folder: ExportFolder, credit: Credit): Promise<boolean> {
 	const own = stored.own.map((result) => ({
 		...result,
@@ -153,7 +152,7 @@ function logMembers(added: readonly { readonly member: string }[]): void {
 	}
 }
 
-/** With --primenet, throws CommandError unless the server has accepted everything in the folder. */
+/** Uploads the folder if --primenet is set, and throws CommandError unless the server accepts everything. */
 async function upload(folder: string, credit: Credit, config: ExportConfig): Promise<void> {
 	const lowest = lowestToUpload(config);
 	const before = uploadState(folder, lowest);

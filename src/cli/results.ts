@@ -1,7 +1,7 @@
-// The command results: prints the results in a node's database, or in those of all nodes of a hunt, as
-// GIMPS JSON lines. It can be used while they run. Results are stored in batches, each signed with the key of the node
-// that published it. By default a batch is printed only if its key is our own or trusted.
-// Each line says whether its result was verified here, or rests on another node's word.
+// The `results` command: prints the results in a node's database, or in all databases of a data folder, as GIMPS JSON
+// lines. It can be used while the nodes run. Results are stored in batches, each signed with the key of the node that
+// published it. By default a batch is printed only if its key is our own or trusted. Each line says whether its result
+// was verified here, or only reported by another node.
 import { once } from "node:events";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -109,7 +109,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 			for (const record of recordsIn(batch, selection)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
-				// The node that has imported a factor has not found it.
+				// Importing a factor earns no credit for finding it.
 				const member = record.kind === "factor" && record.isListed === true ? undefined : nameOf(batch.key);
 				const programLine = isComputedByOthers(record) ? undefined : detailsOf(record)?.programLine;
 				const program: unknown = programLine ? JSON.parse(programLine).program : result["program"];
@@ -126,8 +126,8 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 }
 
 /**
- * A factor is verified by division. A residue is verified if an own node has obtained the same one, by
- * a test or by checking a proof, with a key that it has not given up for a wrong result.
+ * A factor is verified by division. A residue is verified if one of the user's nodes has obtained the same one, by a
+ * test or by checking a proof, with a key that it has not retired for a wrong result.
  */
 function verifierOf(reader: MergedReader, range: BatchRange): (record: ResultRecord) => boolean {
 	const textOf = ({ exponent, kind, res64 }: ResidueRecord): string => `${exponent} ${kind} ${res64}`;
@@ -146,8 +146,8 @@ type Selection = BatchRange & { readonly mine: boolean };
 type ExclusionReason = (key: string) => string | null;
 
 /**
- * Leaves out the results of keys that are not trusted yet, that published a false result, or that
- * signed two versions of one batch ("forked").
+ * Leaves out the results of keys that are not trusted yet, that published a false result, or that signed two versions
+ * of one batch ("forked").
  */
 function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: MergedReader): ExclusionReason {
 	return (key) => {
@@ -158,8 +158,8 @@ function excludeUntrusted({ forkedKeys, rejectedKeys, trustedKeys, ownKeys }: Me
 }
 
 /**
- * Unless one is named, all nodes of the data folder are used. The exception is one on the default
- * port, which has always been chosen then, unless the others are jobs of a cluster.
+ * The folders to read: the selected node's, or else all in the data folder. For backward compatibility, a node on the
+ * default port is used alone, unless the others are compute cluster jobs.
  */
 async function findDatabaseFolders(
 	{ "data-dir": dataDir, port }: Config<typeof RESULTS_OPTIONS>,
@@ -188,8 +188,8 @@ async function findDatabaseFolders(
 }
 
 /**
- * The first of two passes. Counts the results that are left out for each reason, and
- * finds the exponents that have several results.
+ * The first of two passes. Counts the results that are left out for each reason, and finds the exponents that have
+ * several results.
  */
 function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();
@@ -209,8 +209,8 @@ function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: E
 }
 
 /**
- * Returns the results in a batch that belong to the range. With --mine, imported factors
- * and verified proofs are left out: others computed them.
+ * Returns the results in a batch that belong to the range. With --mine, imported factors and verified proofs are left
+ * out: others computed them.
  */
 function recordsIn(batch: Batch, { from = 0, to = Number.MAX_SAFE_INTEGER, mine }: Selection) {
 	const inRange = recordsOf(batch).filter(({ exponent }) => exponent >= from && exponent <= to);

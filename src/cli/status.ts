@@ -1,7 +1,6 @@
-// The command status: asks running nodes for their state, through their data folder or over HTTP,
-// and prints it as text or as JSON, followed by the folders in which work waits (hunt-folders.ts).
-// For a folder of `gimps-node work`, it prints the progress there instead
-// (work/folder-report.ts).
+// The `status` command: asks running nodes for their state, through their data folder or over HTTP, and prints it as
+// text or as JSON, followed by the folders in which work waits (hunt-folders.ts). For a folder of `gimps-node work`, it
+// prints the progress there instead (work/folder-report.ts).
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -90,7 +89,7 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 			const wantsNodes = query.isFolderNamed || (argv.json && selection.runningNodes.length > 0);
 			const hasWork = selection.hasWork || (!wantsNodes && selection.chosen.some(({ kind }) => kind === "work"));
 			if (argv["http"] !== undefined || !hasWork) return nodes;
-			// The work in the current folder is followed by any running nodes.
+			// Show the GIMPS work in the current folder first, then any running nodes.
 			const isMissed = !argv.json && selection.runningNodes.length > 0;
 			const ofNodes = await nodes.catch(ifNoAnswer((message) => (isMissed ? `${message}\n` : "")));
 			return (await renderWork(".")) + ofNodes;
@@ -118,8 +117,8 @@ export const statusCommand = defineCommand(STATUS_OPTIONS, {
 });
 
 /**
- * Returns a handler for catch() that substitutes another report if no node answers. Any other error
- * is a bug, and is rethrown.
+ * Returns a handler for catch() that substitutes another report if no node answers. Any other error is a bug, and is
+ * rethrown.
  */
 function ifNoAnswer<Result>(report: (message: string) => Result): (error: unknown) => Result {
 	return (error) => {
@@ -137,13 +136,13 @@ interface Query {
 }
 
 interface Report {
-	/** Not yet validated. */
+	/** The nodes' states as received, not yet validated. */
 	readonly states: readonly unknown[];
-	/** Lines about the nodes that are missing from them. */
+	/** Lines about the nodes that are missing from `states`. */
 	readonly remarks: string;
 }
 
-/** Throws CommandError if no node answers. */
+/** Collects the nodes' states over the control channel or HTTP. Throws CommandError if no node answers. */
 async function findStates({ config, number, isJson, isFolderNamed }: Query, selection: Selection): Promise<Report> {
 	const { runningNodes, occupants, node } = selection;
 	const explainNoNode = (message: string): never => {
@@ -171,7 +170,7 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 	const hasOnlyCluster = dashboards.length > 0 && !runningNodes.some(({ folder }) => hasChannel(folder));
 	if (isFolderNamed && !hasOnlyCluster) return askLocally(selection);
 	if (runningNodes.length === 0) return askOverHttp(defaultRoot, null).catch(ifNoAnswer(explainNoNode));
-	// Programs that ask for JSON have always got the node on the default HTTP port.
+	// For backward compatibility, --json tries the default HTTP port first.
 	if (haveChannels && !isJson) return askLocally(selection);
 	const complete = async (report: Report): Promise<Report> =>
 		mentionOmitted(isJson ? report : await addOmitted(report, selection), selection, root);
@@ -191,7 +190,7 @@ async function askOverHttp(root: string, node: number | null, password: Password
 	return { states: chosen, remarks: "" };
 }
 
-/** The running nodes of the folder that have none of these states. Their keys tell which those are. */
+/** The running nodes in the folder that are missing from `states`, matched by public key. */
 function omittedNodes(states: Report["states"], { runningNodes }: Selection): Selection["runningNodes"] {
 	const keys = new Set(states.map((state) => fieldsOf(state)["key"]));
 	return runningNodes.filter(({ folder }) => !keys.has(attempt(() => readPublicKey(folder), null)));
@@ -225,8 +224,8 @@ function formatReport(
 }
 
 /**
- * Prints the report repeatedly: in place on a terminal, otherwise one after another. Keeps going if
- * no node answers, since one may start later.
+ * Prints the report repeatedly: in place on a terminal, otherwise one after another. Keeps going if no node answers,
+ * since one may start later.
  */
 async function watch(render: (maxWidth: number) => Promise<string>): Promise<never> {
 	let text = "";

@@ -1,5 +1,5 @@
-// The command torture: a stress test that checks whether this machine computes reliably. Prints a
-// report on stdout and progress on stderr, and stores nothing.
+// The `torture` command: a stress test that checks whether this machine computes reliably. Prints a report on stdout
+// and progress on stderr, and stores nothing.
 import { plural } from "../common/plural.ts";
 import { SHARED_OPTIONS } from "../daemon/config/options.ts";
 import { optionGroup } from "../daemon/config/reading.ts";
@@ -68,10 +68,7 @@ interface Total {
 	errors: number;
 }
 
-/**
- * Adds up the measurements as they arrive, overall and for each squaring kernel. A long run has too
- * many to store.
- */
+/** Adds up the measurements as they arrive, overall and for each squaring kernel. A long run has too many to store. */
 export class TortureTotals {
 	readonly all = emptyTotal();
 	readonly kernels = new Map<string, Total>();

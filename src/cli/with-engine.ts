@@ -1,7 +1,6 @@
-// Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The
-// engine saves its state when the user presses Ctrl-C. Unless the task needs no lock, the data
-// folder is locked while the engine runs, so that two processes never use the same save file. If
-// the folder is lost, the task is aborted.
+// Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The engine saves its
+// state when the user presses Ctrl-C. Unless the task needs no lock, the data folder is locked while the engine runs,
+// so that two processes never use the same save file. If the folder is lost, the task is aborted.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
@@ -14,19 +13,17 @@ const SLOW_SAVE_MESSAGE =
 export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	readonly workers?: number;
 	readonly dataDir: string;
-	/**
-	 * The option that chooses the folder, for the error message if it is locked. Default: --data-dir.
-	 */
+	/** The option that chooses the folder, for the error message if it is locked. Default: --data-dir. */
 	readonly folderOption?: string;
-	/** The folder around `dataDir`, if the task writes there too. */
+	/** The parent folder of `dataDir`, if the task writes there too. */
 	readonly protects?: string;
 	/** Set for tasks whose save files several processes can share. */
 	readonly needsNoLock?: true;
 }
 
 /**
- * Returns undefined if the user interrupted the task. Rejects with EngineError if the engine cannot
- * do it.
+ * Runs the task on a new engine. Returns undefined if the user interrupted the task. Rejects with EngineError if the
+ * engine cannot do it.
  */
 export async function withEngine<T>(
 	options: TaskOptions,
@@ -39,7 +36,7 @@ export async function withEngine<T>(
 		const run = (interrupt: AbortSignal): Promise<T> => task(engine, AbortSignal.any([interrupt, lost.signal]));
 		return await untilInterrupted(run, SLOW_SAVE_MESSAGE);
 	} catch (error) {
-		// The task may have failed at a write that was refused.
+		// If the folder was lost, report that: the task's own error may only be a refused write.
 		throw lost.signal.aborted ? new CommandError((lost.signal.reason as StorageError).message) : error;
 	} finally {
 		await engine.close();

@@ -1,6 +1,6 @@
-// The file format of an invitation: JSON, compressed with gzip (which adds a checksum), in base64
-// between two marker lines, so that it survives being quoted and wrapped in a mail. It comes from
-// somebody else, so only the fields below are read, and none of them is a command or a path.
+// The file format of an invitation: JSON, compressed with gzip (which adds a checksum), in base64 between two marker
+// lines, so that it survives being quoted and wrapped in a mail. It comes from somebody else, so only the fields below
+// are read, and none of them is a command or a path.
 import { gunzipSync, gzipSync } from "node:zlib";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
@@ -14,7 +14,7 @@ import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { readSavedText } from "./saved-mail.ts";
 
-/** Files in a member's data folder. A service reads the copy, so the member may delete the original. */
+/** The invitation is copied into the member's data folder. A service reads the copy, so the original can be deleted. */
 export const COPY_FILE = "invitation.txt";
 export const KEY_FILE = "invitation.key";
 
@@ -23,25 +23,25 @@ const MAX_JSON_MIB = 64;
 export const MAX_FACTS = 300_000;
 const MAX_FIELDS_PER_FACT = 8;
 export const MAX_ADDRESSES = 64;
-/** More than the lists and values that an invitation has apart from its facts. */
+/** An upper bound on the JSON arrays and values in an invitation, apart from its `facts`. */
 const MAX_OTHER_VALUES = 1_000;
-/** A thread of replies may quote one invitation this often. */
+/** How many copies of an invitation a file may contain, since an email thread quotes it repeatedly. */
 const MAX_COPIES = 64;
 
 /**
- * A mail program may wrap and quote a marker line, and a word processor may replace its dashes.
- * These become U+FFFD if the file is then saved in a code page of Windows.
+ * A mail program may wrap and quote a marker line, and a word processor may replace its dashes. Such dashes become
+ * U+FFFD if the file is then saved in a Windows code page.
  */
 const BEGIN_MARKER = /BEGIN[\s>]*GIMPS\p{Pd}[\s>]*NODE[\s>]*INVITATION[\s>]*(\d+)[\s>]*[\p{Pd}\uFFFD]+/gu;
 const END_MARKER = /[\p{Pd}\uFFFD][\s>]*END|\p{Pd}/u;
 
 export interface Invitation {
 	readonly network: string;
-	/** As in the file of --network-key. */
+	/** The network key, in the format of a --network-key file. */
 	readonly key: string;
 	readonly peers: readonly string[];
 	readonly bootstrap: readonly string[];
-	/** If not, members connect only over TCP, starting with the peers. */
+	/** Whether members find each other through a DHT. If not, they connect only over TCP, starting with `peers`. */
 	readonly usesDht: boolean;
 	readonly from: number;
 	readonly to: number | null;
@@ -79,7 +79,7 @@ function hasInvitation(text: string): boolean {
 	return text.search(BEGIN_MARKER) >= 0;
 }
 
-/** The text may have the invitation several times, but no other one. */
+/** Parses the invitation in a text. Repeated copies are accepted, but two different invitations are an error. */
 export function parseInvitation(text: string, remedyIfDamaged = "ask for it again"): Invitation {
 	const [body, ...others] = bodiesIn(text);
 	if (body === undefined) throw new CommandError("this is not an invitation: pass a file from gimps-node invite");
@@ -108,7 +108,7 @@ function bodiesIn(text: string): string[] {
 	return bodies.sort((a, b) => b.length - a.length);
 }
 
-/** Applies the limits before the JSON is parsed, which can take thirty times its size in memory. */
+/** Decompresses an invitation. Checks the limits before parsing, which can take 30 times the JSON's size in memory. */
 function unpack(body: string): string {
 	let json: Buffer;
 	try {

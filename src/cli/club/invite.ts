@@ -1,4 +1,4 @@
-// The command invite: writes the file with which the members of a club join its search.
+// The `invite` command: writes the file with which the members of a club join its search.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
@@ -87,8 +87,8 @@ export const inviteCommand = defineCommand(INVITE_OPTIONS, {
 type Meeting = Pick<Invitation, "network" | "peers" | "bootstrap" | "usesDht">;
 
 /**
- * Without new addresses, a club keeps its way of meeting. `asked` has the options, and its
- * `usesDht` says whether the network's name was given.
+ * Chooses how members find each other. An existing club keeps its settings unless new addresses are given. `asked`
+ * comes from the options, and its `usesDht` says whether a network name was given.
  */
 function chooseMeeting(asked: Meeting, earlier: Meeting | undefined): Meeting {
 	const hasAddresses = asked.peers.length + asked.bootstrap.length > 0;

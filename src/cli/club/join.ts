@@ -1,5 +1,5 @@
-// The command join: turns an invitation into options of the command run, which the member's own
-// options override, and runs the node or installs it as a service.
+// The `join` command: turns an invitation into options of the command run, which the member's own options override, and
+// runs the node or installs it as a service.
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
@@ -49,7 +49,7 @@ export const joinCommand = defineCommand(JOIN_OPTIONS, {
 		const config = configOf(invitation, argv);
 		checkNode(config);
 		const isJob = config.job !== null;
-		// Jobs run on different hosts, which must not share a database of lists.
+		// Each job gets its own folder, because different hosts must not share the database of imported lists.
 		const folder = isJob ? join(config["data-dir"], `node-${config.job}`) : config["data-dir"];
 		await importInvitation(invitation, folder);
 		const service = { ...nodeService(["join", resolve(folder, COPY_FILE)], config), options: JOIN_OPTIONS };
@@ -77,7 +77,9 @@ function configOf(invitation: Invitation, argv: Readonly<Record<string, unknown>
 	return readConfig(JOIN_OPTIONS, texts, {}, secrets);
 }
 
-/** Writes nothing if the folder has this invitation already. Its copy is written last, to show that. */
+/**
+ * Stores the invitation in the data folder unless it is already there. The copy is written last, to mark completion.
+ */
 async function importInvitation(invitation: Invitation, dataDir: string): Promise<void> {
 	const read = (name: string): string | undefined => attempt(() => readTextSync(resolve(dataDir, name)), undefined);
 	const write = (name: string, text: string): void =>

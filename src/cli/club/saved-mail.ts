@@ -1,16 +1,16 @@
-// Finds the text in a file that somebody has saved from a mail program or a word processor. Only an
-// invitation has to survive this: its marker lines and the characters of base64.
+// Extracts the text from a file that was saved by a mail program or a word processor. The conversion is lossy: it only
+// has to preserve an invitation's marker lines and base64 characters.
 import { encodingOf } from "../../common/text-encoding.ts";
 
 export interface SavedText {
 	/** What the file is, as in "an HTML file"; null for plain text. */
 	readonly kind: string | null;
 	readonly text: string;
-	/** Other readings of a mail, which usually repeat the text, perhaps garbled: its HTML, and the raw file. */
+	/** Other versions of an email's text, possibly garbled: its HTML part and the raw file. */
 	readonly alternatives?: readonly string[];
 }
 
-/** Formats that are only named, by their first bytes in Latin-1. */
+/** Unsupported formats by file signature (in Latin-1), so that an error message can name them. */
 const BINARY_FORMATS: ReadonlyMap<string, string> = new Map([
 	["%PDF", "a PDF file"],
 	["PK\u0003\u0004", "a zip archive or an office document"],
@@ -21,7 +21,7 @@ const BINARY_FORMATS: ReadonlyMap<string, string> = new Map([
 const MAIL_HEADER = /^(mime-version|content-type|content-transfer-encoding):/im;
 /** The line before each message in an mbox file. */
 const MESSAGE_SEPARATOR = /^From \S+ (?=.*\d:\d\d).*\r?\n/m;
-/** How deeply mails may be attached to mails. */
+/** The nesting limit for emails that are attached to other emails. */
 const MAX_ATTACHED_MAILS = 4;
 const HTML_TAG = /<(html|body|div|br|p|pre|span|font|table|blockquote)[\s/>]/i;
 /** The characters of an invitation that HTML or RTF may write by name. */
@@ -31,7 +31,7 @@ const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
 	...["hyphen", "dash", "ndash", "mdash", "endash", "emdash", "_"].map((name) => [name, "-"] as const),
 ]);
 
-/** `isWanted` says whether a text has what the caller looks for. */
+/** Extracts the text. `isWanted` selects the version of an email that contains what the caller is looking for. */
 export async function readSavedText(bytes: Buffer, isWanted: (text: string) => boolean): Promise<SavedText> {
 	const start = bytes.toString("latin1", 0, 8);
 	const binary = [...BINARY_FORMATS].find(([signature]) => start.startsWith(signature));
@@ -59,7 +59,7 @@ async function mailParts(
 	const { default: PostalMime } = await import("postal-mime");
 	const parts: string[] = [];
 	for (const message of file.split(MESSAGE_SEPARATOR)) {
-		// The parser rejects a mail that exceeds its limits for headers and nesting.
+		// Skip an email that exceeds the parser's limits on headers or nesting.
 		const mail = await PostalMime.parse(message).catch(() => null);
 		if (mail === null) continue;
 		const { text = "", html = "", attachments } = mail;
@@ -96,7 +96,7 @@ function rtfToText(rtf: string): string {
 	const ansi = new TextDecoder("windows-1252");
 	return (
 		rtf
-			// Groups that a reader may ignore, such as bookmarks.
+			// Drop optional RTF groups, such as bookmarks.
 			.replaceAll(/\{\\\*[^{}]*\}/g, "")
 			// A Unicode character is followed by a substitute for older readers.
 			.replaceAll(/\\u(-?\d+) ?(\\'\w\w|\?)?/g, (_, code: string) => String.fromCharCode(Number(code)))

@@ -1,5 +1,5 @@
-// All members of a club get the same invitation. If it lists TCP peers, each member still needs its
-// own address and id. These functions choose them, so users can omit --host, --advertise and --id.
+// All members of a club get the same invitation. If it lists TCP peers, each member still needs its own address and id.
+// These functions choose them, so users can omit --host, --advertise and --id.
 import { createHash } from "node:crypto";
 import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";
@@ -12,7 +12,10 @@ import { ownAddresses } from "../../platform/own-addresses.ts";
 import { waitUntil } from "../../platform/wait-until.ts";
 import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";
 
-/** A service may start before the network is up. Without an address it can still dial its peers. */
+/**
+ * How long to wait for an IP address, since a service may start before the network is up. If none appears, the node can
+ * still dial its peers.
+ */
 const NETWORK_WAIT_SECONDS = 30;
 /** Member ids are larger than any port number and smaller than the ids derived from a key alone. */
 const MIN_MEMBER_ID = 2 ** 40;
@@ -32,8 +35,8 @@ export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 }
 
 /**
- * Whether the address refers only to this node. On Debian a machine's own name resolves to a loopback
- * address. Other DNS names never count, because they may later resolve to other members as well.
+ * Whether the address refers only to this node. On Debian a machine's own name resolves to a loopback address. Other
+ * DNS names never count, because they may later resolve to other members as well.
  */
 async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 	const { host, port } = parseAddress(peer)!;
@@ -46,15 +49,15 @@ async function leadsHere(peer: string, ownPort: number): Promise<boolean> {
 }
 
 /**
- * The id depends on the machine as well as the key, and is not stored. So clones of one image can
- * connect to each other, and then notice that they share a key (protocol/links/key-proof.ts).
+ * Derives a member's node id. It depends on the machine as well as the key, and is not stored. So clones of one image
+ * can connect to each other, and then notice that they share a key (protocol/links/key-proof.ts).
  */
 export function memberId(key: string, { advertise, port }: NodeConfig): number {
 	const hash = createHash("sha256").update(JSON.stringify([key, hostname(), advertise, port]));
 	return MIN_MEMBER_ID + hash.digest().readUIntBE(0, 5);
 }
 
-/** Earlier versions of `join` chose a random twelve-digit id and named the node's folder after it. */
+/** Renames the folder left by earlier versions of `join`, which named it after a random twelve-digit id. */
 export function adoptFolderOfRandomId({ "data-dir": dataDir, port, id, join: network }: NodeConfig): void {
 	const folder = join(dataDir, `node-${port}`);
 	if (id !== null || network !== null || existsSync(folder)) return;

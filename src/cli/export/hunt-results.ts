@@ -1,5 +1,5 @@
-// Combines the results in the folders of several nodes, such as the jobs of a hunt, for one export.
-// A proof is taken from whichever folder has it, and a damaged folder does not affect the others.
+// Combines the results in the folders of several nodes, such as the jobs on a compute cluster, for one export. A proof
+// is taken from whichever folder has it, and a damaged folder does not affect the others.
 import { readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -23,7 +23,7 @@ export interface HuntResults extends StoredResults {
 	readonly unreadable: ReadonlyMap<string, Error>;
 }
 
-/** The folders lie side by side. Rejects with the error of the first if none can be read. */
+/** Merges the results of sibling node folders. If none can be read, rejects with the first one's error. */
 export async function readHuntResults(
 	{ own: folders, handedOver }: NodeFolders,
 	selection: Selection,
@@ -33,7 +33,7 @@ export async function readHuntResults(
 		{ only: ({ kind }) => kind === "node" },
 	);
 	const byFolder = new Map(nodes.map((node) => [node.folder, node]));
-	// Only a running node can fetch proofs, and the always-on member has the most peers.
+	// Prefer running nodes, which can fetch proofs, and among those an always-on member, which has the most peers.
 	const rankOf = (folder: string): number => {
 		const node = byFolder.get(resolve(folder));
 		if (node === undefined || !isRunning(node)) return 2;
@@ -54,7 +54,10 @@ export async function readHuntResults(
 	return { ...merged, own: merged.own.map(withCopies), others: merged.others.map(withCopies) };
 }
 
-/** Nothing that a folder of `handedOver` says counts as computed or verified here. */
+/**
+ * Merges the folders' results. Results in `handedOver`, other members' folders, never count as computed or verified
+ * here.
+ */
 async function merge(
 	folders: readonly string[],
 	handedOver: readonly string[],
@@ -73,7 +76,7 @@ async function merge(
 				const known = others.get(idOf(result));
 				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
 				others.set(idOf(result), result);
-				// The first node cannot have checked a proof that it does not know.
+				// The first folder's node has not seen this proof, so it cannot count as checked there.
 				first?.proved.delete(result.record.exponent);
 			}
 			first ??= {
@@ -95,7 +98,10 @@ function idOf({ key, record }: StoredResult): string {
 	return `${key} ${identityOfRecord(record)}`;
 }
 
-/** A proof is named after its hash. That of a prime has a lasting copy, which is named after the number. */
+/**
+ * Indexes the proof files by name. A proof is named after its hash. A prime's proof also has a permanent copy, named
+ * after the Mersenne number.
+ */
 function proofFilesByName(nodeFolders: readonly string[]): Map<string, string[]> {
 	const files = nodeFolders
 		.flatMap((folder) => [join(folder, "proofs"), join(folder, "proofs", "primes")])

@@ -1,6 +1,6 @@
-// The part of `results --export --all` that exports the results of the other members. It takes nobody's
-// word: a factor is verified by division, and a test by its proof. Each result is written as soon as
-// it is verified, so an interrupted export loses no work. What is left out is reported with its reason.
+// The part of `results --export --all` that exports the results of the other members. It trusts nobody: a factor is
+// verified by division, and a test by its proof. Each result is written as soon as it is verified, so an interrupted
+// export loses no work. Skipped results are reported with the reason.
 import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -14,7 +14,7 @@ import { type Credit, creditFor } from "../work/credit.ts";
 import type { ProofProblem, ProofSource } from "./proof-source.ts";
 import type { StoredResult, StoredResults } from "./stored-results.ts";
 
-/** Gets the verified tests whose lines cannot name a program, and which AutoPrimeNet would not send. */
+/** The subfolder for verified tests whose program is unknown. AutoPrimeNet would not upload their result lines. */
 const UNKNOWN_PROGRAM_FOLDER = "unknown-program";
 const MAX_NAMED_EXPONENTS = 10;
 
@@ -57,7 +57,7 @@ export class MembersExport {
 		}
 	}
 
-	/** Call this last, since an own result may have taken the place of one that was left out. */
+	/** Logs the skipped results. Call this last, since one of the user's own results may have replaced a skipped one. */
 	report(): void {
 		const { folder, log } = this.#dependencies;
 		const leftOut = [...this.#leftOut].filter(([{ record }]) => !folder.has(record));
@@ -72,7 +72,7 @@ export class MembersExport {
 		if (listedFactors > 0) log(`skipped ${plural(listedFactors, "factor")} from imported lists: no member found them`);
 	}
 
-	/** Returns why the test is left out, or null if it is not. */
+	/** Verifies and exports a test. Returns the reason if it is skipped, otherwise null. */
 	async #exportTest(result: StoredResult): Promise<Reason | null> {
 		const { folder, credit, proofs } = this.#dependencies;
 		const { record, proof } = result;
@@ -116,7 +116,7 @@ function withMember(result: StoredResult): StoredResult {
 	return { ...result, fields: { computer: computerOf(result.member) } };
 }
 
-/** Adds what the journal says about the program. Null if it may have been another than ours. */
+/** Adds the program that ran the test, from the journal. Returns null if that is unknown and may not be gimps-node. */
 function withProgram(result: StoredResult, user: string | undefined): ExportedResult | null {
 	const { record, provenance } = result;
 	const own = withMember(result);
@@ -133,8 +133,8 @@ function withProgram(result: StoredResult, user: string | undefined): ExportedRe
 }
 
 /**
- * Release 1.1.0 runs other programs, and does not say so in its journal. Our engine always has a
- * shift; the programs for cards never have one.
+ * Whether an external program may have run the test, which release 1.1.0 did not record. The built-in engine always
+ * uses a shift, and GPU programs never do.
  */
 function mayBeByOtherProgram({ record, proof }: StoredResult): boolean {
 	if (record.kind === "factor" || proof === undefined) return false;

@@ -1,7 +1,6 @@
-// Tells the user's own node folders from those that other members have handed over. A node can run
-// only in a folder with a number, so any other was put there by hand. It belongs to somebody else if its
-// journal has a name that none of the user's nodes has. For folders with a number nothing shows the
-// owner, since one person may run nodes under several names.
+// Distinguishes the user's own node folders from copies that other members have handed over. Nodes run only in numbered
+// folders, so any other folder was copied in by hand. It counts as somebody else's if the name in its journal matches
+// none of the user's nodes. Numbered folders always count as the user's, since one person may use several names.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -16,19 +15,19 @@ import { COPY_FILE } from "../club/invitation.ts";
 export interface NodeFolders {
 	readonly own: readonly string[];
 	readonly handedOver: readonly string[];
-	/** Whether one of those has no name, and so may be the user's own. */
+	/** Whether a folder in `handedOver` has no member name, and so may be the user's own. */
 	readonly isOwnerUnknown: boolean;
 	/** Lines that tell the user whose results count as their own, if that is not obvious. */
 	readonly remarks: readonly string[];
 }
 
-/** `chosen` are those of `all` nodes in a data folder that a command reads. At least one becomes `own`. */
+/** Sorts the `chosen` folders, a subset of `all` in the data folder, by owner. At least one counts as `own`. */
 export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[]): NodeFolders {
 	const numbered = chosen.filter(({ number }) => number !== null);
 	const isOwn = (node: Occupant): boolean => {
 		if (node.number !== null || numbered.length === 0) return true;
 		if (numbered.some((each) => memberIn(each).label === memberIn(node).label)) return true;
-		// Outside a club there are no other members. In one, their results must not be reported as ours.
+		// An unnamed folder is the user's only outside a club. In a club it may hold another member's results.
 		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
 	};
 	const own = chosen.filter(isOwn);

@@ -1,5 +1,5 @@
-// Reads the results that can be reported to GIMPS from a node's database: its own, and those of the
-// other members. Nothing is verified here.
+// Reads the results that can be reported to GIMPS from a node's database: its own, and those of the other members.
+// Nothing is verified here.
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
@@ -25,9 +25,9 @@ export interface StoredResult extends ExportedResult {
 
 export interface StoredResults {
 	readonly own: readonly StoredResult[];
-	/** In the order of their arrival, except that those of rejected keys come last. */
+	/** The other members' results in order of arrival, with results of rejected keys last. */
 	readonly others: readonly StoredResult[];
-	/** The residues that this node has obtained by checking proofs, for the exponents that have only one. */
+	/** The residues that the node has verified by proof, by exponent. Omits exponents with several offered proofs. */
 	readonly proved: ReadonlyMap<number, string>;
 	/** How many exponents have a factor only from an imported list. */
 	readonly listedFactors: number;
@@ -59,8 +59,8 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		(key) => selection.all || isOwn(key),
 	);
 	const detailsOf = await readRunDetails(nodeFolder);
-	// The node may have given up a key because of a wrong residue, so only what can be verified is
-	// taken from its former keys.
+	// The node may have given up a key because of a wrong residue, so only what can be verified is taken from its former
+	// keys.
 	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
 		key === ownKey || record.kind === "factor" || proof !== undefined;
 	const withDetails = (result: StoredResult): StoredResult => ({
@@ -78,10 +78,10 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 	};
 }
 
-/** For an own result that runs.jsonl lacks. An empty `programLine` says that the test is not ours. */
+/** Reconstructs the details of a result that runs.jsonl lacks. An empty `programLine` means an external program. */
 function detailsWithoutFile({ record, proof, provenance }: StoredResult): ExportedResult["details"] {
 	if (provenance !== undefined) return provenance;
-	// Our own tests always have a shift.
+	// The built-in engine always uses a shift.
 	if (record.kind === "PRP" && record.shift === 0) return { programLine: "" };
 	const marker = proof && attempt(() => readTextSync(markerOf(proof.file, "own")), "");
 	return marker === BY_PROGRAM ? { programLine: "" } : undefined;
@@ -96,7 +96,7 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 	const computed: { key: string; record: ResultRecord; time: Date }[] = [];
 	const proved = new Map<number, string>();
 	const listed = new Set<number>();
-	// By key and exponent, since these records may be in a later batch than their result.
+	// Proofs and provenances are indexed by key and exponent, since they may be in a later batch than their result.
 	const proofs = new Map<string, StoredProof>();
 	const provenances = new Map<string, Provenance>();
 	const reader = new DatabaseReader(nodeFolder);

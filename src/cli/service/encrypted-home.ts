@@ -1,4 +1,4 @@
-// Detects a home folder on Linux that is decrypted only at login. If its user lingers, systemd looks
+// Detects a home folder on Linux that is decrypted only at login. If lingering is enabled for the user, systemd looks
 // for their units at boot, finds none, and does not look again when they log in.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-// Installs a service with the manager of this system, and removes it (the command remove-service).
+// Installs a service with the operating system's service manager, and implements the `remove-service` command.
 import { existsSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { delimiter, dirname, sep } from "node:path";
@@ -17,14 +17,14 @@ import type { Service } from "./types.ts";
 import { neededVariables, storeVariables, variablesFileOf } from "./variables.ts";
 
 const FIRST_REPORT_SECONDS = 60;
-/** A first start with --cores measures the machine, which can take minutes. */
+/** How long to wait for a service to start. A first start with --cores benchmarks the machine, which takes minutes. */
 const START_SECONDS = 600;
-/** Homebrew deletes the file behind these links when it upgrades Node. */
+/** Stable symlinks to Node. A service uses them because Homebrew deletes the real path when it upgrades Node. */
 const NODE_LINKS = ["/opt/homebrew/bin/node", "/usr/local/bin/node"];
 
 /**
- * Replaces an earlier service of this kind. Throws CommandError unless the new one reports its start.
- * `argumentsFor` gives the command's arguments for a service with that report file.
+ * Replaces an earlier service of this kind. Throws CommandError unless the new one reports its start. `argumentsFor`
+ * gives the command's arguments for a service with that report file.
  */
 export async function installService(service: Service, argumentsFor: (reportFile: string) => string[]): Promise<void> {
 	const { kind, folder, programs = [] } = service;
@@ -48,7 +48,7 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	storeVariables(variablesFileOf(reportFile), variables);
 	const names = Object.keys(variables).join(", ");
 	if (names !== "") print(`Copied these variables to ${variablesFileOf(reportFile)}: ${names}.`);
-	// The user's own command may hold a token.
+	// The --on-prime command may contain a secret token.
 	const mode = command.some((argument) => argument.startsWith("--on-prime=")) ? OWNER_ONLY : 0o644;
 	writeAtomicallySync(definitionFile, Buffer.from(definition, manager.encoding), { mode });
 	print(`Wrote ${definitionFile}:\n\n${definition.trim()}\n\nWaiting for the service to start.`);
@@ -77,7 +77,7 @@ function printWhatIsLeftBehind({ kind, folder }: Service, earlier: Report): void
 	if (missing !== undefined) print(`The service is starting from scratch because ${missing}.`);
 }
 
-/** The system empties its temporary folder, and npx replaces the packages in its cache. */
+/** Whether the path may vanish: the system empties its temporary folder, and npx replaces the packages in its cache. */
 function isTemporary(path: string): boolean {
 	return `${path}${sep}`.startsWith(`${tmpdir()}${sep}`) || path.split(sep).includes("_npx");
 }

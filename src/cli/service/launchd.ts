@@ -1,4 +1,4 @@
-// A service on macOS: an agent of launchd, which runs while its user is logged in at the screen.
+// Runs a service on macOS as a launchd agent, which is active while its user is logged in to the desktop.
 import { rmSync } from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";

@@ -1,12 +1,11 @@
-// What the service managers of the three systems have in common. Each user can have one service of
-// each kind.
+// The common interface to systemd, launchd and the Windows Task Scheduler. Each user can have one service of each kind.
 import { spawnSync } from "node:child_process";
 import { CommandError } from "../../platform/shutdown.ts";
 
 export const SERVICE_KINDS = ["node", "work", "dht"] as const;
 export type ServiceKind = (typeof SERVICE_KINDS)[number];
 
-/** A definition without these words is the user's own, and is never changed. */
+/** Marks the service definitions that gimps-node wrote. A definition without it is never changed. */
 export const SIGNATURE = "Written by gimps-node";
 /** How long a service may take to save its tests before it is killed. */
 export const STOP_TIMEOUT_SECONDS = 300;
@@ -26,13 +25,13 @@ export interface Program {
 export interface ServiceManager {
 	readonly definitionFile: string;
 	readonly encoding: BufferEncoding;
-	/** See report.ts. */
+	/** The file in which the service reports its state (report.ts). */
 	readonly reportFile: string;
-	/** Completes the sentence "Its log: ...". */
+	/** Where to find the service's log. Completes the sentence "Its log: ...". */
 	readonly log: string;
 	/** Tells the user how to restart the service. */
 	readonly howToRestart: string;
-	/** Throws CommandError if the system cannot use one of the paths. */
+	/** The contents of the definition file. Throws CommandError if the system cannot use one of the paths. */
 	definitionOf(program: Program): string;
 	/** Makes sure that this user can have a service, before anything is written. */
 	prepare?(): void | Promise<void>;
@@ -44,9 +43,9 @@ export interface ServiceManager {
 	describeStart(): string;
 	/** Completes the sentence "The service ..." if the system will not start it as it should. */
 	findStartProblem?(): string | undefined;
-	/** The id of its process: 0 if it has none, and undefined if the system does not tell. */
+	/** The service's process id: 0 if it is not running, undefined if the system does not report it. */
 	mainPid?(): number | undefined;
-	/** Called by the service itself, once it has started. */
+	/** Lowers the service's CPU priority. Called by the service itself once it has started. */
 	lowerPriority?(): void;
 }
 

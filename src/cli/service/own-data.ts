@@ -1,5 +1,6 @@
-// Recognises the data with which a service has run. If its disk is not mounted, the folder is missing
-// or empty, or holds other data, and the service would start over there as a new node.
+// Checks that a service's data folder still holds the data of its earlier runs, by a fingerprint (the "mark"). If a
+// disk is not mounted, the folder is missing, empty or holds other data, and the service would start over as a new
+// node.
 import { hash } from "node:crypto";
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -19,7 +20,7 @@ export function markOf(nodeFolder: string | undefined): string {
 	return (nodeFolder === undefined ? undefined : hashOf(join(nodeFolder, KEY_FILE))) ?? ANY_DATA;
 }
 
-/** Undefined if the service has never run. The reports of version 1.1.0 have no mark. */
+/** The mark stored in a report; undefined if the service has never run. Reports of version 1.1.0 have no mark. */
 export function recordedMark({ mark, state }: Report): string | undefined {
 	return mark ?? (state === "running" || state === "ended" ? ANY_DATA : undefined);
 }
@@ -38,7 +39,7 @@ export function findMissingData(kind: ServiceKind, report: Report): string | und
 export const MISSING_DATA_REMEDY =
 	"mount that folder's disk, or rerun its command with --service to start from scratch";
 
-/** A key that the node has retired stays beside the new one. */
+/** The hashes of the node's key files, including retired keys, which stay next to the current one. */
 function hashesOfKeysIn(nodeFolder: string): string[] {
 	const names = attempt(() => readdirSync(nodeFolder), []).filter((name) => name.startsWith(KEY_FILE));
 	return names.flatMap((name) => hashOf(join(nodeFolder, name)) ?? []);

@@ -1,5 +1,5 @@
-// What `status` says about this user's services. A service that cannot start, or cannot write, leaves
-// no fresh report, so what it depends on is checked here again.
+// Diagnoses this user's services for `gimps-node status`. A service that cannot start or write leaves no fresh report,
+// so its prerequisites are checked here too.
 import { existsSync, statfsSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -12,12 +12,12 @@ import { findMissingData, MISSING_DATA_REMEDY } from "./own-data.ts";
 import { isAlive, readReport, type Report } from "./report.ts";
 import { lackingVariables } from "./variables.ts";
 
-/** With less, a node cannot open its database. */
+/** The free disk space that a node needs to open its database. */
 const MIN_FREE_BYTES = 65_536;
 
 /**
- * Adds a sentence for each problem to the output of `status`, or puts them before its error. With
- * `folder`, only the service that has this folder is considered.
+ * Adds a sentence for each problem to the output of `status`, or puts them before its error. With `folder`, only the
+ * service that has this folder is considered.
  */
 export async function withServiceProblems(
 	output: Promise<string>,
@@ -53,7 +53,7 @@ function findProblems(folder: string | undefined): string[] {
 
 function describeState(kind: ServiceKind, manager: ServiceManager, report: Report): string | undefined {
 	const { state, error, version, folder } = report;
-	// After a boot, another process may have the id of the report.
+	// After a reboot, the pid in the report may belong to another process.
 	const pid = manager.mainPid?.() ?? (isAlive(report) ? report.pid : 0);
 	const isUp = pid === report.pid;
 	const lostPath = report.paths?.find((path) => !existsSync(path));
@@ -75,7 +75,10 @@ function describeState(kind: ServiceKind, manager: ServiceManager, report: Repor
 	return `is not running: check its log (${manager.log}), or ${manager.howToRestart}`;
 }
 
-/** A node without cards works without any of them, but `work` may need a proxy to reach GIMPS. */
+/**
+ * Warns about variables that the shell has and the service lacks. Only GPU programs and `work`, which may need a proxy
+ * to reach GIMPS, depend on them.
+ */
 function describeVariables(kind: ServiceKind, report: Report): string | undefined {
 	const names = lackingVariables(process.env, report).join(", ");
 	if (names === "" || (kind !== "work" && report.hasCards !== true)) return undefined;

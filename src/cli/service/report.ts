@@ -1,6 +1,5 @@
-// A service manager knows only that it has created a process, not that the node has opened its port
-// and its database. So a service writes its own state to a file, and the command that installs it
-// repeats what it reads there, as does `status`.
+// A service manager knows only that it has created a process, not that the node has opened its port and its database.
+// So a service writes its own state to a file, which the installing command and `status` read.
 import { existsSync, readFileSync } from "node:fs";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
@@ -9,25 +8,25 @@ import { waitUntil } from "../../platform/wait-until.ts";
 import { STOP_TIMEOUT_SECONDS } from "./manager.ts";
 
 const POLL_INTERVAL_MS = 250;
-/** If nobody takes a request to stop within this time, the service is not running. */
+/** If a stop request is not picked up within this time, the service is not running. */
 const STOP_REQUEST_SECONDS = 10;
 
 export interface Report {
 	readonly pid: number;
 	/** "left": the node has ended after `gimps-node leave`. A killed service leaves its last state. */
 	readonly state: "starting" | "running" | "ended" | "left" | "failed";
-	/** While it is starting: that of its last start. */
+	/** Why the service failed. While it is starting, this is the error of the previous start. */
 	readonly error?: string | undefined;
-	/** The absolute path of its --data-dir or --dir. */
+	/** The absolute path of the service's --data-dir or --dir. */
 	readonly folder?: string | undefined;
-	/** Identifies its data in that folder, once it has run (own-data.ts). */
+	/** A fingerprint of the service's data in `folder`, set once it has run (own-data.ts). */
 	readonly mark?: string | undefined;
-	/** The files and folders without which it cannot get as far as a report. */
+	/** The files and folders that the service needs before it can even write a report. */
 	readonly paths?: readonly string[];
 	readonly hasCards?: boolean;
-	/** The names of those that it has, of the variables that a service may need (variables.ts). */
+	/** The names of the relevant environment variables (variables.ts) that the service has. */
 	readonly variables?: readonly string[];
-	/** Version 1.1.0 wrote none. */
+	/** The gimps-node version that wrote the report. Missing for 1.1.0. */
 	readonly version?: string;
 }
 

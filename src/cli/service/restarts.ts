@@ -1,5 +1,5 @@
-// Two restarts that a service manager does not make by itself: after an upgrade, and on Windows after
-// a crash. The Task Scheduler restarts only a task that it could not launch.
+// Restarts a service in two cases that service managers do not handle: after an upgrade, and on Windows after a crash.
+// The Task Scheduler restarts only a task that it could not launch.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
@@ -10,22 +10,22 @@ import { onStopSignal } from "../../platform/shutdown.ts";
 import { RESTART_SECONDS } from "./manager.ts";
 
 const UPGRADE_CHECK_INTERVAL_MS = 10_000;
-/** EX_TEMPFAIL of sysexits.h. A service is restarted only after a failure. */
+/** EX_TEMPFAIL from sysexits.h. The code must be non-zero, since service managers restart only after a failure. */
 const RESTART_EXIT_CODE = 75;
-/** 130 means that the work was interrupted and saved. */
+/** Exit codes that need no restart. 130 means that the work was interrupted and saved. */
 const SUCCESS_EXIT_CODES = new Set<number | null>([0, 130]);
 const CHILD_VARIABLE = "GIMPS_SERVICE_IS_WATCHED";
 
 /**
- * Saves and ends the service once the program's files have been replaced. Otherwise it would go on
- * with the old code, and start compute processes with the new.
+ * Saves and ends the service once the program's files have been replaced. Otherwise it would go on with the old code,
+ * and start compute processes with the new.
  */
 export function restartAfterUpgrade(): void {
 	const started = installedBuild();
 	let last = started;
 	const timer = setInterval(() => {
 		const installed = installedBuild();
-		// An installation that is under way is left to finish.
+		// Wait until two checks agree, so that an installation in progress can finish.
 		const hasSettled = installed !== undefined && installed === last;
 		last = installed;
 		if (!hasSettled || installed === started) return;
@@ -36,7 +36,10 @@ export function restartAfterUpgrade(): void {
 	}, UPGRADE_CHECK_INTERVAL_MS).unref();
 }
 
-/** npm gives all files of a package the same date, and a clone changes without a new version. */
+/**
+ * Identifies the build by version and modification time. Neither suffices alone: npm gives all files a fixed date, and
+ * a Git clone changes without a new version.
+ */
 function installedBuild(): string | undefined {
 	// This file is bundled into dist/cli.
 	const root = join(import.meta.dirname, "../..");
@@ -57,7 +60,7 @@ export async function restartAfterCrashes(args: readonly string[], delayMs = 1_0
 	// The child shares this window, and gets the same signals.
 	onStopSignal(() => stop.abort());
 	while (!stop.signal.aborted) {
-		// Through the IPC channel the child ends with this process.
+		// The IPC channel makes the child exit when this process does.
 		const child = spawn(process.execPath, args, {
 			stdio: ["inherit", "inherit", "inherit", "ipc"],
 			env: { ...process.env, [CHILD_VARIABLE]: "1" },

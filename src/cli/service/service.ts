@@ -1,6 +1,5 @@
-// The option --service of the commands run, join, work and dht. With it, a command installs itself
-// with its other options (install.ts). When the system then starts it, it runs as the service
-// (start.ts).
+// The option --service of the commands run, join, work and dht. With it, a command installs itself with its other
+// options (install.ts). When the system then starts it, it runs as the service (start.ts).
 import { resolve } from "node:path";
 import type { Argv } from "yargs";
 import { environmentName, gatherOptions, type Options, readSecrets, UsageError } from "../../daemon/config/reading.ts";
@@ -18,7 +17,10 @@ export function withServiceOption<T>(yargs: Argv<T>) {
 		.option(REPORT_OPTION, { type: "string", hidden: true });
 }
 
-/** Check the options first, so that wrong ones never replace a service that works. */
+/**
+ * Runs the command, or installs it with --service. Validate the options first, so that invalid ones never replace a
+ * working service.
+ */
 export async function runOrInstall(given: Service, argv: CommandLine, run: Run): Promise<void> {
 	const reportFile = argv[REPORT_OPTION];
 	if (argv["service"] !== true && typeof reportFile !== "string") return run(() => {});
@@ -41,8 +43,8 @@ export async function runOrInstall(given: Service, argv: CommandLine, run: Run):
 }
 
 /**
- * A service does not inherit the environment, so options from there become arguments. Those from
- * --config do not, so that a change to that file takes effect at the next start.
+ * The options to put into the service definition. A service does not inherit the environment, so options from there
+ * become arguments. Options from --config do not, so that edits to that file take effect at the next start.
  */
 function givenOptions(options: Options, argv: CommandLine): string[] {
 	return [...gatherOptions(options, argv, process.env)]

@@ -1,6 +1,6 @@
-// Runs a command as the service that the system has started: gives it what it depends on, checks
-// that, and reports its state (report.ts). A failed check ends the process, and the system starts it
-// again some seconds later, so the service continues when a late disk or driver has come.
+// Runs a command when the system starts it as a service: restores its environment, checks its prerequisites, and
+// reports its state (report.ts). A failed check ends the process, and the system restarts it a few seconds later, so
+// the service recovers once a missing disk or driver appears.
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { LOWEST_PRIORITY } from "../../platform/priority.ts";
@@ -26,7 +26,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	restoreVariables(variablesFileOf(reportFile));
 	const hasCards = programs.length > 0;
 	const variables = Object.keys(neededVariables(process.env, { hasCards }));
-	// The file of --config may name another folder by now.
+	// The earlier mark applies only to the same folder, and the --config file may name another by now.
 	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
 	// Unlike execPath, argv0 is the link to Node that the service's definition may name.
 	const needed = [process.argv0, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])];
@@ -59,7 +59,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	}
 }
 
-/** A self-test that a program has passed in the terminal says nothing about the service's environment. */
+/** Tests the GPU programs again, because passing in a terminal says nothing about the service's environment. */
 async function checkCards(commands: readonly string[]): Promise<void> {
 	const { findFailingProgram } = await import("../../daemon/compute/cards/trial.ts");
 	const problem = await findFailingProgram(commands);

@@ -1,5 +1,5 @@
-// A service on Linux. Root gets a system unit. An ordinary user gets a user unit, which starts at boot
-// only if the user "lingers", that is, has a service manager even without being logged in.
+// A service on Linux. Root gets a system unit. An ordinary user gets a user unit, which starts at boot only if the user
+// "lingers", that is, has a service manager even without being logged in.
 import { existsSync, mkdirSync, rmSync, symlinkSync } from "node:fs";
 import { homedir } from "node:os";
 import { dirname, join } from "node:path";
@@ -26,7 +26,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	const unit = `gimps-${kind}.service`;
 	const userUnits = join(process.env["XDG_CONFIG_HOME"] || join(homedir(), ".config"), "systemd/user");
 	const definitionFile = join(isRoot ? "/etc/systemd/system" : userUnits, unit);
-	// After su or sudo this variable is missing, or is that of another user.
+	// After su or sudo, XDG_RUNTIME_DIR is missing or belongs to another user.
 	const ownRuntime = `/run/user/${uid}`;
 	const environment = () => ({ ...process.env, ...(existsSync(ownRuntime) && { XDG_RUNTIME_DIR: ownRuntime }) });
 	const systemctl = (...args: string[]): string => runTool("systemctl", [scopeOf(isRoot), ...args], environment());
@@ -40,8 +40,8 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
 	/**
-	 * A system unit requires the mount of its working folder. If that fails at boot, systemd does not
-	 * try the unit again, so the mount has to start it. `systemctl add-wants` refuses a mount from fstab.
+	 * A system unit requires the mount of its working folder. If that fails at boot, systemd does not try the unit again,
+	 * so the mount has to start it. `systemctl add-wants` refuses a mount from fstab.
 	 */
 	const startWithMounts = (): void => {
 		const required = systemctl("show", "--value", "--property=Requires", unit).split(" ");
@@ -115,8 +115,8 @@ const SYSTEM_DEPENDENCIES = "Wants=network-online.target\nAfter=network-online.t
 const SYSTEM_LIMITS = "# Compute processes may raise their priority again to save.\nLimitNICE=+0\n";
 
 function unitOf(kind: ServiceKind, { command, workingFolder, searchPath }: Program, isRoot: boolean): string {
-	// The prefix ":" turns off the expansion of $VARIABLE, and "-" ignores a failure. The last slash
-	// protects a folder whose name ends in a space or a backslash.
+	// The prefix ":" turns off the expansion of $VARIABLE, and "-" ignores a failure. The last slash protects a folder
+	// whose name ends in a space or a backslash.
 	return `# ${SIGNATURE}. To remove it: gimps-node remove-service ${kind}
 [Unit]
 Description=gimps-${kind}

@@ -1,5 +1,5 @@
-// A service on Windows: a task of the Task Scheduler that starts when its user logs on. Only an
-// administrator could register one that starts at boot, or that has no window.
+// A service on Windows: a task of the Task Scheduler that starts when its user logs on. Only an administrator could
+// register one that starts at boot, or that has no window.
 import { homedir, hostname, userInfo } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -17,7 +17,7 @@ import {
 } from "./manager.ts";
 import { requestStop } from "./report.ts";
 
-/** The Task Scheduler replaces these, and has no way to escape them. */
+/** The Task Scheduler expands %NAME% and $(...), and has no way to escape them. */
 const PLACEHOLDER = /%[^%\\/]+%|\$\(/;
 
 export function scheduledTask(kind: ServiceKind): ServiceManager {
@@ -53,9 +53,9 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 }
 
 /**
- * The settings replace defaults with which Windows would end the task after three days or on
- * battery, and give it a low priority for the disk and the memory. RestartOnFailure covers a launch
- * that fails, as from a disk that is late; after a crash the service restarts itself (restarts.ts).
+ * The task's XML definition. Its settings replace defaults with which Windows would end the task after three days or on
+ * battery, and give it a low priority for the disk and the memory. RestartOnFailure covers a launch that fails, for
+ * example because a disk is not ready; after a crash the service restarts itself (restarts.ts).
  */
 function taskOf(user: string, { command: [executable, ...args], workingFolder }: Program): string {
 	const unfit = [executable, workingFolder].find((path) => PLACEHOLDER.test(path));

@@ -7,19 +7,19 @@ export interface Service {
 	/** The command's name and its positional arguments. */
 	readonly command: readonly string[];
 	readonly options: Options;
-	/** Where it keeps its data. */
+	/** The service's data folder. */
 	readonly folder?: string;
 	/** Where a node keeps its key. */
 	readonly nodeFolder?: string;
 	/** The values of --program. */
 	readonly programs?: readonly string[];
-	/** The absolute paths of the files without which its options cannot be read. */
+	/** The absolute paths of the files that are needed to read the options, such as the --config file. */
 	readonly files?: readonly string[];
-	/** The priority of its compute processes, if it has any. */
+	/** The priority of the service's compute processes, if it has any. */
 	readonly nice?: number;
 }
 
-/** A command calls this once it has all that it needs to run, and when its node has left. */
+/** A command calls this with "running" once it has started, and with "left" when its node has left the search. */
 export type OnState = (state: "running" | "left") => void;
 
 export type Run = (onState: OnState) => Promise<void>;

@@ -1,6 +1,6 @@
-// A service does not inherit the shell's environment. So the variables that a card's driver or a
-// proxy needs are stored at its installation, and set at each start. The address of a proxy may hold
-// a password, so they are in a file that only its owner can read, and not in the service's definition.
+// A service does not inherit the shell's environment. So the variables that a GPU driver or a proxy needs are stored at
+// its installation, and set at each start. The address of a proxy may hold a password, so they are in a file that only
+// its owner can read, and not in the service's definition.
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomicallySync } from "../../platform/atomic-file.ts";
 import { readTextSync } from "../../platform/locked-files.ts";
@@ -10,7 +10,7 @@ import type { Report } from "./report.ts";
 
 export type Variables = Readonly<Record<string, string>>;
 
-/** Prefixes: those of the dynamic linker, of OpenCL, of each maker's drivers, and of the programs. */
+/** The variables that GPU programs need, by prefix: dynamic linker, OpenCL, vendor drivers, and the programs' own. */
 const FOR_CARDS = [
 	/^(LD_LIBRARY_PATH|LD_PRELOAD|DYLD_)/,
 	/^(OCL_|OPENCL_|CL_|POCL_|RUSTICL_|MESA_|DRI_PRIME|GPU_)/,
@@ -19,11 +19,11 @@ const FOR_CARDS = [
 	/^(ONEAPI_|ZE_|NEO_|NEOReadDebugKeys|IGC_|OverrideDefaultFP64Settings)/,
 	/^(PRMERS_|AEVUM_)/,
 ];
-/** Accounts of a maker's other products have the same prefixes. */
+/** Excludes credentials for a GPU vendor's other products, which share the prefixes in FOR_CARDS. */
 const CREDENTIAL = /_KEY|TOKEN|SECRET|PASSWORD/i;
 const PROXY = /^(https?|all)_proxy$/i;
 const PROXY_EXCEPTIONS = /^no_proxy$/i;
-/** A proxy may have its own certificates, and --hours depends on the time zone. */
+/** Variables that every service gets: a proxy may have its own certificates, and --hours depends on the time zone. */
 const FOR_ALL = /^(SSL_CERT_FILE|SSL_CERT_DIR|REQUESTS_CA_BUNDLE|CURL_CA_BUNDLE|TZ)$/;
 
 export function neededVariables(environment: NodeJS.ProcessEnv, { hasCards }: { hasCards: boolean }): Variables {
@@ -37,7 +37,7 @@ export function neededVariables(environment: NodeJS.ProcessEnv, { hasCards }: { 
 	return Object.fromEntries(given.filter(([name]) => isNeeded(name)));
 }
 
-/** The names of the variables for a card or a proxy that this environment has, and a service lacks. */
+/** The names of the GPU and proxy variables that this environment has and the service lacks. */
 export function lackingVariables(environment: NodeJS.ProcessEnv, { hasCards = false, variables }: Report): string[] {
 	const names = Object.keys(neededVariables(environment, { hasCards }));
 	return names.filter(
@@ -54,7 +54,10 @@ export function storeVariables(file: string, variables: Variables): void {
 	else writeAtomicallySync(file, `${JSON.stringify(variables, null, "\t")}\n`, { mode: OWNER_ONLY });
 }
 
-/** A variable that the service manager has set stays. This program itself always sets no_proxy. */
+/**
+ * Sets the stored variables unless the service manager has set them. no_proxy is overwritten, since main.ts always sets
+ * it.
+ */
 export function restoreVariables(file: string): void {
 	const stored: Variables = attempt(() => Object(JSON.parse(readTextSync(file))), {});
 	for (const [name, value] of Object.entries(stored)) {

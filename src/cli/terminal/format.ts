@@ -12,7 +12,7 @@ export function duration(seconds: number): string {
 	return shown.map(({ unit, count }) => `${count} ${unit}`).join(" ");
 }
 
-/** As in ", 10 min to go"; empty until the estimate is reliable. */
+/** A suffix such as ", 10 min to go"; empty until the estimate is reliable. */
 export function timeToGo(test: Parameters<typeof hasEstimate>[0]): string {
 	return hasEstimate(test) ? `, ${duration(test.to_go)} to go` : "";
 }

@@ -1,6 +1,5 @@
-// The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes,
-// the primes that they find and their logs, and redraws the screen whenever one of them changes.
-// cluster-picture.ts does the layout.
+// The live view that `gimps-node cluster` shows on a terminal. It collects the states of the nodes, the primes that
+// they find and their logs, and redraws the screen whenever one of them changes. cluster-picture.ts does the layout.
 import { sanitize } from "../../common/printable-name.ts";
 import type { ClusterNode } from "../../daemon/http/contract.ts";
 import type { NodeState } from "../../daemon/state/node-state.ts";
@@ -45,8 +44,8 @@ export function openLiveView({
 	let hint = "Ctrl-C to stop";
 	let drawTimer: NodeJS.Timeout | undefined;
 	/**
-	 * For each node id, the process that was last seen to answer. The state of a restarted node is
-	 * stale until its new process answers.
+	 * For each node id, the process that was last seen to answer. The state of a restarted node is stale until its new
+	 * process answers.
 	 */
 	const lastAnsweredPid = new Map<number, number | null>();
 

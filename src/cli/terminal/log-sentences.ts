@@ -1,6 +1,6 @@
 // Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of
-// daemon/logging/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...}
-// becomes "13:02:11 5001 Hurwitz found 2^13 - 1". Pure.
+// daemon/logging/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...} becomes "13:02:11 5001
+// Hurwitz found 2^13 - 1". Pure.
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { nodeLabel } from "../../common/member-names.ts";
@@ -11,7 +11,7 @@ import type { Paint } from "./style.ts";
 
 export interface LogRecord {
 	readonly level: string;
-	/** ISO 8601. */
+	/** When the line was logged, in ISO 8601 format. */
 	readonly time: string;
 	readonly node: number;
 	readonly msg: string;
@@ -19,12 +19,9 @@ export interface LogRecord {
 }
 
 export interface LogEvent {
-	/** Unix milliseconds. */
+	/** When the event happened, in Unix milliseconds. */
 	readonly at: number;
-	/**
-	 * The ids of the nodes that are the subject of the sentence. Empty for messages of a cluster
-	 * itself.
-	 */
+	/** The ids of the nodes that are the subject of the sentence. Empty for messages of a cluster itself. */
 	readonly nodes: readonly number[];
 	readonly tone: Tone;
 	/** The sentence without its subject. */
@@ -35,13 +32,13 @@ type NamesById = Readonly<Record<number, string>>;
 
 const LINES_BY_MSG = new Map(Object.values(LOG_LINES).map((line) => [line.text, line]));
 const PAST_TENSE = /^(\w+ed|could|fell|found|lost|met|woke)\b/;
-/** More names would push the sentence out of its line. */
+/** With more nodes than this, a sentence shows their count, because the names would not fit on the line. */
 const MAX_NAMES = 4;
 const COMMON_FIELDS = new Set(["level", "time", "node", "msg", "pid"]);
 
 /**
- * Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It
- * remembers the names that nodes log.
+ * Returns a function that turns a log line into a sentence, and leaves other lines unchanged. It remembers the names
+ * that nodes log.
  */
 export function createLogFormatter(paint: Paint): (line: string) => string {
 	const names: Record<number, string> = {};
@@ -59,7 +56,7 @@ export function learnLabel(names: Record<number, string>, { node, name, node_lab
 	else if (typeof name === "string") names[node] = nodeLabel(node, name);
 }
 
-/** Returns null if the line is not in the format of the log. */
+/** Parses a JSON log line. Returns null for any other line. */
 export function parseRecord(line: string): LogRecord | null {
 	const record: unknown = attempt(() => JSON.parse(line), null);
 	const isRecord =
@@ -83,7 +80,7 @@ export function formatEvent(event: LogEvent, names: NamesById, paint: Paint): st
 	return `${paint.dim(timeOfDay(event.at))} ${describeEvent(event, names, paint)}`;
 }
 
-/** The same without the time. `nodeCount` is the size of the cluster, if there is one. */
+/** The event's sentence, without the time. `nodeCount` is the size of the cluster, if there is one. */
 export function describeEvent({ nodes, tone, text }: LogEvent, names: NamesById, paint: Paint, nodeCount = 0): string {
 	const labels = nodes.map((node) => sanitize(names[node] ?? String(node)));
 	const subject = subjectOf(labels, text, labels.length === nodeCount);
@@ -123,8 +120,7 @@ function sentenceOf(record: LogRecord, names: NamesById): string {
 		if (field.startsWith("seconds_") && typeof value === "number") return duration(value);
 		return field === "key" ? shortKey(toText(value)) : toText(value);
 	};
-	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is
-	// empty.
+	// In a template, {field} stands for a value, and a part in [brackets] is left out if its field is empty.
 	return (typeof sentence === "string" ? sentence : sentence(fieldText))
 		.replaceAll(/\[(.*?\{(\w+)\}.*?)\]/g, (_, part: string, field: string) => (fieldText(field) === "" ? "" : part))
 		.replaceAll(/\{(\w+)\}/g, (_, field: string) => fieldText(field));

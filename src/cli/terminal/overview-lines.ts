@@ -18,7 +18,7 @@ export function overviewLines(state: ShownState): string[] {
 	return [...clubLines(state), ...ownTables.flatMap(tableLines)];
 }
 
-/** These come first in every layout. */
+/** The announcements of primes, which come first in every layout. */
 export function primeLines(state: ShownState): string[] {
 	const lines = current(state).primes.map(({ title, exponent, text }) => `*** ${title}: 2^${exponent} - 1 *** ${text}`);
 	return lines.length === 0 ? [] : [...lines.map(sanitize), ""];
@@ -41,7 +41,7 @@ export function clubLines(state: ShownState): string[] {
 /** The part of the overview that also matters for a node that is not in a club. */
 export function briefOverviewLines(state: ShownState): string[] {
 	const { warnings, members } = current(state);
-	// Until then the nodes are among the smallest exponents, about which they publish nothing.
+	// Before the first record, the nodes are still testing small exponents, whose results they do not publish.
 	const sharesWork = members.rows.length > 1 && state.search.records > 0;
 	const tables = [connectionTable(state, Date.now() / 1_000), ...(sharesWork ? [members] : [])];
 	return [...warnings.map(asWarning), ...tables.filter(({ rows }) => rows.length > 0).flatMap(tableLines)];

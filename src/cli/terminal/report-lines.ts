@@ -25,7 +25,7 @@ export function ruleLines(report: Report, paint: Paint): string[] {
 	return [paint.bold(`${sanitize(report.file)}: ${verdictOf(report)}`), ...(report.isGraded ? lines : [])];
 }
 
-/** The same in one line, with a tick for each rule that holds and a circle for each other one. */
+/** The verdict in one line, with a tick for each rule that passes and a circle for each other rule. */
 export function ruleSummary(report: Report, paint: Paint): string {
 	const marks = REQUIRED_RULES.map(({ id }) =>
 		report.statuses[id] === "holds" ? paint.green(TICKS.holds) : paint.dim(OPEN_MARK),
@@ -34,8 +34,8 @@ export function ruleSummary(report: Report, paint: Paint): string {
 }
 
 /**
- * The problem to work on next. The first hint is a fact of the protocol; the others give more away.
- * `columns` is the width of the terminal, or undefined if the lines do not go to one.
+ * The problem to work on next. The first hint states a fact about the protocol; the others give more away. `columns` is
+ * the width of the terminal, or undefined if the lines do not go to one.
  */
 export function adviceLines(report: Report, paint: Paint, hintCount: number, columns?: number): string[] {
 	const fit = (text: string, start = ""): string[] =>

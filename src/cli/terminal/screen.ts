@@ -1,5 +1,5 @@
-// Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the
-// lines that have changed, and restores the terminal when the process ends, even after an error.
+// Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the lines that have
+// changed, and restores the terminal when the process ends, even after an error.
 import ansiEscapes from "ansi-escapes";
 import sliceAnsi from "slice-ansi";
 import stringWidth from "string-width";
@@ -13,8 +13,8 @@ export interface Size {
 
 interface ScreenEvents {
 	/**
-	 * Called when everything must be redrawn: after a resize, after Ctrl-L, or when the process
-	 * continues after being suspended.
+	 * Called when everything must be redrawn: after a resize, after Ctrl-L, or when the process continues after being
+	 * suspended.
 	 */
 	readonly onRedraw: () => void;
 	/** Called when the user presses Ctrl-C or q. */
@@ -52,10 +52,10 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 
 	stdout.write(ansiEscapes.enterAlternativeScreen + ansiEscapes.cursorHide + ansiEscapes.clearViewport);
 	stdout.on("resize", redraw);
-	// The screen is closed before Node prints an uncaught error, which would otherwise disappear
-	// together with the alternate screen.
+	// The screen is closed before Node prints an uncaught error, which would otherwise disappear together with the
+	// alternate screen.
 	process.on("SIGCONT", redraw).on("exit", close).on("uncaughtExceptionMonitor", close);
-	// A terminal that is gone cannot be read, or be given its old mode back.
+	// Ignore errors from a closed terminal, which can be neither read nor restored.
 	stdin.on("error", () => {});
 	// In raw mode the terminal does not echo typed characters over the output.
 	if (stdin.isTTY) stdin.setRawMode(true).on("data", onInput).unref();
@@ -64,7 +64,7 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 			const { columns, rows } = stdout;
 			return columns > 0 && rows > 0 ? { columns, rows } : DEFAULT_SIZE;
 		},
-		/** The lines must fit the size. They are skipped while the terminal is busy with earlier ones. */
+		/** Draws lines that fit the screen. Skips the frame while the terminal is still busy with earlier output. */
 		draw: (lines: readonly string[]): void => {
 			if (!isOpen || isBacklogged(stdout)) return;
 			const changed = Array.from({ length: Math.max(lines.length, drawn.length) }, (_, row) => row)
@@ -85,8 +85,8 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 }
 
 /**
- * Truncates or pads a text to this width on the terminal, where colour codes take no columns and
- * wide characters take two.
+ * Truncates or pads a text to this width on the terminal, where colour codes take no columns and wide characters take
+ * two.
  */
 export function pad(text: string, columns: number): string {
 	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
@@ -100,8 +100,8 @@ export function wrap(text: string, columns: number, start = ""): string[] {
 }
 
 /**
- * Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that
- * is still too wide is cut again, at an earlier `end`.
+ * Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that is still too wide is
+ * cut again, at an earlier `end`.
  */
 export function truncate(line: string, columns: number, end = columns): string {
 	return stringWidth(line) <= columns ? line : truncate(sliceAnsi(line, 0, end), columns, end - 1);

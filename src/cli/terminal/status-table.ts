@@ -1,5 +1,5 @@
-// Lays out the states of nodes for `gimps-node status`. Values that a node does not report, because
-// it is an older release or another program, are shown as "?".
+// Lays out the states of nodes for `gimps-node status`. Values that a node does not report, because it is an older
+// release or another program, are shown as "?".
 import stringWidth from "string-width";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -15,16 +15,14 @@ import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } 
 import { pad, truncate } from "./screen.ts";
 
 const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "Activity"];
-/**
- * If the table is wider than the terminal, these columns are left out one by one, in this order.
- */
+/** If the table is wider than the terminal, these columns are left out one by one, in this order. */
 const OPTIONAL_COLUMNS = ["Tests", "Peers", "Found by"];
 const GAP = "  ";
 const MAX_NAME_WIDTH = 24;
 const TITLE_WIDTH = 15;
 const UNKNOWN = "?";
 
-/** `reports` are the answers of the nodes, not yet validated. */
+/** Renders the status text. `reports` are the nodes' answers, not yet validated. */
 export function statusTable(reports: readonly unknown[], maxWidth: number, listsAddresses = false): string {
 	const states = reports.map((state) => readState(state));
 	const addresses = listsAddresses ? states.flatMap((state) => tableLines(addressTable(state))) : [];
@@ -38,7 +36,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	const opening = [...primeLines(best ?? leader), ...titled("Largest prime", [describeLargest(leader)])];
 	const search = [...searchSummary(states), ...testLines(states), ...reservationLines(states)];
 	if (states.length === 1) {
-		// The overview has a table of the tests.
+		// A club member's activity omits its tests, because the overview lists them.
 		const activity = isClubMember(leader) ? describeActivity(leader, Date.now() / 1_000).sentence : activityOf(leader);
 		const summary = [
 			...opening,
@@ -52,7 +50,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 	// Several nodes of a club that share a data folder.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
 	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
-	// The lines of a club have their own warnings.
+	// clubLines() already includes a club's warnings.
 	const warnings = (best?.club?.is_private === true ? [] : states).flatMap(({ hunt, label }) =>
 		(hunt?.warnings ?? []).map((line) => `${label}: ${line}`),
 	);
@@ -100,7 +98,7 @@ function rowOf(state: ShownState): string[] {
 		truncate(sanitize(finderLabel(state)), MAX_NAME_WIDTH),
 		ifReported("search.tests_done", formatCount(state.search.tests_done)),
 		ifReported("peers", String(state.linked.length)),
-		// The test says as much, and the row has little room.
+		// The row has little room, and a running test already implies that the node is searching.
 		activityOf(state).replace(/^is searching: /, ""),
 	];
 }
@@ -151,7 +149,9 @@ function titled(title: string, lines: readonly string[]): string[] {
 	return lines.map((line, index) => sanitize(pad(index === 0 ? title : "", TITLE_WIDTH) + line));
 }
 
-/** The progress of the whole search. Empty while the nodes are among the exponents that they do not share. */
+/**
+ * The progress of the whole search. Empty while the nodes are still testing the small exponents that they do not share.
+ */
 function searchSummary(states: readonly ShownState[]): string[] {
 	const best = bestInformed(states);
 	if (best === undefined) return [];

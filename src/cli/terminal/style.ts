@@ -1,5 +1,5 @@
-// Decides how output is shown: as JSON for programs, or as text for users, with or without colours.
-// Also defines the colours.
+// Decides how output is shown: as JSON for programs, or as text for users, with or without colours. Also defines the
+// colours.
 import { spawnSync } from "node:child_process";
 import { styleText } from "node:util";
 import type { LOG_FORMATS } from "../../daemon/config/options.ts";
@@ -12,8 +12,8 @@ interface Output {
 }
 
 /**
- * format: the value of --log-format. By default terminals get text, and everything else JSON.
- * Colours follow https://no-color.org.
+ * format: the value of --log-format. By default terminals get text, and everything else JSON. Colours follow
+ * https://no-color.org.
  */
 export function chooseStyle(
 	format: (typeof LOG_FORMATS)[number] | null,
@@ -24,10 +24,7 @@ export function chooseStyle(
 	return canDraw(output) && !environment["NO_COLOR"] ? "coloured" : "plain";
 }
 
-/**
- * Whether the output is a terminal that understands escape sequences, such as those that move the
- * cursor.
- */
+/** Whether the output is a terminal that understands escape sequences, such as those that move the cursor. */
 export function canDraw({ isTerminal, environment = process.env, platform = process.platform }: Output): boolean {
 	const terminal = environment["TERM"] ?? (platform === "win32" ? "windows" : "dumb");
 	return isTerminal && terminal !== "dumb";
@@ -50,10 +47,7 @@ function isInForeground(): boolean {
 /** Functions that colour a text, or return it unchanged if colours are off. */
 export type Paint = ReturnType<typeof createPaint>;
 
-/**
- * Uses only those of the terminal's 16 standard colours that are readable on both light and dark
- * backgrounds.
- */
+/** Uses only those of the terminal's 16 standard colours that are readable on both light and dark backgrounds. */
 export function createPaint(hasColours: boolean) {
 	const styled = (format: Parameters<typeof styleText>[0]) => (text: string) =>
 		hasColours ? styleText(format, text, { validateStream: false }) : text;

@@ -1,5 +1,5 @@
-// Applies --cores to `gimps-node work`: finds out what kind of work lies ahead, and lets the engine
-// choose workers and threads for it.
+// Applies --cores to `gimps-node work`: finds out what kind of work lies ahead, and lets the engine choose workers and
+// threads for it.
 import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { checkCores } from "../../daemon/config/cores.ts";

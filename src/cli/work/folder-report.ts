@@ -1,6 +1,6 @@
-// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the
-// files in the folder, so it also works while `gimps-node work` is not running. Work that runs on
-// this host is also asked, since on a full disk its status file goes stale.
+// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the files in the folder, so
+// it also works while `gimps-node work` is not running. A process on this host is also queried directly, since on a
+// full disk its status file goes stale.
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -28,12 +28,12 @@ import { formatBytes } from "../proof-choice.ts";
 import { findLeftovers, type Leftover } from "./leftovers.ts";
 import { isStillRunning, type WorkStatus } from "./status-file.ts";
 
-/** An upload that is under way is not worth a remark. */
+/** Unsent results are pointed out only after this long, since an upload may be in progress. */
 const MIN_SHOWN_WAIT_SECONDS = 60;
 
-/** The JSON has them all. */
+/** Limits the lists in the text report. The JSON report is complete. */
 const MAX_SHOWN_LINES = 50;
-/** Long enough for a reason with its remedy. */
+/** A reason is truncated to this length, which leaves room for its remedy. */
 const MAX_REASON_LENGTH = 500;
 
 /** Throws UsageError unless the value of --dir is an existing folder. */
@@ -44,7 +44,7 @@ export function checkFolder(dir: string): void {
 	if (reason !== undefined) throw new UsageError(`--dir: ${reason}`);
 }
 
-/** Undefined unless `gimps-node work` is running in this folder. */
+/** The contents of the status file; undefined unless `gimps-node work` is running in this folder. */
 export function currentStatus(folder: string): WorkStatus | undefined {
 	const status = lastStatus(folder);
 	return status !== undefined && isStillRunning(status) ? status : undefined;
@@ -56,27 +56,27 @@ function lastStatus(folder: string): WorkStatus | undefined {
 	return status !== null && Array.isArray(status.workers) ? status : undefined;
 }
 
-/** The lines that are refused, have failed or wait, and those that the server has ended. */
+/** The worktodo.txt lines that were refused, have failed, are waiting, or were cancelled by the server. */
 function setAsideLines(worktodo: Worktodo, status: WorkStatus | undefined): UnusableLine[] {
 	const listed = new Set(Array.from(worktodo, (assignment) => worktodo.lineOf(assignment)));
 	const withoutId = (line: string): string => line.replace(/=\s*([0-9a-f]{32}|N\/A),/i, "=");
 	const continued = new Set(Array.from(listed, withoutId));
 	return [
 		...worktodo.refused,
-		// The status of an earlier version has none.
+		// Status files of earlier versions lack `setAside`.
 		...(status?.setAside ?? []).filter(({ line }) => listed.has(line)),
 		...worktodo.dropped.filter(({ line }) => !continued.has(withoutId(line))),
 	].map(({ line, reason }) => ({ line, reason }));
 }
 
-/** Undefined unless work runs in this folder on this host, and answers. Version 1.1.0 does not. */
+/** Queries a `gimps-node work` process on this host. Undefined if none answers, which version 1.1.0 never does. */
 async function askWork(folder: string): Promise<WorkStatus | undefined> {
 	const dataDir = join(folder, DATA_DIR);
 	if (!hasChannel(dataDir) || remoteHolder(dataDir) !== undefined || !isInUse(dataDir)) return undefined;
 	return (await ask(dataDir, { command: "state" })).work as WorkStatus | undefined;
 }
 
-/** The report on the work in `dir`, or else one for each job of an array in it. `index` chooses one job. */
+/** The report on the work in `dir`, or else one for each job of a Slurm array in it. `index` chooses one job. */
 export async function workReports(dir: string, isJson: boolean, index: number | null): Promise<string> {
 	const all = await findOccupants({ "data-dir": join(dir, DATA_DIR), dir }, { only: ({ kind }) => kind === "work" });
 	const own = all.find(({ number }) => number === null);
@@ -113,7 +113,7 @@ export async function workReport(
 	const report = {
 		running,
 		paused: running ? status.paused : null,
-		// The status of an earlier version shows this only by the progress of its workers.
+		// Status files of earlier versions lack `computing`, so it is inferred from the workers.
 		computing: running && (status.computing ?? status.workers.some(({ exponent }) => exponent !== undefined)),
 		workers: running ? status.workers : [],
 		waitingForDisk: status?.waitingForDisk ?? [],
@@ -130,7 +130,7 @@ export async function workReport(
 		unsent: { results: upload.unsent.length, proofs: upload.proofs },
 		unsentSince: unsentSince?.toISOString() ?? null,
 		rejected: upload.rejected.size,
-		// The status of an earlier version has none.
+		// Status files of earlier versions lack `warnings`.
 		warnings: [...(status?.warnings ?? []), ...oldLockWarnings(folder)],
 		...(occupant?.number != null && { folder, state: occupant.state }),
 	};

@@ -1,5 +1,5 @@
-// Finds the files of unfinished work that is no longer in worktodo.txt. They can take gigabytes, but
-// may represent weeks of computation, so `status` lists them and only the user deletes them.
+// Finds the files of unfinished work that is no longer in worktodo.txt. They can take gigabytes, but may represent
+// weeks of computation, so `status` lists them and only the user deletes them.
 import { lstatSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -11,7 +11,7 @@ export interface Leftover {
 	readonly paths: readonly string[];
 }
 
-/** Returns the largest first. */
+/** The leftover files grouped by exponent, largest group first. */
 export function findLeftovers(folder: string, isNeeded: (exponent: number) => boolean): Leftover[] {
 	const tests = join(folder, DATA_DIR, "tests");
 	const names = attempt(() => readdirSync(tests), []).toSorted();
@@ -26,7 +26,7 @@ export function findLeftovers(folder: string, isNeeded: (exponent: number) => bo
 		.toSorted((a, b) => b.bytes - a.bytes);
 }
 
-/** Files that disappear during the scan count as empty. */
+/** The total size of these files and folders in bytes. Files that disappear during the scan count as empty. */
 function totalSize(folder: string, names: readonly string[]): number {
 	const sizeOf = (path: string): number => {
 		const stats = lstatSync(path);

@@ -53,9 +53,8 @@ function parseName(text: string): string {
 }
 
 /**
- * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and
- * AutoPrimeNet's name, if it has one. This program cannot do kinds such as factoring by elliptic
- * curves (ECM).
+ * The kinds of work that AutoPrimeNet may fetch for this program: GIMPS's number for each, and AutoPrimeNet's name, if
+ * it has one. This program cannot do kinds such as factoring by elliptic curves (ECM).
  */
 const WORK_PREFERENCES: ReadonlyMap<string, string | undefined> = new Map([
 	["4", "Pfactor"],

@@ -1,5 +1,5 @@
-// Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and
-// monitoring programs read. docs/reference/status.md lists its fields.
+// Writes the status file of `gimps-node work`, a JSON object that `gimps-node status` and monitoring programs read.
+// docs/reference/status.md lists its fields.
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
@@ -16,10 +16,10 @@ import type { WorkProgress } from "./work-progress.ts";
 const WRITE_INTERVAL_MS = 5_000;
 /** A status of this age was left by a process that no longer runs. */
 const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
-/** As in a node. A lasting failure of the saves recurs within this time, and so stays visible. */
+/** How long a failure is shown, the same as in a node. A persistent save failure recurs sooner, so it stays visible. */
 const FAILURE_SHOWN_MS = 3_600_000;
 
-/** The latest failure of each kind, with its time of performance.now(). */
+/** The latest failure of each kind, with its performance.now() timestamp. */
 export type Failures = Map<
 	"A save" | "A computation" | "An assignment" | "AutoPrimeNet",
 	{ readonly at: number; readonly cause: string }
@@ -32,7 +32,7 @@ interface StatusFileOptions {
 	readonly pauses: { readonly reason: string | undefined };
 	readonly resultCount: () => number;
 	readonly isComputing: () => boolean;
-	/** The lines that have failed or have to wait. Refused ones can be told from the list itself. */
+	/** The worktodo.txt lines that have failed or must wait. Refused lines can be found by parsing that file. */
 	readonly setAside: () => readonly UnusableLine[];
 	/** The exponents of the assignments that are waiting for disk space. */
 	readonly waitingForDisk?: () => readonly number[];
@@ -46,8 +46,8 @@ interface StatusFileOptions {
 export type WorkStatus = ReturnType<typeof statusOf>;
 
 /**
- * Writes the files atomically every few seconds, and whenever the returned function is called, which
- * also returns the status. Calling it with false writes them a last time.
+ * Writes the files atomically every few seconds, and whenever the returned function is called, which also returns the
+ * status. Calling it with false writes them a last time.
  */
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => WorkStatus {
 	/** Repeated failures are reported only once. */
@@ -75,9 +75,9 @@ export function startStatusFile(options: StatusFileOptions): (isRunning: boolean
 }
 
 /**
- * Whether the process that wrote this status still runs. A killed one leaves a status that says so.
- * Its process id means nothing in another container or after a reboot, so the time decides; the id
- * only tells sooner that a process of this machine has ended.
+ * Whether the process that wrote this status is still running. A killed process leaves `running: true` behind, and its
+ * pid means nothing in another container or after a reboot. So the timestamp decides, and the pid only detects the end
+ * of a local process sooner.
  */
 export function isStillRunning(status: WorkStatus): boolean {
 	const isFresh = Date.now() - Date.parse(status.time) < STALE_AFTER_MS;
@@ -134,8 +134,8 @@ const NO_SQUARINGS_YET = {
 } as const;
 
 /**
- * Empty if the worker is idle, or has not reported any progress yet. Monitors expect the fields of
- * `squarings` in every kind but TF, and divide by `iterations`.
+ * A worker's entry in the status file; empty if the worker is idle, or has not reported any progress yet. Monitors
+ * expect the fields of `squarings` in every kind but TF, and divide by `iterations`.
  */
 function describe(progress: Progress | undefined, squarings: TestProgress | undefined): ShownProgress {
 	if (progress === undefined) return {};

@@ -1,6 +1,6 @@
-// Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker,
-// and adds to it which assignment of worktodo.txt the worker is on and when all of them will be
-// done: "M86243 LL 25.00 %, 1 min 5 s to go, line 2 of 4, all done in 4 min 25 s".
+// Shows the progress of `gimps-node work`. It has a progress line (progress.ts) for each worker, and adds to it which
+// assignment of worktodo.txt the worker is on and when all of them will be done: "M86243 LL 25.00 %, 1 min 5 s to go,
+// line 2 of 4, all done in 4 min 25 s".
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Assignment } from "../../gimps/assignment.ts";
 import type { QueueState } from "../../gimps/workers.ts";
@@ -9,27 +9,24 @@ import { duration } from "../terminal/format.ts";
 
 /** The usual duration of the search for factors by P-1, as a share of the test (docs/design/engine.md). */
 const P_MINUS_1_SHARE = 0.03;
-/**
- * Both stages of P-1 together take about as long as this many squarings for each unit of the bound
- * B1.
- */
+/** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
 const SQUARINGS_PER_B1 = 3.6;
-/** The estimate for a longer list is reused for a millisecond per line, since it visits them all. */
+/** For a longer worktodo.txt, the time estimate is cached for a millisecond per line, since it visits every line. */
 const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
 
 export function workProgress({ workers, stream, now }: { readonly workers: number } & ProgressOptions) {
-	// On a terminal a single worker updates its line in place. Several workers, numbered from 1,
-	// print separate lines with a prefix.
+	// On a terminal a single worker updates its line in place. Several workers, numbered from 1, print separate lines
+	// with a prefix.
 	const prefixed = (worker: number) => ({ write: (text: string) => stream.write(`worker ${worker}: ${text}`) });
 	const displays = Array.from({ length: workers }, (_, i) =>
 		progressLine({ stream: workers === 1 ? stream : prefixed(i + 1), now }),
 	);
 	const latestByWorker = new Map<number, Progress>();
 	const squaringsByWorker = new Map<number, TestProgress>();
-	// These two are set by track(), because messages must be printed before the workers and the
-	// engine exist.
+	// `queue` and `testSeconds` are set by track(), because messages must be printed before the workers and the engine
+	// exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
 
@@ -46,8 +43,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	}
 
 	/**
-	 * Estimates the time until all assignments are done, if each goes to the next free worker.
-	 * Returns undefined if one cannot be estimated.
+	 * Estimates the time until all assignments are done, if each goes to the next free worker. Returns undefined if one
+	 * cannot be estimated.
 	 */
 	function estimateSecondsToGo(): number | undefined {
 		const { running, waiting } = queue();
@@ -66,8 +63,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	}
 
 	/**
-	 * Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less
-	 * than the worker's own remaining time.
+	 * Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less than the worker's
+	 * own remaining time.
 	 */
 	function describeQueue(worker: number, workerSeconds: number | undefined): readonly string[] {
 		const { started, running, waiting } = queue();
@@ -93,14 +90,14 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
 		/**
-		 * The progress of the worker's current assignment. An earlier one that ended without a result
-		 * may have left its progress behind.
+		 * The progress of the worker's current assignment. An earlier one that ended without a result may have left its
+		 * progress behind.
 		 */
 		latest: (worker: number): Progress | undefined => {
 			const progress = latestByWorker.get(worker);
 			return progress?.exponent === queue().running.get(worker)?.assignment.exponent ? progress : undefined;
 		},
-		/** The worker's last report of squarings, which stays during a step that does none. */
+		/** The worker's latest progress report with squarings. It is kept during steps that do no squarings. */
 		latestSquarings: (worker: number): TestProgress | undefined => squaringsByWorker.get(worker),
 		log: (message: string): void => {
 			clearAll();
@@ -119,8 +116,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 }
 
 /**
- * Estimates the duration of an assignment from that of a test of its exponent. Infinite for trial
- * factoring (TF), for which there is no estimate.
+ * Estimates the duration of an assignment from that of a test of its exponent. Infinite for trial factoring (TF), for
+ * which there is no estimate.
  */
 function totalSeconds(assignment: Assignment, testSeconds: number): number {
 	const { type, exponent } = assignment;
@@ -133,8 +130,7 @@ function totalSeconds(assignment: Assignment, testSeconds: number): number {
 }
 
 /**
- * Estimates the rest of a running assignment: the rest of its current stage, plus the test if that
- * is still to come.
+ * Estimates the rest of a running assignment: the rest of its current stage, plus the test if that is still to come.
  */
 function secondsLeft(assignment: Assignment, progress: Progress | undefined, testSeconds: number): number {
 	if (progress?.exponent !== assignment.exponent || progress.kind === "tuning") {

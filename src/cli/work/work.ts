@@ -1,7 +1,6 @@
-// The command work: does the assignments that GIMPS's server hands out, which are lines in a
-// folder's worktodo.txt. Results go to results.json.txt and to stdout. With --primenet, the program
-// AutoPrimeNet fetches assignments and uploads results. Ctrl-C saves the work, and the same command
-// resumes it.
+// The `work` command: does the assignments that GIMPS's server hands out, which are lines in a folder's worktodo.txt.
+// Results go to results.json.txt and to stdout. With --primenet, the program AutoPrimeNet fetches assignments and
+// uploads results. Ctrl-C saves the work, and the same command resumes it.
 import { join } from "node:path";
 import { type Config, UsageError } from "../../daemon/config/reading.ts";
 import { refuse, say, serveChannel } from "../../daemon/control/channel.ts";
@@ -118,8 +117,8 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 }
 
 /**
- * Returns false if some assignments could not be done. Rejects with the signal's reason if
- * interrupted.
+ * Works through the folder's assignments. Returns false if some assignments could not be done. Rejects with the
+ * signal's reason if interrupted.
  */
 async function work(
 	config: WorkConfig,
@@ -145,8 +144,8 @@ async function work(
 		deleteSaves: (exponent) => engine.forgetFinishedTests(exponent),
 	});
 
-	// 2. Create the workers, and the session with GIMPS's server if it is needed. Their callbacks use
-	//    `pauses` and `writeStatus`, which exist by the time they start in step 4.
+	// 2. Create the workers, and the session with GIMPS's server if it is needed. Their callbacks use `pauses` and
+	//    `writeStatus`, which exist by the time they start in step 4.
 	const workers: Workers = new Workers({
 		workers: config.workers,
 		exitWhenDone,
@@ -247,7 +246,8 @@ async function work(
 
 	// 4. Do the work.
 	try {
-		// A job that runs AutoPrimeNet itself shares its folder with no other, and nobody would see it wait.
+		// A Slurm job that runs AutoPrimeNet itself has the folder to itself, so even unmarked locks are removed. Nobody
+		// would notice the job waiting for them.
 		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
 		await folder.restoreHiddenLines();
@@ -260,9 +260,8 @@ async function work(
 		await client.begin();
 		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {
-			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched
-			// before they start. Without it they never stop, and the client fetches work in the
-			// background.
+			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched before they start.
+			// Without it they never stop, and the client fetches work in the background.
 			const hasReachedServer = !exitWhenDone || (await client.exchange());
 			signal.throwIfAborted();
 			const countBefore = resultCount;
@@ -277,8 +276,7 @@ async function work(
 			);
 		}
 	} catch (error) {
-		// Errors of the operating system, such as a missing permission, are explained. Other errors are
-		// passed on.
+		// Errors of the operating system, such as a missing permission, are explained. Other errors are passed on.
 		if (!isSystemError(error)) throw error;
 		throw new CommandError(
 			`cannot use the files in ${dir}: ${explainFileError(error)}; nothing is lost, so try again once that is fixed`,
@@ -309,7 +307,7 @@ function openSession(
 	const { dir, workers, workpref, autoprimenet, hours } = config;
 	const flags = {
 		"--username": user,
-		// --hostname in version 1, --computer-name in version 2.
+		// -H works in both versions of AutoPrimeNet: it is --hostname in version 1, and --computer-name in version 2.
 		"-H": computer,
 		"--workpref": workpref,
 		// AutoPrimeNet fetches one assignment more than this.
@@ -350,8 +348,8 @@ async function proofFor(
 	log(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS does not use proofs below power ${MIN_ACCEPTED_POWER}`}`,
 	);
-	// On a full disk the result waits for its proof, because recording the result deletes the saves
-	// from which the proof is made.
+	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof
+	// is made.
 	return proof && { ...proof, waitsForDiskSpace: true };
 }
 
