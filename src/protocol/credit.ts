@@ -1,16 +1,16 @@
-// The one rule that names the finder of a prime. It is a total order on the candidates, so that the
-// order in which a node learns of them does not matter.
+// The one rule that names the finder of a prime. It is a total order on the candidates, so that the order in which a
+// node learns of them does not matter.
 import { isSigned, type PrimeMessage } from "./messages/kinds.ts";
 
 export interface Candidate {
 	readonly id: number;
-	/** Null unless the claim is signed. */
+	/** The candidate's public key; null unless its claim is signed. */
 	readonly key: string | null;
 }
 
 /**
- * Negative if `a` is credited rather than `b`: a signed claim beats an unsigned one, then more evidence
- * from the search wins (search/shared/credit/finders.ts), and then the lower id.
+ * Negative if `a` is credited rather than `b`: a signed claim beats an unsigned one, then more evidence from the search
+ * wins (search/shared/credit/finders.ts), and then the lower id.
  */
 export function compareCandidates(a: Candidate, b: Candidate, evidenceFor: (key: string) => number): number {
 	const scoreOf = ({ key }: Candidate): number => (key === null ? 0 : 1 + evidenceFor(key));

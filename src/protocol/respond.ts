@@ -1,6 +1,6 @@
-// The routines of the base protocol as functions that users can write themselves: what they are
-// given, and what they can return. This file has only types and imports nothing, because authors of
-// such functions get it as `gimps-node/respond`.
+// The routines of the base protocol as functions that users can write themselves: what they are given, and what they
+// can return. This file has only types and imports nothing, because authors of such functions get it as
+// `gimps-node/respond`.
 
 /** A message of the base protocol. */
 export type Message = Probe | Prime;
@@ -31,54 +31,47 @@ interface Header {
 export interface State extends Omissible<ExtraState> {
 	/** The node's id: its port, unless it was given another id. */
 	readonly id: number;
-	/** The ids of its peers. */
+	/** The ids of the node's peers. */
 	readonly peers: readonly number[];
 	/** The exponent of the largest prime that the node has accepted. */
 	readonly biggest_prime: number;
-	/** The id of the node that found it. */
+	/** The id of the node that found the largest prime. */
 	readonly biggest_prime_sender: number;
-	/**
-	 * The msg_id of its next message. It increases automatically with each message that the node
-	 * creates.
-	 */
+	/** The msg_id of the node's next message. It increases automatically with each message that the node creates. */
 	readonly msg_id: number;
-	/**
-	 * Whether this message was remembered before, by its originator and msg_id, or is the node's own.
-	 */
+	/** Whether this message was remembered before, by its originator and msg_id, or is the node's own. */
 	readonly hasSeen: (message: Message) => boolean;
 }
 
-/** A node always gives these fields, but a state that a test builds by hand may leave them out. */
+/** A node always provides these fields, but a state that a test builds by hand may omit them. */
 export interface ExtraState {
 	/** The current time in seconds. A simulation has a clock of its own. */
 	readonly now: number;
 	/** For each peer, when it was last heard from. Time in which this node slept does not count. */
 	readonly last_heard: Readonly<Record<number, number>>;
-	/**
-	 * For the function's own data. Each node has one, which is empty for a new version of the file.
-	 */
+	/** Storage for the function's own data. Each node has its own, which is cleared when the file is reloaded. */
 	readonly memory: Record<string, unknown>;
 	/** Returns a number from 0 up to, but not including, 1. It is seeded in a simulation. */
 	readonly random: () => number;
 }
 
-/** The actions are performed in order. */
+/** What a respond function can ask the node to do. Actions are performed in order. */
 export type Action =
 	/**
-	 * Marks a node as seen just now, and adds it to the peers if it is new. It must be the forwarder
-	 * of the message, or the originator of a PRIME.
+	 * Marks a node as seen just now, and adds it to the peers if it is new. It must be the forwarder of the message, or
+	 * the originator of a PRIME.
 	 */
 	| { readonly do: "hear"; readonly peer: number }
 	/** From now on this message counts as seen. */
 	| { readonly do: "remember" }
 	/**
-	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that
-	 * the function has created gets the next msg_id.
+	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that the function has
+	 * created gets the next msg_id.
 	 */
 	| { readonly do: "send"; readonly to: readonly number[]; readonly message: Message }
 	/**
-	 * Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest
-	 * prime if no larger one is known.
+	 * Accepts the prime, found by the sender. The node verifies it first, and it becomes the largest prime if no larger
+	 * one is known.
 	 */
 	| { readonly do: "believe"; readonly exponent: number; readonly sender: number };
 
@@ -91,14 +84,14 @@ export type RoutineAction =
 	| { readonly do: "evict"; readonly peer: number };
 
 /**
- * Hard mode: a file may also export `send_pings_to_everyone`, which runs every 5 s, and
- * `evict_stale_peers`, which runs every second. Each replaces the node's own routine.
+ * Hard mode: a file may also export `send_pings_to_everyone`, which runs every 5 s, and `evict_stale_peers`, which runs
+ * every second. Each replaces the node's own routine.
  */
 export type Routine = (state: State) => readonly RoutineAction[];
 
 /**
- * Makes fields optional to write, but not "possibly undefined" to read, so that tests written without
- * them and functions that rely on them both compile. The compiler adds no `undefined` to a type that
- * mentions `void`, and the contradiction then reduces that part to `never`.
+ * Makes fields optional to write, but not "possibly undefined" to read, so that tests written without them and
+ * functions that rely on them both compile. The compiler adds no `undefined` to a type that mentions `void`, and the
+ * contradiction then reduces that part to `never`.
  */
 type Omissible<Fields> = { [Name in keyof Partial<Fields>]: Fields[Name] | (void & { is: true } & { is: false }) };

@@ -1,5 +1,5 @@
-// What Node.status() returns: a snapshot of a node as plain data, which later inputs do not change.
-// Times use the same clock as the core's `now` argument.
+// What Node.status() returns: a snapshot of a node as plain data, which later inputs do not change. Times use the same
+// clock as the core's `now` argument.
 import type { BaseNode } from "./base/node.ts";
 import type { Claims } from "./claims.ts";
 import type { LinkOpened } from "./events.ts";
@@ -16,9 +16,7 @@ export interface ProtocolStatus {
 	readonly links: readonly LinkStatus[];
 	/** Recent claims that could be neither confirmed nor refuted. */
 	readonly unverified: readonly { readonly exponent: number; readonly originator: number }[];
-	/**
-	 * The protocol pauses after each find. When it searches again; null while it searches or sleeps.
-	 */
+	/** When the pause after a find ends and the search resumes; null while the node is searching or asleep. */
 	readonly pauseEndsAt: number | null;
 }
 

@@ -1,11 +1,9 @@
-// A user's functions from one version of their file to the next, for a node that keeps running
-// meanwhile: the daemon with --respond, and a student's node in a class.
+// Hot reloading of a user's functions: swaps in each new version of their file while the node keeps running. Used by
+// the daemon with --respond, and by a student's node in a class.
 import { ROUTINE_NAMES, type RoutineName, type UserRespond } from "./custom-respond.ts";
 import type { Respond, Routine, State } from "./respond.ts";
 
-/**
- * Returns the functions among the exports of a JavaScript module. Throws if there is no respond.
- */
+/** Returns the functions among the exports of a JavaScript module. Throws if there is no respond. */
 export function functionsOf(module: Readonly<Record<string, unknown>>): UserRespond {
 	const respond = module["default"] ?? module["respond"];
 	if (typeof respond !== "function") {
@@ -23,12 +21,12 @@ export interface Replaceable {
 	readonly replace: (version: UserRespond) => void;
 }
 
-/** For one node. Each version starts with an empty `state.memory`, as it may use it differently. */
+/** Wraps one node's functions so that they can be replaced. Each version starts with an empty `state.memory`. */
 export function replaceable(first: UserRespond): Replaceable {
 	const routines: { [Name in RoutineName]?: Routine } = {};
 	let latest = first;
 	let memories = new WeakMap<State["memory"], State["memory"]>();
-	// A node that is reset passes another object, and so gets an empty memory too.
+	// A reset node passes a new `memory` object, and so also starts with an empty memory.
 	const withMemory = (state: State): State => {
 		if (!memories.has(state.memory)) memories.set(state.memory, {});
 		return { ...state, memory: memories.get(state.memory)! };

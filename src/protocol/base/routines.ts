@@ -1,5 +1,5 @@
-// The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and
-// asks due() which routines to run.
+// The schedule of a node's periodic routines. It sets no timers: node.ts wakes up at nextAt, and asks due() which
+// routines to run.
 import {
 	CATCH_UP_INTERVAL_MS,
 	EVICT_INTERVAL_MS,
@@ -10,7 +10,7 @@ import {
 } from "./limits.ts";
 
 export const TIMING = {
-	/** 0: search for the next prime immediately after a find. */
+	/** The interval between searches. With 0, the next search starts immediately after a find. */
 	generateEveryMs: GENERATE_INTERVAL_MS,
 	pingEveryMs: PING_INTERVAL_MS,
 	evictEveryMs: EVICT_INTERVAL_MS,
@@ -41,10 +41,7 @@ export class Routines {
 		this.#random = random;
 	}
 
-	/**
-	 * Each routine starts after its own random delay. With generateEveryMs 0 the search starts at
-	 * once.
-	 */
+	/** Each routine starts after its own random delay. With generateEveryMs 0 the search starts at once. */
 	start(now: number): void {
 		for (const [routine, intervalMs] of Object.entries(this.#intervalMs) as [Routine, number][]) {
 			this.#dueAt.set(routine, now + this.#random() * Math.min(START_JITTER_MS, intervalMs));

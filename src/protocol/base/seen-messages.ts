@@ -1,12 +1,12 @@
-// Recognises duplicates: gossip can bring the same message to a node several times, and the node
-// must answer or forward it only once. A message is identified by its originator and its msg_id.
+// Recognises duplicates: gossip can bring the same message to a node several times, and the node must answer or forward
+// it only once. A message is identified by its originator and its msg_id.
 import type { Originator } from "./events.ts";
 import { MAX_ORIGINATORS, MAX_SEEN_PER_ORIGINATOR } from "./limits.ts";
 
 export class SeenMessages {
 	/**
-	 * The msg_ids seen from each originator. Memory is bounded per originator, so a flood from one
-	 * does not push out the messages of others.
+	 * The msg_ids seen from each originator. Memory is bounded per originator, so a flood from one does not push out the
+	 * messages of others.
 	 */
 	readonly #ids = new Map<Originator, Set<number>>();
 

@@ -1,11 +1,11 @@
-// Where other nodes can be reached, and which of them to dial. links.ts reports what happens to
-// links (connections), and calls takeDueAddresses() at nextDueAt. This class works out addresses
-// from links and messages. The two lists that schedule the dials are tcp-addresses.ts, and
-// dht-addresses.ts for nodes that were found in the distributed hash table (DHT).
+// Where other nodes can be reached, and which of them to dial. links.ts reports what happens to links (connections),
+// and calls takeDueAddresses() at nextDueAt. This class works out addresses from links and messages. The two lists that
+// schedule the dials are tcp-addresses.ts, and dht-addresses.ts for nodes that were found in the distributed hash table
+// (DHT).
 //
 // After a partition each part of a network may have enough links of its own. So, as in serf
-// (https://github.com/hashicorp/serf), a node probes one of the peers that it has lost at a steady
-// rate, however many links it has. links.ts keeps the new link only if it may join two parts.
+// (https://github.com/hashicorp/serf), a node probes one of the peers that it has lost at a steady rate, however many
+// links it has. links.ts keeps the new link only if it may join two parts.
 import {
 	formatAddress,
 	keyOfAddress,
@@ -32,8 +32,8 @@ const ENOUGH_PEERS = 3;
 /** The pause after an unanswered probe of a lost peer. A probe costs about as much as one PING. */
 export const TRY_INTERVAL_MS = 10_000;
 /**
- * A node that has lost a peer dials at least this many. If each dialled only one, the former
- * neighbours of a retired node would often form separate groups.
+ * A node that has lost a peer dials at least this many peers. If each dialled only one, the former neighbours of a
+ * retired node would often form separate groups.
  */
 const MIN_LINKS_AFTER_LOSS = 2;
 /** The stored time of a connected peer advances in these steps, since each change costs a write. */
@@ -72,8 +72,8 @@ export class AddressBook {
 
 	#takeNeeded(now: number, isLinked: IsLinked, linkedPeers: number): string[] {
 		if (now < this.nextDueAt) return [];
-		// Addresses that are passed over are all reconsidered at the next full second, instead of at
-		// hundreds of different times.
+		// Addresses that are passed over are all reconsidered at the next full second, instead of at hundreds of different
+		// times.
 		const retryAt = (Math.floor(now / 1_000) + 1) * 1_000;
 		const hasEnoughPeers = linkedPeers >= Math.min(ENOUGH_PEERS, Math.max(1, this.#targetTcpLinks));
 		const tcp = this.tcp.takeDue(now, retryAt, this.#wantedTcpLinks(isLinked), isLinked, hasEnoughPeers);
@@ -81,8 +81,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * If a probe is due, chooses the lost address that was dialled longest ago. Anybody can supply
-	 * addresses, so those at which a node has answered come first in every other probe.
+	 * If a probe is due, chooses the lost address that was dialled longest ago. Anybody can supply addresses, so those at
+	 * which a node has answered come first in every other probe.
 	 */
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
@@ -113,7 +113,7 @@ export class AddressBook {
 		return this.#listOf(address).isExtraDial(address);
 	}
 
-	/** Whether the last link to this node ended because one of the two had too many. */
+	/** Whether the last link to the given peer was closed because either end had too many links. */
 	hasPartedFrom(id: number): boolean {
 		return this.tcp.hasPartedFrom(id) || this.dht.hasPartedFrom(id);
 	}
@@ -137,10 +137,7 @@ export class AddressBook {
 		if (address === this.#lastProbe?.address) this.#lastProbe = null;
 	}
 
-	/**
-	 * With --links 0 a node waits for others to dial it, but still looks for one peer while it has
-	 * none.
-	 */
+	/** With --links 0 a node waits for others to dial it, but still looks for one peer while it has none. */
 	#wantedTcpLinks(isLinked: IsLinked): number {
 		if (this.#targetTcpLinks >= MIN_LINKS_AFTER_LOSS) return this.#targetTcpLinks;
 		if (this.#targetTcpLinks === 1) {
@@ -151,8 +148,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * Where the address came from: this machine, a private network or the internet, which includes
-	 * the DHT. Null if the address is configured or unknown.
+	 * Where the address came from: this machine, a private network or the internet, which includes the DHT. Null if the
+	 * address is configured or unknown.
 	 */
 	learnedFrom(address: string): Reach | null {
 		if (this.dht.entries.has(address)) return "public";
@@ -161,8 +158,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * Adds the address of a PRIME's originator. If the message has none and comes from this machine,
-	 * the address is guessed.
+	 * Adds the address of a PRIME's originator. If the message has none and comes from this machine, the address is
+	 * guessed.
 	 */
 	addOriginator(now: number, link: PeerLink, { msg_originator: id, msg_originator_addr: advertised }: Prime): void {
 		// A DHT peer counts as being on the internet, wherever its packets come from.
@@ -178,10 +175,7 @@ export class AddressBook {
 		this.tcp.addLearned(now, address, { id, wasLinked, learnedFrom });
 	}
 
-	/**
-	 * The peer on a new link has sent its id. If the link replaces another, returns the address of
-	 * that one.
-	 */
+	/** The peer on a new link has sent its id. If the link replaces another, returns the address of that one. */
 	onIdentified(now: number, link: PeerLink, id: number): string | null {
 		const address = link.redialAddress;
 		if (address !== null) {
@@ -191,13 +185,16 @@ export class AddressBook {
 				? this.tcp.onAnswered(address, id)
 				: this.onDhtLinkOpened(now, address, link.udpAddress);
 		}
-		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if
-		// it restarts without its data.
+		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if it restarts without
+		// its data.
 		this.#addGuesses(now, link, { id, wasLinked: true });
 		return null;
 	}
 
-	/** If each node dialled only one address of a configured name, they could form separate groups. */
+	/**
+	 * Learns the other IP addresses of a configured host name. If each node dialled only one, they could form separate
+	 * groups.
+	 */
 	#addOtherHosts(now: number, { opened: { address, otherHosts = [] } }: PeerLink): void {
 		if (this.tcp.entries.get(address)?.kind !== "configured") return;
 		for (const host of otherHosts) {
@@ -208,8 +205,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * In the base protocol a node's id is its port, so try that port on the link's host. On this
-	 * machine a node may listen on IPv4 or IPv6.
+	 * In the base protocol a node's id is its port, so try that port on the link's host. On this machine a node may
+	 * listen on IPv4 or IPv6.
 	 */
 	#addGuesses(
 		now: number,
@@ -304,7 +301,7 @@ export class AddressBook {
 
 	#addRestored(now: number, peer: StoredPeer): void {
 		const unixMs = now + this.#clockLagMs();
-		// The system clock may have been set back since.
+		// The system clock may have been set back since the peer was stored.
 		const lastSeenAt = Math.min(peer.lastSeenAt ?? unixMs, unixMs);
 		const list = this.#listOf(peer.address);
 		list.addRestored(now, peer, unixMs - lastSeenAt);

@@ -8,8 +8,7 @@ export class AddressHistory {
 	/** Whether an earlier run stored the address. */
 	isRemembered = false;
 	/**
-	 * When the node was last connected, in Unix milliseconds. If it never was, this is when the
-	 * address was first stored.
+	 * When the node was last connected, in Unix milliseconds. If it never was, this is when the address was first stored.
 	 */
 	lastSeenAt: number | null = null;
 	/** Why the last attempt failed; null if it succeeded, or if there was none. */
@@ -25,7 +24,10 @@ export class AddressHistory {
 		this.loggedCauses.clear();
 	}
 
-	/** A machine that starts without a network after a long break keeps its addresses. */
+	/**
+	 * Whether the address can be forgotten. Being offline does not count, so a machine that starts without a network
+	 * after a long break keeps its addresses.
+	 */
 	hasExpired(unixMs: number): boolean {
 		return this.failure !== null && this.failure !== OFFLINE && unixMs - (this.lastSeenAt ?? unixMs) > EXPIRY_MS;
 	}

@@ -1,11 +1,10 @@
-// The nodes that searches of the distributed hash table (DHT) have found, by their addresses
-// dht:KEY, and when to dial each. address-book.ts reports the searches, dials and links
-// (connections), and asks takeDue() what to dial next.
-// As in HyParView, a node stays connected to a few random nodes (the active view), and remembers
-// more as candidates (the passive view). Once it has enough links, it still replaces one with a
-// candidate every ten minutes or so ("rotation"), which keeps the network well mixed.
-// It also stores the nodes that it was linked to, and where each was last seen, so that it finds them
-// again while the DHT does not answer.
+// The nodes that searches of the distributed hash table (DHT) have found, by their addresses dht:KEY, and when to dial
+// each. address-book.ts reports the searches, dials and links (connections), and asks takeDue() what to dial next. As
+// in HyParView, a node stays connected to a few random nodes (the active view), and remembers more as candidates (the
+// passive view). Once it has enough links, it still replaces one with a candidate every ten minutes or so ("rotation"),
+// which keeps the network well mixed.
+// It also stores the nodes that it was linked to, and where each was last seen, so that it finds them again while the
+// DHT does not answer.
 import { keyOfAddress, parseAddress, reachOf } from "../../common/address.ts";
 import type { NodeOptions, StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
@@ -13,18 +12,20 @@ import { AddressHistory } from "./address-history.ts";
 import { idOfKey } from "./key-proof.ts";
 import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 
-/** Enough to choose from, and to reconnect if the DHT stops answering. */
+/** How many unconnected nodes are remembered: enough to choose from, and to reconnect if the DHT stops answering. */
 export const MAX_DHT_CANDIDATES = 64;
 /**
- * Connecting through routers (hole punching) is slow and fills their port tables, so only a few
- * dials run concurrently.
+ * Connecting through routers (hole punching) is slow and fills their port tables, so only a few dials run concurrently.
  */
 export const MAX_PARALLEL_DHT_DIALS = 3;
-/** Rare enough to cost little, and frequent enough that no closed group of nodes lasts a day. */
+/**
+ * How often a link is replaced: rarely enough to cost little, and often enough that no closed group of nodes lasts a
+ * day.
+ */
 export const DHT_ROTATION_INTERVAL_MS = 600_000;
 /**
- * The delay before a redial is random, from half of a cap up to the cap. The cap is the time that
- * the node has been absent, within these bounds.
+ * The delay before a redial is random, from half of a cap up to the cap. The cap is the time that the node has been
+ * absent, within these bounds.
  */
 const REDIAL_CAP = { minMs: 5_000, maxMs: 600_000 };
 
@@ -32,22 +33,18 @@ interface Entry {
 	readonly address: string;
 	readonly id: number;
 	readonly history: AddressHistory;
-	/**
-	 * The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the
-	 * reverse.
-	 */
+	/** The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the reverse. */
 	state: "idle" | "dialling" | "inbound" | "outbound";
 	/**
-	 * "none": it was never linked. "wanted": it is linked, or was lost. "spare": it has answered that
-	 * no link is needed. "dropped": this node has closed the link on purpose.
+	 * What became of the last link. "none": there never was one. "wanted": it is open or was lost. "spare": the peer
+	 * answered that no link is needed. "dropped": this node closed it on purpose.
 	 */
 	lastLink: "none" | "wanted" | "spare" | "dropped";
-	/** The HOST:PORT of its last link that did not go through a relay. */
+	/** The HOST:PORT of the peer's last link that did not go through a relay. */
 	udpAddress: string | null;
 	dialledAt: number;
 	/**
-	 * False if the node has connected to this one, but no search has found it. Then it can be
-	 * dialled only within a LAN.
+	 * False if the node has connected to this one, but no search has found it. Then it can be dialled only within a LAN.
 	 */
 	wasFound: boolean;
 	/** When an idle node may be dialled next. */
@@ -59,7 +56,7 @@ interface Entry {
 }
 
 export class DhtAddresses {
-	/** The most recently found node last. */
+	/** The known nodes by address, most recently found last. */
 	readonly entries = new Map<string, Entry>();
 	/** When the next node may be dialled. It is cached because it is read after every message. */
 	nextDueAt = Infinity;
@@ -73,8 +70,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was
-	 * offline, so all candidates become due immediately.
+	 * Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was offline, so all
+	 * candidates become due immediately.
 	 */
 	onFound(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		if (this.#rotationAt === Infinity) this.#scheduleRotation(now);
@@ -88,7 +85,10 @@ export class DhtAddresses {
 		this.#updateNextDue();
 	}
 
-	/** Lost peers in the LAN have room of their own, because a search does not find those beyond a partition. */
+	/**
+	 * Drops the oldest candidates. Lost LAN peers have a separate quota, because a search cannot find them across a
+	 * partition.
+	 */
 	#dropOldest(): void {
 		for (const candidates of Map.groupBy(this.#inState("idle"), isLostInLan).values()) {
 			for (const { address } of candidates.slice(0, -MAX_DHT_CANDIDATES)) this.entries.delete(address);
@@ -120,8 +120,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * The lost peers that address-book.ts may try now. Those on the internet are left to the
-	 * rotation, since each dial there needs a search of the DHT, and many never return.
+	 * The lost peers that address-book.ts may try now. Those on the internet are left to the rotation, since each dial
+	 * there needs a search of the DHT, and many never return.
 	 */
 	lost(now: number): Entry[] {
 		return this.#inState("idle").filter((entry) => isLostInLan(entry) && now >= entry.dialledAt + MAX_REDIAL_DELAY_MS);
@@ -156,8 +156,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * Returns random candidates to dial now, and marks them as being dialled. Nodes that are
-	 * connected in some other way are reconsidered at retryAt.
+	 * Returns random candidates to dial now, and marks them as being dialled. Nodes that are connected in some other way
+	 * are reconsidered at retryAt.
 	 */
 	takeDue(now: number, retryAt: number, isLinked: (address: string) => boolean): string[] {
 		if (now < this.nextDueAt) return [];
@@ -179,8 +179,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * When another dial may start. While links are missing, a few may run concurrently. With enough links,
-	 * one starts at each rotation.
+	 * When another dial may start. While links are missing, a few may run concurrently. With enough links, one starts at
+	 * each rotation.
 	 */
 	#mayDialAt(): number {
 		const missingLinks = this.#linkLimits.min - this.#inState("inbound", "outbound").length;
@@ -190,16 +190,16 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * A link has opened, in either direction. In a rotation or at the maximum of links, returns the
-	 * address of a random link to close, if one qualifies.
+	 * A link has opened, in either direction. In a rotation or at the maximum of links, returns the address of a random
+	 * link to close, if one qualifies.
 	 */
 	onLinked(now: number, address: string, udpAddress: string | null = null): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);
 		if (entry.state === "inbound" || entry.state === "outbound") return null;
 		const isInbound = entry.state === "idle";
 		const links = this.#inState("inbound", "outbound");
-		// An inbound link replaces only another inbound one, so that those who dial this node cannot
-		// take over all its links.
+		// An inbound link replaces only another inbound one, so that those who dial this node cannot take over all its
+		// links.
 		const replaceable = isInbound ? this.#inState("inbound") : links;
 		const isRotation = !isInbound && now >= this.#rotationAt && links.length >= this.#linkLimits.min;
 		if (isRotation) this.#scheduleRotation(now);

@@ -1,12 +1,11 @@
-// Two nodes should share one link (connection), but sometimes a second one appears. For each peer
-// this class tracks the "active" link, on which messages are sent, and at most one "standby", and
-// decides which of the two is closed. links.ts calls it. The cases:
-// - Both ends dialled at the same time. Both make the link that the lower id dialled the active
-//   one, and the node with the lower id closes the other.
-// - A second link opens in the same direction, without a proved key: either the peer has lost the
-//   first link, or an impostor claims its id. The new link is a "contender", and links.ts sends a
-//   PING on the first. If a message arrives there in time, the contender is closed; otherwise the
-//   first link is.
+// Two nodes should share one link (connection), but sometimes a second one appears. For each peer this class tracks the
+// "active" link, on which messages are sent, and at most one "standby", and decides which of the two is closed.
+// links.ts calls it. The cases:
+// - Both ends dialled at the same time. Both make the link that the lower id dialled the active one, and the node with
+//   the lower id closes the other.
+// - A second link opens in the same direction, without a proved key: either the peer has lost the first link, or an
+//   impostor claims its id. The new link is a "contender", and links.ts sends a PING on the first. If a message arrives
+//   there in time, the contender is closed; otherwise the first link is.
 // - A link on which the peer has proved its key becomes active in place of one without a proof.
 import { CONTENDER_TIMEOUT_MS } from "../limits.ts";
 import type { PeerLink } from "./peer-link.ts";
@@ -17,10 +16,7 @@ export const ID_IS_TAKEN = "its id is taken";
 export class DuplicateLinks {
 	readonly #ownId: number;
 	readonly #close: (now: number, link: PeerLink, reason: string) => void;
-	/**
-	 * The active link by peer id. A second link to the peer is the `standby` property of the active
-	 * one.
-	 */
+	/** The active link by peer id. A second link to the peer is the `standby` property of the active one. */
 	readonly active = new Map<number, PeerLink>();
 
 	constructor(ownId: number, close: (now: number, link: PeerLink, reason: string) => void) {
@@ -28,10 +24,7 @@ export class DuplicateLinks {
 		this.#close = close;
 	}
 
-	/**
-	 * Adds a link whose peer has identified itself. If the peer had two links already, the earlier
-	 * standby is closed.
-	 */
+	/** Adds a link whose peer has identified itself. If the peer had two links already, the earlier standby is closed. */
 	add(now: number, link: PeerLink): void {
 		const peer = link.peer!;
 		const earlier = this.active.get(peer);
@@ -39,8 +32,7 @@ export class DuplicateLinks {
 		const oldStandby = earlier.standby;
 		link.isContender = earlier.opened.direction === link.opened.direction && link.provedKey === null;
 		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
-		// Move the peer to the end of the map, so that closeExpired() handles the pairs in the order in
-		// which they arose.
+		// Move the peer to the end of the map, so that closeExpired() handles the pairs in the order in which they arose.
 		if (oldStandby === null) this.active.delete(peer);
 		if (link.isContender || diallerOf(earlier) < diallerOf(link)) this.#activate(earlier, link);
 		else this.#activate(link, earlier);
@@ -48,8 +40,8 @@ export class DuplicateLinks {
 	}
 
 	/**
-	 * The active link works, so its standby is closed. After simultaneous dials only the lower id
-	 * closes it, or each end might close a different link.
+	 * The active link works, so its standby is closed. After simultaneous dials only the lower id closes it, or each end
+	 * might close a different link.
 	 */
 	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
@@ -76,8 +68,7 @@ export class DuplicateLinks {
 	}
 
 	/**
-	 * The peer has proved its key on this link. The link becomes the active one, unless the active
-	 * one has a proof too.
+	 * The peer has proved its key on this link. The link becomes the active one, unless the active one has a proof too.
 	 */
 	onKeyProved(link: PeerLink): void {
 		const active = this.active.get(link.peer!)!;
@@ -86,8 +77,8 @@ export class DuplicateLinks {
 	}
 
 	/**
-	 * Once a pair's time is up: if only one link has proved a key, closes the other. If the active
-	 * link has a contender and stayed silent, closes it.
+	 * Resolves pairs of links after CONTENDER_TIMEOUT_MS: if only one link has proved a key, closes the other. If the
+	 * active link has a contender and stayed silent, closes it.
 	 */
 	closeExpired(now: number): void {
 		for (const active of this.active.values()) {

@@ -1,5 +1,5 @@
-// Recognizes two nodes that use the same id, which happens by default when two machines use the same
-// port. It sets the diagnosis of the affected link, and warns once per conflict. links.ts closes the link.
+// Recognizes two nodes that use the same id, which happens by default when two machines use the same port. It sets the
+// diagnosis of the affected link, and warns once per conflict. links.ts closes the link.
 import { parseAddress } from "../../common/address.ts";
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { event, type NodeOutput } from "../events.ts";
@@ -21,11 +21,11 @@ export class IdConflicts {
 	}
 
 	/**
-	 * The first message on a link carries this node's id. `sentOn` is the link on which this node sent
-	 * that very message, if it did: then the node has dialled itself.
+	 * The first message on a link carries this node's id. `sentOn` is the link on which this node sent that very message,
+	 * if it did: then the node has dialled itself.
 	 */
 	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
-		// That link is reported when the reply arrives, with the address that was dialled.
+		// `sentOn` is reported when the reply arrives, because it has the address that was dialled.
 		if (sentOn !== undefined) return void (sentOn.diagnosis = SELF);
 		link.diagnosis ??= duplicateId(this.#ownId, "that node has the same id as this one");
 		const { address, direction } = link.opened;
@@ -40,14 +40,14 @@ export class IdConflicts {
 	}
 
 	/**
-	 * This node closes `link` because `holder` has the same peer id. Returns false if the two may well
-	 * lead to the same node.
+	 * This node closes `link` because `holder` has the same peer id. Returns false if the two may well lead to the same
+	 * node.
 	 */
 	onTaken(now: number, link: PeerLink, holder: PeerLink): boolean {
 		if (isSameNode(link, holder)) return false;
 		const id = holder.peer!;
 		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
-		// Without keys, a second node can be recognized only by trying again soon after it was rejected.
+		// Without keys, a second node reveals itself only by reconnecting soon after it was rejected.
 		const isRetry = link.openedAt >= holder.lastConflictAt && link.openedAt - holder.lastConflictAt <= MAX_RETRY_MS;
 		holder.lastConflictAt = now;
 		const doubt = !hasOtherKey && link.opened.direction === "dialled" ? " (harmless if it is the same node)" : "";
@@ -70,12 +70,15 @@ export class IdConflicts {
 	}
 }
 
-/** The source port of an accepted connection says nothing about its node. */
+/** The peer's address for messages. For an accepted connection it omits the source port, which is arbitrary. */
 function endpointOf({ opened: { direction, address, host } }: PeerLink): string {
 	return direction === "dialled" ? address : host;
 }
 
-/** A claimed key is enough, because two connected nodes withhold their proofs on a second link (key-proof.ts). */
+/**
+ * Whether both links seem to lead to the same node. A claimed key is enough, because two connected nodes withhold their
+ * proofs on a second link (key-proof.ts).
+ */
 function isSameNode(link: PeerLink, holder: PeerLink): boolean {
 	const [key, holdersKey] = [link, holder].map(({ provedKey, keyProof }) => provedKey ?? keyProof.claimed?.key);
 	if (key !== undefined && holdersKey !== undefined) return key === holdersKey;

@@ -1,8 +1,7 @@
-// Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each
-// end sends a KEY message with its public key and a random challenge, and answers the other's KEY
-// with a PROOF, a signature over that challenge. The methods return the messages to send, and
-// links.ts sends them. A proof does not show who is entitled to an id: the first node that proves a
-// key for an id holds the id for as long as that link is open.
+// Challenge-response authentication on one link, which ties the peer's id to its Ed25519 key. Each end sends a KEY
+// message with its public key and a random challenge, and answers the other's KEY with a PROOF, a signature over that
+// challenge. The methods return the messages to send, and links.ts sends them. A proof does not show who is entitled to
+// an id: the first node that proves a key for an id holds the id for as long as that link is open.
 import type { LinkOpened, NodeDependencies } from "../events.ts";
 import type { IdentityPayload, MessageOf } from "../messages/kinds.ts";
 
@@ -14,7 +13,7 @@ interface LinkEnd {
 
 /** What is needed to prove this node's own key. */
 export interface Prover extends Pick<NodeDependencies, "challenge" | "sign"> {
-	/** Null if this node has no key. Then it proves nothing, and asks nobody for a proof. */
+	/** This node's key and id. Null if it has no key, in which case it neither gives nor requests proofs. */
 	readonly self: LinkEnd | null;
 }
 
@@ -28,8 +27,8 @@ export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
 	/**
-	 * Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use
-	 * the id derived from it. Null for other links.
+	 * Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use the id derived from
+	 * it. Null for other links.
 	 */
 	readonly requiredId: number | null;
 	provedKey: string | null;
@@ -48,8 +47,8 @@ export class KeyProof {
 	}
 
 	/**
-	 * Returns this node's KEY message, which asks the peer for a proof. Returns nothing if it was
-	 * already sent or is not needed.
+	 * Returns this node's KEY message, which asks the peer for a proof. Returns nothing if it was already sent or is not
+	 * needed.
 	 */
 	request(): IdentityPayload[] {
 		const { self, challenge } = this.#prover;
@@ -59,16 +58,15 @@ export class KeyProof {
 	}
 
 	/**
-	 * Handles the peer's first KEY message, and returns the replies. If another link has already
-	 * proved the peer's id, the PROOF is withheld until the peer has proved its key here. Otherwise
-	 * an attacker could dial two connected nodes, have each sign the other's challenge, and take over
-	 * both ends of their link.
+	 * Handles the peer's first KEY message, and returns the replies. If another link has already proved the peer's id,
+	 * the PROOF is withheld until the peer has proved its key here. Otherwise an attacker could dial two connected nodes,
+	 * have each sign the other's challenge, and take over both ends of their link.
 	 */
 	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
 		const { self } = this.#prover;
 		if (self === null || this.claimed !== null) return [];
-		// A peer that names this node's key gets a signature only in a private network, where it may be
-		// a clone. It cannot pass that signature off as its own, because the text has the signer's id.
+		// A peer that names this node's key gets a signature only in a private network, where it may be a clone. It cannot
+		// pass that signature off as its own, because the text has the signer's id.
 		if (data.key === self.key && (this.#binding === "" || isIdTaken)) return [];
 		this.claimed = { key: data.key, id };
 		this.#textToSign = linkText(self, this.claimed, data.challenge, this.#binding);
@@ -83,10 +81,7 @@ export class KeyProof {
 		return [{ msg_type: "PROOF", data: { sig } }];
 	}
 
-	/**
-	 * Returns what must be verified for the peer's PROOF; null if no proof was requested or none is
-	 * needed.
-	 */
+	/** Returns what must be verified for the peer's PROOF; null if no proof was requested or none is needed. */
 	signatureToVerify({ data: { sig } }: MessageOf<"PROOF">): Signature | null {
 		const { self } = this.#prover;
 		if (self === null || this.claimed === null || this.#challenge === null || this.provedKey !== null) return null;
@@ -95,8 +90,7 @@ export class KeyProof {
 }
 
 /**
- * The text to sign, in UTF-8. binding: a value that both ends derive from an encrypted connection;
- * empty for any other.
+ * The text to sign, in UTF-8. binding: a value that both ends derive from an encrypted connection; empty for any other.
  */
 function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: string): string {
 	return JSON.stringify(["gimps-node link", signer.key, signer.id, other.key, other.id, challenge, binding]);
@@ -107,12 +101,11 @@ export const MIN_KEY_DERIVED_ID = 2 ** 52;
 const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /**
- * The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53
- * and 54 are all set.
+ * The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53 and 54 are all set.
  */
 export function idOfKey(key: string): number {
-	// Nine characters are 54 bits, which a double rounds to 53. That causes the extra 1. It must
-	// stay, because peers compute the same id.
+	// Nine characters are 54 bits, which a double rounds to 53. That causes the extra 1. It must stay, because peers
+	// compute the same id.
 	let bits = 0;
 	for (let index = 0; index < 9; index++) bits = bits * 64 + BASE64URL_ALPHABET.indexOf(key.charAt(index));
 	return MIN_KEY_DERIVED_ID + Math.floor(bits / 4);

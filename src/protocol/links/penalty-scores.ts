@@ -1,5 +1,5 @@
-// Counts the penalty points for protocol violations. common/penalties.ts has the points of each
-// violation, and links.ts the consequences.
+// Counts the penalty points for protocol violations. common/penalties.ts has the points of each violation, and links.ts
+// the consequences.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { HOST_PENALTIES } from "../../common/penalties.ts";
 import type { LineFault } from "../base/messages.ts";
@@ -19,8 +19,8 @@ export class PenaltyScores {
 	readonly #scores = new Map<string, { points: number; at: number }>();
 
 	/**
-	 * Adds the points of a violation. Returns whether the offender has reached BAN_POINTS, after
-	 * which its points start from 0.
+	 * Adds the points of a violation. Returns whether the offender has reached BAN_POINTS, after which its points start
+	 * from 0.
 	 */
 	add(now: number, offender: string, code: Fault["code"]): boolean {
 		const points = this.points(now, offender) + HOST_PENALTIES[code];

@@ -1,14 +1,13 @@
-// The TCP addresses of other nodes, the state of each, and which to dial. address-book.ts adds
-// addresses and reports how each dial and link (connection) went. This is the whole schedule:
+// The TCP addresses of other nodes, the state of each, and which to dial. address-book.ts adds addresses and reports
+// how each dial and link (connection) went. This is the whole schedule:
 // - A configured address (--peers) is dialled whenever it has no link.
-// - While links are missing, the node dials spare addresses, recently lost peers, and each remembered
-//   peer once.
-// - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s. It grows
-//   faster after a duplicate id, or an answer from something other than a node.
+// - While links are missing, the node dials spare addresses, recently lost peers, and each remembered peer once.
+// - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s. It grows faster after a
+//   duplicate id, or an answer from something other than a node.
 // - address-book.ts slowly probes all lost addresses until they expire, even with enough links.
 // - A node that is full is left alone for 10 to 20 minutes, unless this node has too few peers.
-// - A new node dials a few spare addresses too many, because the first nodes that it learns of are
-//   its neighbours' neighbours, among which messages do not spread far. This is called "rotation".
+// - A new node dials a few spare addresses too many, because the first nodes that it learns of are its neighbours'
+//   neighbours, among which messages do not spread far. This is called "rotation".
 // - When a new link is one too many, the oldest is dropped.
 // - While all configured peers are connected, learned links beyond the target are dropped.
 import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
@@ -18,23 +17,23 @@ import { AddressHistory } from "./address-history.ts";
 
 export const MAX_LEARNED_ADDRESSES = 256;
 /**
- * Limits the dials to learned addresses at which no node has ever answered, so that peers cannot
- * misuse this node as a port scanner.
+ * Limits the dials to learned addresses at which no node has ever answered, so that peers cannot misuse this node as a
+ * port scanner.
  */
 export const MAX_UNPROVEN_DIALS_PER_MINUTE = 20;
 /**
- * The delay before a redial is random, up to a cap. The cap is this fraction of the time that the
- * peer has been absent, within the two bounds.
+ * The delay before a redial is random, up to a cap. The cap is this fraction of the time that the peer has been absent,
+ * within the two bounds.
  */
 export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_REDIAL_DELAY_MS };
 /**
- * When a link that lasted this long closes, the peer's absence is counted from 0 again. A shorter
- * link does not reset the backoff.
+ * When a link that lasted this long closes, the peer's absence is counted from 0 again. A shorter link does not reset
+ * the backoff.
  */
 export const STABLE_LINK_MS = 15_000;
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
-/** A node with enough peers asks a full one again after one to two times this long. */
+/** A node that has enough peers redials a full peer after a random pause of one to two times this long. */
 export const FULL_PAUSE_MS = 600_000;
 /** A learned address at which another program has answered is left alone for this long. */
 export const NOT_A_NODE_PAUSE_MS = 600_000;
@@ -48,11 +47,11 @@ const PROBATION_MS = 3_000;
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** A rotation that has found no address to dial within this time after the first one is omitted. */
 const ROTATION_PERIOD_MS = 45_000;
-/** With fewer learned links, none is dropped for a returning peer, since any of them may be a bridge. */
+/** Below this many learned links, none is dropped for a returning peer, since any may hold the network together. */
 const MIN_LINKS_TO_DROP_ONE = 4;
 
 type State =
-	/** It is not needed at present. */
+	/** The address is not needed at present. */
 	| "spare"
 	/** Like "spare", but this node has closed the link on purpose, and does not want it back. */
 	| "dropped"
@@ -62,18 +61,18 @@ type State =
 	| "redialling"
 	/** A node has answered the dial. */
 	| "linked"
-	/** Its node has another link to this one, normally one that it has dialled itself. */
+	/** The peer is connected by another link, normally one that it dialled itself. */
 	| "inbound"
-	/** The link has ended or the dial has failed, so its node may be in another part of the network. */
+	/** The link has ended or the dial has failed, so the peer may be in another partition. */
 	| "lost"
-	/** Its node has no room for this one. */
+	/** The peer has no free slot for this node. */
 	| "full";
 
 /** The best evidence that a node is at an address. */
 type Contact =
 	/** The address was configured, guessed or named by a peer, and its node was never connected. */
 	| "none"
-	/** Its node has been connected, but not through a dial to this address. */
+	/** The peer has been connected, but not by dialling this address. */
 	| "indirect"
 	/** A node answered a dial here, but before a restart, or it has since answered elsewhere. */
 	| "outdated"
@@ -83,7 +82,9 @@ type Contact =
 /** When the list is full, addresses with the lowest rank are evicted first. */
 const CONTACT_RANK: Readonly<Record<Contact, number>> = { none: 0, indirect: 1, outdated: 2, answered: 2 };
 
-/** What a peer or a guess says about an address. wasLinked: its node is connected to this one. */
+/**
+ * An address's details, as supplied by a peer or guessed. `wasLinked` says whether its node is connected to this one.
+ */
 type Learned = Pick<Entry, "id" | "learnedFrom"> & { readonly wasLinked: boolean };
 
 class Entry {
@@ -92,8 +93,8 @@ class Entry {
 	/** The id of the node that has answered here, or is said to be here. */
 	id: number | null = null;
 	/**
-	 * Where the nearest peer that supplied the address is: this machine, a private network or the
-	 * internet. A host name must not resolve to anything nearer.
+	 * Where the nearest peer that supplied the address is: this machine, a private network or the internet. A host name
+	 * must not resolve to anything nearer.
 	 */
 	learnedFrom: Reach = "public";
 	contact: Contact = "none";
@@ -126,7 +127,7 @@ export class TcpAddresses {
 	/** When takeDue() must be called next. It is cached because it is read after every message. */
 	nextDueAt = Infinity;
 	readonly #random: () => number;
-	/** As given to takeDue(). */
+	/** The target number of links, from the latest call of takeDue(). */
 	#wantedLinks = Infinity;
 	#unprovenDials: readonly number[] = [];
 	/** The times of the rotations so far. */
@@ -143,7 +144,10 @@ export class TcpAddresses {
 		this.#wakeAt(now);
 	}
 
-	/** A host name may point elsewhere since it was stored, so it must not resolve to this machine. */
+	/**
+	 * Adds an address from an earlier run. A host name may point elsewhere since it was stored, so it must not resolve to
+	 * this machine.
+	 */
 	addRestored(now: number, { address, id, isLost, contact }: StoredPeer, absentMs = 0): void {
 		if (this.entries.size >= MAX_LEARNED_ADDRESSES) return;
 		this.addLearned(now, address, { id, wasLinked: false, learnedFrom: "private" });
@@ -163,8 +167,8 @@ export class TcpAddresses {
 		const entry = this.entries.get(address)!;
 		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
-		// A configured address is not dialled while its node is linked. So what peers say about that
-		// node counts only if its id is the port, as usual.
+		// A wrong id could keep a configured address from being dialled. So an id from gossip is believed only if it equals
+		// the port, which is the default.
 		const isCredible =
 			entry.kind === "learned" || (address.endsWith(`:${id}`) && entry.history.failure?.cause !== "duplicate-id");
 		if (isCredible && entry.contact !== "answered") entry.id = id;
@@ -176,8 +180,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * If the list is full, removes the address with the least evidence, and of several the one whose
-	 * node has been absent longest. False if all are in use.
+	 * If the list is full, removes the address with the least evidence, and of several the one whose node has been absent
+	 * longest. False if all are in use.
 	 */
 	#makeRoom(): boolean {
 		const learned = this.#where(({ kind }) => kind === "learned");
@@ -189,8 +193,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * A node has advertised its address, so its other learned addresses (mostly guesses of
-	 * address-book.ts) are removed unless they are in use or have answered in this run.
+	 * A node has advertised its address, so its other learned addresses (mostly guesses of address-book.ts) are removed
+	 * unless they are in use or have answered in this run.
 	 */
 	dropGuesses(id: number, advertised: string): void {
 		for (const entry of this.#where((other) => other.id === id && other.kind === "learned")) {
@@ -201,8 +205,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Removes all addresses except configured ones that are being dialled, because the results of
-	 * those dials are still to come.
+	 * Removes all addresses except configured ones that are being dialled, because the results of those dials are still
+	 * to come.
 	 */
 	clear(): void {
 		for (const { address, kind, isInUse } of this.entries.values()) {
@@ -212,9 +216,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Returns the addresses with a known id, most recently seen first. It includes nodes known only from
-	 * gossip, in case the sole peer disappears. It omits host names from internet peers, which may soon
-	 * point elsewhere.
+	 * Returns the addresses with a known id, most recently seen first. It includes nodes known only from gossip, in case
+	 * the sole peer disappears. It omits host names from internet peers, which may soon point elsewhere.
 	 */
 	toStore(): StoredPeer[] {
 		const isDoubtfulName = ({ kind, learnedFrom, address }: Entry): boolean =>
@@ -235,8 +238,8 @@ export class TcpAddresses {
 	// Choosing what to dial
 
 	/**
-	 * Returns the addresses to dial now, and marks them as being dialled. Those that are due but not
-	 * chosen are reconsidered at retryAt.
+	 * Returns the addresses to dial now, and marks them as being dialled. Those that are due but not chosen are
+	 * reconsidered at retryAt.
 	 */
 	takeDue(
 		now: number,
@@ -277,8 +280,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Chooses all configured candidates, then learned ones until there are enough links, and then one
-	 * for a rotation. Those that were dialled longest ago come first.
+	 * Chooses all configured candidates, then learned ones until there are enough links, and then one for a rotation.
+	 * Those that were dialled longest ago come first.
 	 */
 	#choose(now: number, candidates: readonly Entry[]): string[] {
 		const addresses: string[] = [];
@@ -308,14 +311,14 @@ export class TcpAddresses {
 		return this.#learnedLinks.length > 0;
 	}
 
-	/** The oldest first. */
+	/** The learned addresses with an open link, oldest first. */
 	get #learnedLinks(): Entry[] {
 		return this.#where(({ kind, state }) => kind === "learned" && state === "linked").sort(byLastDial);
 	}
 
 	/**
-	 * Marks an address as being dialled, or returns false if it has to wait. A known id is dialled at
-	 * only one address at a time, but a learned address never holds up a configured one.
+	 * Marks an address as being dialled, or returns false if it has to wait. A known id is dialled at only one address at
+	 * a time, but a learned address never holds up a configured one.
 	 */
 	take(now: number, address: string): boolean {
 		const entry = this.entries.get(address)!;
@@ -329,7 +332,9 @@ export class TcpAddresses {
 		return true;
 	}
 
-	/** A token bucket would allow twice the limit in its first minute. */
+	/**
+	 * Enforces MAX_UNPROVEN_DIALS_PER_MINUTE with a sliding window. A token bucket would allow twice as many at first.
+	 */
 	#allowUnprovenDial(now: number): boolean {
 		const recent = this.#unprovenDials.filter((time) => now - time < 60_000);
 		const isAllowed = recent.length < MAX_UNPROVEN_DIALS_PER_MINUTE;
@@ -354,8 +359,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The oldest learned links beyond the target. While a configured peer is missing there are none,
-	 * because any of them may be what holds the network together.
+	 * The oldest learned links beyond the target. While a configured peer is missing there are none, because any of them
+	 * may be what holds the network together.
 	 */
 	surplus(now: number, target: number): string[] {
 		const count = this.#where(({ state }) => state === "linked").length - target;
@@ -377,7 +382,7 @@ export class TcpAddresses {
 		return entry?.kind === "learned" && entry.state === "redialling" && this.#missingLinks <= 0;
 	}
 
-	/** Whether the last link to this node ended because one of the two had too many. */
+	/** Whether the last link to the given peer was closed because either end had too many links. */
 	hasPartedFrom(id: number): boolean {
 		return [...this.entries.values()].some((entry) => entry.id === id && ["dropped", "full"].includes(entry.state));
 	}
@@ -385,8 +390,8 @@ export class TcpAddresses {
 	// The results of dials
 
 	/**
-	 * The node at a dialled address has sent its id. If there are too many links now, returns the
-	 * address whose link must be closed.
+	 * The node at a dialled address has sent its id. If there are too many links now, returns the address whose link must
+	 * be closed.
 	 */
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
@@ -411,8 +416,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Nodes known only from gossip are probed as a fallback, in case no former peer leads back to them.
-	 * Once one of them answers, that part of the network is reachable, so the others need no probe.
+	 * Nodes known only from gossip are probed as a fallback, in case no former peer leads back to them. Once one of them
+	 * answers, that part of the network is reachable, so the others need no probe.
 	 */
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);
@@ -421,8 +426,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The node at a dialled address has sent an id that another link holds. The address is not
-	 * dialled again while that link is open.
+	 * The node at a dialled address has sent an id that another link holds. The address is not dialled again while that
+	 * link is open.
 	 */
 	onIdTaken(address: string, id: number): void {
 		const entry = this.entries.get(address);
@@ -430,8 +435,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * If the node has answered at another configured address before, that may lead to a different
-	 * one by now, as when two machines have swapped their addresses.
+	 * Records the id found at an address. Other configured addresses with that id may lead to a different node by now, as
+	 * when two machines swap addresses.
 	 */
 	#setId(entry: Entry, id: number): void {
 		for (const other of this.#where((each) => each.id === id && each.kind === "configured")) {
@@ -446,7 +451,7 @@ export class TcpAddresses {
 		if (entry?.kind === "learned") this.#setStateOfNode(entry, "dropped");
 	}
 
-	/** Applies to the node's other learned addresses too, or it would still count as lost there. */
+	/** Sets the state of all unused learned addresses of the node too, or it would still count as lost at those. */
 	#setStateOfNode(entry: Entry, state: "spare" | "dropped"): void {
 		const others = this.#where(({ id, kind, isInUse }) => id === entry.id && kind === "learned" && !isInUse);
 		for (const each of [entry, ...others]) each.state = state;
@@ -467,7 +472,9 @@ export class TcpAddresses {
 		this.#wakeAt(isFull ? now : entry.dueAt);
 	}
 
-	/** See REDIAL_CAP. A peer that is no longer recent also has to wait for its turn among the slow probes. */
+	/**
+	 * The backoff before a redial (REDIAL_CAP). A peer that was lost long ago must also wait its turn among the probes.
+	 */
 	#redialDelayMs(now: number, entry: Entry): number {
 		const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
 		const cause = entry.history.failure?.cause;
@@ -484,9 +491,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The address leads to this node's own id. A learned one is removed. A configured one that is this
-	 * node itself is retried much later. A name may resolve differently next time, as a load balancer's
-	 * does, so its pause starts short and doubles.
+	 * The address leads to this node's own id. A learned one is removed. A configured one that is this node itself is
+	 * retried much later. A name may resolve differently next time, as a load balancer's does, so its pause starts short
+	 * and doubles.
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);

@@ -21,8 +21,8 @@ interface Kind {
 	/** The rate that is accepted on one link; null if it is unlimited. */
 	readonly rate: Rate | null;
 	/**
-	 * Write-ahead: whether such a message may refer to data that is still being stored, and so must
-	 * wait until all earlier writes have finished.
+	 * Write-ahead: whether such a message may refer to data that is still being stored, and so must wait until all
+	 * earlier writes have finished.
 	 */
 	readonly waitsForRecords: boolean;
 }
@@ -37,8 +37,7 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: false },
-	// A RESULT need not wait: it carries batches of signed results from the database, or two batches
-	// that prove a fork.
+	// A RESULT need not wait: it carries batches of signed results from the database, or two batches that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
@@ -56,8 +55,7 @@ export interface PongMessage extends Enveloped<"PONG", null> {
 	readonly msg_id_taken?: true;
 }
 
-// Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never
-// receives it.
+// Signed PRIMEs. Nodes with keys send each other the signature. A node of the base protocol never receives it.
 
 export interface PrimeMessage extends Prime {
 	readonly msg_originator_key?: string;
@@ -80,10 +78,7 @@ export function unsigned({
 	return message;
 }
 
-/**
- * The text that the originator signs, in UTF-8: all fields that do not change when the message is
- * forwarded.
- */
+/** The text that the originator signs, in UTF-8: all fields that do not change when the message is forwarded. */
 export function primeText(
 	{ msg_originator, msg_id, data, msg_originator_addr = "" }: PrimeMessage,
 	key: string,
@@ -101,13 +96,13 @@ export type IdentityPayload =
 
 export type IdentityMessage = Envelope & IdentityPayload;
 
-// The messages by which nodes share the search; shared.ts has their format. A LEASE says who tests
-// which exponents, a HAVE lists the results that the sender has, a WANT requests some, a RESULT
-// delivers them, and a PIECE requests or carries a part of a proof file.
+// The messages by which nodes share the search; shared.ts has their format. A LEASE says who tests which exponents, a
+// HAVE lists the results that the sender has, a WANT requests some, a RESULT delivers them, and a PIECE requests or
+// carries a part of a proof file.
 
 /**
- * In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its
- * only item without the list, as version 1 expects.
+ * In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without
+ * the list, as version 1 expects.
  */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 
@@ -130,10 +125,7 @@ export function isSharedMessage(message: AnyMessage): message is SharedMessage {
 /** The ttl that nodes of version 1 expect in a LEASE. */
 const VERSION_1_LEASE_TTL = 8;
 
-/**
- * Splits a message for a peer that speaks version 1 of the shared search, which expects one item
- * per message.
- */
+/** Splits a message for a peer that speaks version 1 of the shared search, which expects one item per message. */
 export function splitForVersion1(message: AnyMessage): AnyMessage[] {
 	switch (message.msg_type) {
 		case "LEASE":
@@ -141,8 +133,8 @@ export function splitForVersion1(message: AnyMessage): AnyMessage[] {
 		case "WANT":
 			return message.data.map((want) => ({ ...message, data: [want], version: 1 }));
 		case "RESULT": {
-			// Two batches with the same key and number stay together, because the pair proves that the
-			// key signed conflicting batches.
+			// Two batches with the same key and number stay together, because the pair proves that the key signed conflicting
+			// batches.
 			const [a, b] = message.data;
 			if (a?.key === b?.key && a?.seq === b?.seq) return [message];
 			return message.data.map((batch) => ({ ...message, data: [batch] }));
@@ -152,10 +144,7 @@ export function splitForVersion1(message: AnyMessage): AnyMessage[] {
 	}
 }
 
-/**
- * Returns the object to send as JSON. It differs from the message only for a LEASE or WANT in
- * version 1.
- */
+/** Returns the object to send as JSON. It differs from the message only for a LEASE or WANT in version 1. */
 export function wireForm(message: AnyMessage): object {
 	if (!("version" in message)) return message;
 	const { version: _version, ...rest } = message;

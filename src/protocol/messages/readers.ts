@@ -1,6 +1,5 @@
-// One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and
-// ttl) is valid, and the reader validates the rest. Only known fields are copied, so unknown fields
-// are not forwarded.
+// One reader for each message type. parse.ts hands it a parsed JSON object whose envelope (ids and ttl) is valid, and
+// the reader validates the rest. Only known fields are copied, so unknown fields are not forwarded.
 import { isCount, isKey, isSignature } from "../../common/json-values.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import { MAX_LISTED_PEERS } from "../limits.ts";
@@ -47,7 +46,7 @@ function readerOf<Type extends string, Data>(
 const readPlainPing = readProbe("PING");
 const readPlainPong = readProbe("PONG");
 
-/** Another program may use the name of the optional field for something else, so an invalid one is ignored. */
+/** An invalid `msg_peers` is ignored, since another implementation may use that field name for something else. */
 function readPing(wire: Wire): PingMessage | BadField {
 	const message = readPlainPing(wire);
 	const { msg_peers } = wire;
@@ -84,8 +83,8 @@ function readProof(data: unknown) {
 }
 
 function readLeaseMessage(wire: Wire): MessageOf<"LEASE"> | BadField {
-	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it
-	// holds a list, and is never forwarded as it is.
+	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it holds a list, and is
+	// never forwarded as it is.
 	if (Array.isArray(wire["data"]) && wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 	const data = readLeases(wire["data"]);
 	return data === undefined ? "data" : { msg_type: "LEASE", ...envelopeOf(wire), data };

@@ -1,8 +1,8 @@
-// The wire format of the messages by which nodes share the search (docs/protocol/extensions.md). The protocol
-// only validates them and passes them on; src/search gives them their meaning. Each node publishes
-// its results in a journal, a signed log of numbered batches: HAVE, WANT and RESULT replicate the
-// journals. LEASE reserves blocks of exponents, and PIECE transfers proof files. Each read function
-// takes untrusted JSON, copies the fields that it knows, and returns undefined if it is malformed.
+// The wire format of the messages by which nodes share the search (docs/protocol/extensions.md). The protocol only
+// validates them and passes them on; src/search gives them their meaning. Each node publishes its results in a journal,
+// a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. LEASE reserves blocks of exponents,
+// and PIECE transfers proof files. Each read function takes untrusted JSON, copies the fields that it knows, and
+// returns undefined if it is malformed.
 import { isCount, isHash, isKey, isSignature } from "../../common/json-values.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import * as limits from "../limits.ts";
@@ -13,23 +13,23 @@ export type JournalsPayload =
 	| { readonly msg_type: "HAVE"; readonly data: Have }
 	| { readonly msg_type: "WANT"; readonly data: readonly Want[] }
 	/**
-	 * Answers a WANT with batches, or with the proof of a fork: two different batches that one key
-	 * signed with the same number.
+	 * Answers a WANT with batches, or with the proof of a fork: two different batches that one key signed with the same
+	 * number.
 	 */
 	| { readonly msg_type: "RESULT"; readonly data: readonly Batch[] }
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
 /**
- * Version 2 puts many leases, requests or batches into one message, where version 1 normally has
- * one. A node reads both, and writes what the peer uses.
+ * Version 2 puts many leases, requests or batches into one message, where version 1 normally has one. A node reads
+ * both, and writes what the peer uses.
  */
 export const SHARED_VERSION = 2;
 
 // HAVE and WANT
 
 /**
- * The last batch of a journal that the sender has. The first 6 characters of its hash (base64url)
- * reveal whether two nodes have different versions of it.
+ * The last batch of a journal that the sender has. The first 6 characters of its hash (base64url) reveal whether two
+ * nodes have different versions of it.
  */
 export type Head = readonly [key: string, seq: number, hashPrefix: string];
 
@@ -38,13 +38,13 @@ export interface Have {
 	/** Keys for which the sender has the proof of a fork. */
 	readonly forks: readonly string[];
 	/**
-	 * A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to
-	 * mean equal batches of these keys.
+	 * A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to mean equal batches
+	 * of these keys.
 	 */
 	readonly sum?: number | undefined;
 	/**
-	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If
-	 * it knows most, the receiver need not send them all.
+	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If it knows most, the
+	 * receiver need not send them all.
 	 */
 	readonly leases?: number | undefined;
 	/** The version that the sender uses. */
@@ -52,14 +52,13 @@ export interface Have {
 }
 
 /**
- * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests
- * the proof of a fork.
+ * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests the proof of a fork.
  */
 export type Want = readonly [key: string, from: number, count: number];
 
 /**
- * If the HAVE has a newer version, only its version number is read. That still shows that the
- * sender takes part in the search.
+ * If the HAVE has a newer version, only its version number is read. That still shows that the sender takes part in the
+ * search.
  */
 export function readHave(value: unknown): Have | undefined {
 	const { heads, forks, sum, leases, version } = fieldsOf(value);
@@ -72,8 +71,8 @@ export function readHave(value: unknown): Have | undefined {
 }
 
 /**
- * The version that a peer uses, judging by its first HAVE. Early nodes of version 2 sent no
- * `version`, but unlike version 1 they sent `leases`.
+ * The version that a peer uses, judging by its first HAVE. Early nodes of version 2 sent no `version`, but unlike
+ * version 1 they sent `leases`.
  */
 export function versionOf({ version, leases }: Have): number {
 	return version ?? (leases === undefined ? 1 : 2);
@@ -105,10 +104,7 @@ export interface Batch {
 	readonly key: string;
 	/** The position of the batch in its journal: 1, 2, 3 ... */
 	readonly seq: number;
-	/**
-	 * The SHA-256 of the previous batch's text, 43 characters of base64url; empty for the first
-	 * batch.
-	 */
+	/** The SHA-256 of the previous batch's text, 43 characters of base64url; empty for the first batch. */
 	readonly prev: string;
 	/** When the batch was written, by its owner's clock: Unix seconds. */
 	readonly time: number;
@@ -119,8 +115,8 @@ export interface Batch {
 }
 
 /**
- * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C
- * (finders), N (name), S (status), and those of search/notices.ts.
+ * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders), N (name), S
+ * (status), and those of search/notices.ts.
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
@@ -130,10 +126,7 @@ export function readBatches(value: unknown): Batch[] | undefined {
 	return batches.every((batch) => batch !== undefined) ? batches : undefined;
 }
 
-/**
- * Reads a batch from a JSON value; undefined if the value is malformed. Does not check the
- * signature.
- */
+/** Reads a batch from a JSON value; undefined if the value is malformed. Does not check the signature. */
 function readBatch(value: unknown): Batch | undefined {
 	const { key, seq, prev, time, records, sig } = fieldsOf(value);
 	if (!isKey(key) || !isSignature(sig) || !isCount(seq) || seq < 1 || !isCount(time)) return undefined;
@@ -176,8 +169,8 @@ function isResidue(value: unknown): boolean {
 // LEASE
 
 /**
- * Announces that the owner of a key is working on these blocks, so that others choose different
- * ones. A lease is only advisory.
+ * Announces that the owner of a key is working on these blocks, so that others choose different ones. A lease is only
+ * advisory.
  */
 export interface SignedLease {
 	/** The owner's Ed25519 public key, 43 characters of base64url. */
@@ -193,8 +186,8 @@ export interface SignedLease {
 }
 
 /**
- * Reads the leases of a LEASE, which may belong to any keys. A node of version 1 sends a single
- * lease instead of a list.
+ * Reads the leases of a LEASE, which may belong to any keys. A node of version 1 sends a single lease instead of a
+ * list.
  */
 export function readLeases(value: unknown): SignedLease[] | undefined {
 	if (!Array.isArray(value)) return readLeases([value]);
@@ -224,8 +217,8 @@ export interface ProofPiece {
 	/** The piece in base64url without padding; empty if the sender does not have the file. */
 	readonly bytes?: string;
 	/**
-	 * A receipt: the whole file, which the sender has fetched from the receiver, is on its disk. `bytes`
-	 * is empty, so that a node that does not know this field ignores the message.
+	 * A receipt: the sender has downloaded and stored the whole file. `bytes` is empty, so that nodes that do not know
+	 * this field ignore the message.
 	 */
 	readonly stored?: true;
 }
