@@ -1,5 +1,5 @@
-// The peer's part of the log: the events of the core, one line for each new PRIME, and a summary at
-// growing intervals. Peers can send new PRIMEs at any rate, so those lines are rate-limited.
+// The peer's part of the log: the events of the core, one line for each new PRIME, and a summary at growing intervals.
+// Peers can send new PRIMEs at any rate, so those lines are rate-limited.
 import { dropOldest } from "../common/drop-oldest.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
@@ -13,8 +13,8 @@ export type Log = (event: string, fields: object) => void;
 
 export interface GossipEvents {
 	/**
-	 * A PRIME that this node had not seen before. `forwarder` sent it with this `ttl`, and is null for
-	 * the node's own. `sent_to` are the peers it was forwarded to.
+	 * A PRIME that this node had not seen before. `forwarder` sent it with this `ttl`, and is null for the node's own.
+	 * `sent_to` are the peers it was forwarded to.
 	 */
 	readonly gossip: {
 		readonly exponent: number;
@@ -43,11 +43,11 @@ interface Dependencies {
 	readonly status: () => ProtocolStatus;
 }
 
-/** The burst is enough for the greetings of a large class. A flood adds 300 kB a day. */
+/** The rate limit for gossip lines. The burst covers the greetings in a large class, and a flood adds 300 kB a day. */
 const LINE_RATE: Rate = { burst: 100, perSecond: 1 / 60 };
-/** The lines that the limit withholds are reported this long after the first of them. */
+/** The number of rate-limited lines is logged this long after the first of them. */
 const WITHHELD_REPORT_MS = 60_000;
-/** Covers the time from a peer's greeting to its repetition with signatures. */
+/** How many logged PRIMEs are remembered, so that a greeting is not logged again when it is resent with signatures. */
 const MAX_REMEMBERED_PRIMES = 256;
 /** The interval doubles, so summaries are frequent at startup but total only 1 MB a month. */
 const FIRST_SUMMARY_INTERVAL_MS = 15_000;
@@ -123,7 +123,7 @@ export class GossipLog {
 		this.#waiting.set(sends.at(-1) ?? first, { exponent, originator, msg_id, forwarder, ttl, sent_to });
 	}
 
-	/** A flood must not hide a real prime, so a known one that is larger than any before is exempt. */
+	/** Applies the rate limit. A known prime above all logged so far is exempt, so that a flood cannot hide it. */
 	#mayLog(now: number, exponent: number): boolean {
 		if (exponent > this.#largestLogged && isKnownMersenne(exponent)) {
 			this.#largestLogged = exponent;

@@ -1,8 +1,7 @@
-// Simulates network conditions for a node of a cluster. On the dashboard, a user can delay all
-// messages, pause them and step through them, or cut the link between two nodes. All outgoing
-// messages of the node pass through here, and keep their order on each link; normally they are sent
-// immediately. A pause also suspends the node's timer, so that it does not evict its silent peers
-// meanwhile.
+// Simulates network conditions for a node of a cluster. On the dashboard, a user can delay all messages, pause them and
+// step through them, or cut the link between two nodes. All outgoing messages of the node pass through here, and keep
+// their order on each link; normally they are sent immediately. A pause also suspends the node's timer, so that it does
+// not evict its silent peers meanwhile.
 import type { Recipient } from "../protocol/events.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { Received } from "../protocol/messages/parse.ts";
@@ -14,8 +13,8 @@ export interface StartReport {
 }
 
 /**
- * Enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond this the
- * oldest are sent, even during a pause.
+ * The limit on held messages, enough for minutes of gossip in a busy network, with 16 copies of each message. Beyond
+ * this the oldest are sent, even during a pause.
  */
 const MAX_HELD = 160_000;
 
@@ -30,13 +29,12 @@ export interface LinkConditions {
 export type ConditionerMessage =
 	| { readonly type: "conditions"; readonly conditions: LinkConditions }
 	/**
-	 * One step of a pause: releases the messages that were sent before this time (ms since 1970). The
-	 * answers to them wait for the next step.
+	 * One step of a pause: releases the messages that were sent before this time (ms since 1970). The answers to them
+	 * wait for the next step.
 	 */
 	| { readonly type: "step"; readonly before: number }
 	/**
-	 * Sent instead of a step if no node holds a message: the node runs its timers that are due, such
-	 * as the next PING.
+	 * Sent instead of a step if no node holds a message: the node runs its timers that are due, such as the next PING.
 	 */
 	| { readonly type: "turn" };
 
@@ -47,8 +45,8 @@ export interface HeldReport {
 }
 
 /**
- * `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for
- * the raw lines of users' own programs.
+ * `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for the raw lines of
+ * users' own programs.
  */
 interface Dependencies<Sent> {
 	readonly send: (to: readonly Recipient[], message: Sent) => void;
@@ -74,7 +72,7 @@ interface Held<Sent> {
 export class LinkConditioner<Sent = AnyMessage> {
 	readonly #dependencies: Dependencies<Sent>;
 	#conditions: LinkConditions = { delayMs: 0, isPaused: false, cut: [] };
-	/** Oldest first. */
+	/** The messages that are being delayed or paused, oldest first. */
 	#held: Held<Sent>[] = [];
 	#isReleaseScheduled = false;
 	#isReportScheduled = false;

@@ -1,25 +1,22 @@
-// The clock of a real node: a monotonic time, and the one timer with which peer/driver.ts wakes the
-// core. Simulations use a virtual clock instead.
+// The clock of a real node: a monotonic time, and the one timer with which peer/driver.ts wakes the core. Simulations
+// use a virtual clock instead.
 import type { Clock } from "./driver.ts";
 
 /**
- * setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core
- * early does no harm: it just sets the timer again.
+ * setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core early does no harm:
+ * it just sets the timer again.
  */
 const MAX_TIMER_MS = 86_400_000;
 
 /**
- * Converts a time of SystemClock.now() to Unix seconds. The two differ if the system's clock was
- * set, or the machine suspended, since the start.
+ * Converts a time of SystemClock.now() to Unix seconds. The two differ if the system's clock was set, or the machine
+ * suspended, since the start.
  */
 export function unixSeconds(milliseconds: number): number {
 	return Math.round(milliseconds) / 1_000 + clockLagMs() / 1_000;
 }
 
-/**
- * How far Unix time is ahead of SystemClock.now(), in whole seconds so that the value does not
- * jitter.
- */
+/** How far Unix time is ahead of SystemClock.now(), in whole seconds so that the value does not jitter. */
 export function clockLagMs(): number {
 	return 1_000 * Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
 }
@@ -35,8 +32,8 @@ export class SystemClock implements Clock {
 	readonly now = (): number => performance.timeOrigin + performance.now();
 
 	/**
-	 * Replaces the previous timer. The driver calls this after every input, mostly with the same
-	 * time. So the real timer is set only if that changes, and once per turn of the event loop.
+	 * Replaces the previous timer. The driver calls this after every input, mostly with the same time. So the real timer
+	 * is set only if that changes, and once per turn of the event loop.
 	 */
 	setTimer(time: number, wake: () => void): void {
 		if (this.#deadline?.time === time && this.#deadline.wake === wake) return;
@@ -50,10 +47,7 @@ export class SystemClock implements Clock {
 		}, delayMs).unref();
 	}
 
-	/**
-	 * Suspends or resumes the timer, for a paused cluster. A timer that became due meanwhile fires
-	 * after resuming.
-	 */
+	/** Suspends or resumes the timer, for a paused cluster. A timer that became due meanwhile fires after resuming. */
 	hold(isHeld: boolean): void {
 		this.#isHeld = isHeld;
 		if (!isHeld) this.#scheduleRearm();
@@ -72,11 +66,11 @@ export class SystemClock implements Clock {
 	#rearm(): void {
 		this.#pendingRearm = undefined;
 		if (this.#deadline === undefined) return;
-		// Node cuts off the fraction, and a timer that fires early would have to be set again.
+		// Round up: Node truncates the delay, and a timer that fires early would have to be set again.
 		const waitMs = Math.max(Math.min(Math.ceil(this.#deadline.time - this.now()), MAX_TIMER_MS), 0);
 		clearTimeout(this.#timer);
-		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that no
-		// peer looks silent whose message has already arrived.
+		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that no peer looks silent
+		// whose message has already arrived.
 		this.#timer = setTimeout(() => setImmediate(() => this.#fire()), waitMs);
 	}
 
