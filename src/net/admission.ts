@@ -1,8 +1,7 @@
-// Two defences against floods of inbound connections, besides the slots of connection-slots.ts.
-// ConnectionGate refuses banned hosts and those that connect too often. PendingConnections limits
-// how many connections may be open without having sent anything valid. Hosts are counted by
-// "source" (an IPv4 address or a public IPv6 /64) and by "network" (a /24 or a /48), so that
-// changing addresses helps an attacker less.
+// Two defences against floods of inbound connections, besides the slots of connection-slots.ts. ConnectionGate refuses
+// banned hosts and those that connect too often. PendingConnections limits how many connections may be open without
+// having sent anything valid. Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a
+// /24 or a /48), so that changing addresses helps an attacker less.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
@@ -22,8 +21,7 @@ export class ConnectionGate {
 	}
 
 	/**
-	 * Counts a new connection against the rate limit of its source. Returns why it is refused, or
-	 * undefined if it is not.
+	 * Counts a new connection against the rate limit of its source. Returns why it is refused, or undefined if it is not.
 	 */
 	check(host: string, nowMs: number, isInRoom = false): string | undefined {
 		if (isExempt(host, this.#limits)) return undefined;
@@ -40,7 +38,7 @@ export class ConnectionGate {
 		return this.#bucket(`crowd ${source}`, nowMs, CROWD_CONNECTION_RATE).take(nowMs);
 	}
 
-	/** In a private network, only connections that fail to prove the key count as a stranger's. */
+	/** Counts a failed handshake against the strict rate limit, which in a private network applies only to failures. */
 	onFailedHandshake(host: string, nowMs: number): void {
 		this.#strangerBucket(sourceOf(host), nowMs).take(nowMs);
 	}
@@ -73,9 +71,9 @@ export function isExempt(host: string, limits: TransportLimits): boolean {
 }
 
 /**
- * Connections that have not sent anything valid yet. When there are too many, it drops the oldest
- * connection of the busiest source in the busiest network. So a flood of connections displaces its
- * own members, and a lone peer still has time to send its first message.
+ * Connections that have not sent anything valid yet. When there are too many, it drops the oldest connection of the
+ * busiest source in the busiest network. So a flood of connections displaces its own members, and a lone peer still has
+ * time to send its first message.
  */
 export class PendingConnections<Item> {
 	readonly #limit: number;
@@ -89,8 +87,8 @@ export class PendingConnections<Item> {
 	}
 
 	/**
-	 * Adds a connection. If that exceeds the limit, removes and returns the connection that the
-	 * caller must close, which may be the new one.
+	 * Adds a connection. If that exceeds the limit, removes and returns the connection that the caller must close, which
+	 * may be the new one.
 	 */
 	enter(item: Item, host: string): Item | undefined {
 		this.hosts.set(item, host);

@@ -1,6 +1,6 @@
-// Connects to the first of several IP addresses that answers ("Happy Eyeballs", RFC 8305). Node's own
-// autoSelectFamily aborts each attempt when it starts the next, so on a slow line only the last address
-// could ever succeed. Here the attempts overlap, and each gets the full timeout.
+// Connects to the first of several IP addresses that answers ("Happy Eyeballs", RFC 8305). Node's own autoSelectFamily
+// aborts each attempt when it starts the next, so on a slow connection only the last address could ever succeed. Here
+// the attempts overlap, and each gets the full timeout.
 import { Socket, type SocketConstructorOpts } from "node:net";
 
 /** The head start of each attempt, as the RFC recommends. */
@@ -13,7 +13,10 @@ interface ConnectOptions {
 	readonly socketOptions: SocketConstructorOpts;
 }
 
-/** If all attempts fail, a refusal is reported first, because it shows that the machine is reachable. */
+/**
+ * Resolves with the first socket that connects. If all attempts fail, a refusal is the preferred error, because it
+ * shows that the machine is reachable.
+ */
 export async function connectToAny(hosts: readonly string[], options: ConnectOptions): Promise<Socket> {
 	const { port, timeoutMs, signal, socketOptions } = options;
 	signal.throwIfAborted();
@@ -53,7 +56,7 @@ export async function connectToAny(hosts: readonly string[], options: ConnectOpt
 	}
 }
 
-/** If nobody listens on a local port, the system may pick it as the source port, and connect it to itself. */
+/** Detects a TCP self-connection: if nobody listens on a local port, the system may pick it as the source port. */
 function isOwnPeer({ localPort, remotePort, localAddress, remoteAddress }: Socket): boolean {
 	return localPort === remotePort && localAddress === remoteAddress;
 }

@@ -1,18 +1,19 @@
-// The transport has a limited number of slots for inbound links. When another node connects and no
-// slot is free, this file decides which link is closed ("evicted") for it, or refuses it. The aim
-// is that an attacker cannot push out the honest peers. The rules resemble those of Bitcoin Core:
-// - Each source (an IPv4 address or IPv6 /64) and each public network (a /24 or /48) has a limit.
-//   The network with the most links loses one first.
-// - A new link has a few seconds to send its first message. Within a network, links that are still
-//   "silent" after that are evicted first.
-// - Some links are protected: the most recently useful, the fastest, and about half of the rest,
-//   preferring the oldest of each network.
+// The transport has a limited number of slots for inbound links. When another node connects and no slot is free, this
+// file decides which link is closed ("evicted") for it, or refuses it. The aim is that an attacker cannot push out the
+// honest peers. The rules resemble those of Bitcoin Core:
+// - Each source (an IPv4 address or IPv6 /64) and each public network (a /24 or /48) has a limit. The network with the
+//   most links loses one first.
+// - A new link has a few seconds to send its first message. Within a network, links that are still "silent" after that
+//   are evicted first.
+// - Some links are protected: the most recently useful, the fastest, and about half of the rest, preferring the oldest
+//   of each network.
 // - A source that was evicted cannot evict another immediately (greylist.ts).
+//
 // Visitors (browsers) come in crowds, which changes two rules:
-// - Those in a room share a Wi-Fi or a router. The limits of sources and networks do not apply to
-//   them, and they do not count towards those limits.
-// - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or
-//   a crowd that is too large would keep evicting itself.
+// - Visitors in a "room", such as a classroom, share a Wi-Fi network or a router. The limits of sources and networks do
+//   not apply to them, and they do not count towards those limits.
+// - A visitor evicts a link only if that shares the slots more evenly. Otherwise it is refused, or a crowd that is too
+//   large would keep evicting itself.
 import { networkOf, reachOf, sourceOf } from "../common/address.ts";
 import type { ConnectionInfo, LinkQuality } from "../common/connection.ts";
 import { isExempt, PendingConnections } from "./admission.ts";
@@ -27,9 +28,9 @@ interface Slot {
 	readonly openedAtMs: number;
 	/** True until the link sends a valid message. */
 	isSilent: boolean;
-	/** -Infinity until the link delivers something new. */
+	/** When the link last delivered something new; -Infinity if it never has. */
 	usefulAtMs: number;
-	/** Infinity until the link answers a PING. */
+	/** The link's shortest round-trip time; Infinity until it answers a PING. */
 	minPingMs: number;
 }
 
@@ -38,20 +39,17 @@ type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 /** The property by which links are grouped, so that the largest group loses a link. */
 type Grouping = "source" | "network";
 
-/**
- * The fraction of all links that is protected for being useful, again for being fast, and again for
- * being the first of its group.
- */
+/** The fraction of all links that each criterion protects: being useful, being fast, and being the first of a group. */
 const PROTECTED_FRACTION = 1 / 8;
 /**
- * The evicted link is a random one of this many newest candidates. So a flood mostly churns these
- * slots, and an honest link among them has a chance.
+ * The evicted link is a random one of this many newest candidates. So a flood mostly churns these slots, and an honest
+ * link among them has a chance.
  */
 const MAX_CANDIDATES = 16;
 
 export class ConnectionSlots {
 	readonly #limits: TransportLimits;
-	/** The oldest link first. */
+	/** The slots by link number, oldest first. */
 	readonly #slots = new Map<number, Slot>();
 	readonly #silent: PendingConnections<number>;
 	readonly #greylist = new Greylist();
@@ -62,8 +60,8 @@ export class ConnectionSlots {
 	}
 
 	/**
-	 * Frees a slot for a connection from this host, if necessary. Returns why the connection is
-	 * refused, or any evicted link, which the caller must close.
+	 * Frees a slot for a connection from this host, if necessary. Returns why the connection is refused, or any evicted
+	 * link, which the caller must close.
 	 */
 	makeRoom(
 		{ host, isVisitor, isInRoom }: Client,
@@ -84,7 +82,7 @@ export class ConnectionSlots {
 
 		// A LAN may exceed the limit while slots are free. After that, its sources compete with each other.
 		const rivals = hasItsShare ? sameNetwork : all;
-		// A flood from many networks could otherwise lock a lone peer out by having it evicted once.
+		// The only peer from its network skips the greylist, or a flood could lock it out by getting it evicted once.
 		const isLone = !isOnLan && sameNetwork.length === 0;
 		const mustYield = isVisitor === true || (isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs));
 		const grouping = hasItsShare ? "source" : "network";
@@ -97,19 +95,19 @@ export class ConnectionSlots {
 			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
 		}
 		this.remove(evicted.link);
-		// A silent link has not been introduced to other nodes, so its source has nowhere else to go.
+		// A silent link is not greylisted: it has not been introduced to other nodes, so it has nowhere else to go.
 		if (!evicted.isSilent) this.#greylist.add(evicted.source, nowMs);
 		return { evicted: evicted.link };
 	}
 
 	/**
-	 * Gives a new link its slot. If too many links are now silent, evicts one of them and returns it,
-	 * and the caller must close it.
+	 * Gives a new link its slot. If too many links are now silent, evicts one of them and returns it, and the caller must
+	 * close it.
 	 */
 	add(link: number, { host, isInRoom = false }: Client, nowMs: number): number | undefined {
 		const slot = { link, source: sourceOf(host), network: networkOf(host), isInRoom, openedAtMs: nowMs };
 		this.#slots.set(link, { ...slot, isSilent: true, usefulAtMs: -Infinity, minPingMs: Infinity });
-		// All machines of a room or a LAN connect at once when this node restarts.
+		// Nearby hosts are exempt from the limit on silent links, since they all reconnect together after a restart.
 		const isNearby = isInRoom || reachOf(host) === "private" || isExempt(host, this.#limits);
 		const evicted = isNearby ? undefined : this.#silent.enter(link, host);
 		if (evicted !== undefined) this.remove(evicted);
@@ -136,8 +134,8 @@ export class ConnectionSlots {
 }
 
 /**
- * Returns the links that may be evicted for the newcomer, all from the largest groups that have
- * unprotected links. Keeps the order of the slots.
+ * Returns the links that may be evicted for the newcomer, all from the largest groups that have unprotected links.
+ * Keeps the order of the slots.
  */
 function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, grouping: Grouping, nowMs: number): Slot[] {
 	const groups = Map.groupBy(slots, (slot) => slot[grouping]);
@@ -157,8 +155,8 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 }
 
 /**
- * Returns the silent links, or else those of a network or source that would still have no fewer
- * links than the newcomer's.
+ * Returns the silent links, or else those of a network or source that would still have no fewer links than the
+ * newcomer's.
  */
 function evictableForFairness(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
 	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));
@@ -179,17 +177,11 @@ function isOverdue({ isSilent, openedAtMs }: Slot, nowMs: number): boolean {
 	return isSilent && nowMs - openedAtMs >= FIRST_MESSAGE_GRACE_MS;
 }
 
-/**
- * Filters out the protected links. A silent link is never protected. The slots must be sorted
- * oldest first.
- */
+/** Filters out the protected links. A silent link is never protected. The slots must be sorted oldest first. */
 function unprotected(slots: readonly Slot[], grouping: Grouping): Slot[] {
 	const quota = Math.floor(slots.length * PROTECTED_FRACTION);
 	const remaining = new Set(slots.filter(({ isSilent }) => !isSilent));
-	/**
-	 * Protects the links with the highest scores, and among equals the oldest. A score of -Infinity
-	 * does not qualify.
-	 */
+	/** Protects the links with the highest scores, and among equals the oldest. A score of -Infinity does not qualify. */
 	const protect = (count: number, scoreOf: (slot: Slot) => number): void => {
 		const qualified = [...remaining].filter((slot) => scoreOf(slot) > -Infinity);
 		const best = qualified.sort((a, b) => scoreOf(b) - scoreOf(a)).slice(0, count);
@@ -198,8 +190,8 @@ function unprotected(slots: readonly Slot[], grouping: Grouping): Slot[] {
 	protect(quota, ({ usefulAtMs }) => usefulAtMs);
 	protect(quota, ({ minPingMs }) => -minPingMs);
 
-	// Every group's first link is protected before any group's second link. Otherwise a few early
-	// groups could hold half of all slots forever.
+	// Every group's first link is protected before any group's second link. Otherwise a few early groups could hold half
+	// of all slots forever.
 	const groups = [...Map.groupBy(remaining, (slot) => slot[grouping]).values()];
 	const indexInGroup = new Map(groups.flatMap((members) => members.map((slot, index) => [slot, index])));
 	const halfOfRest = Math.floor((remaining.size - quota) / 2);

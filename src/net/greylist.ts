@@ -1,11 +1,11 @@
-// The sources whose links a full node has evicted. If each could evict another on its return, the
-// links would never settle. As in email greylisting, only one that keeps trying gets
-// through. A node with other peers asks rarely, and so waits for a free slot.
+// Remembers the sources (IP addresses) whose links a full node has evicted. If each could evict another link on
+// reconnecting, the topology would never settle. As in email greylisting, only a source that keeps retrying gets
+// through. A node that has other peers retries rarely, and so waits for a free slot.
 import { dropOldest } from "../common/drop-oldest.ts";
 
 /** How long a source must keep trying. A node without peers never pauses this long between two dials. */
 export const GREYLIST_MS = 45_000;
-/** Enough for a campus, in about 1 MiB. */
+/** How many sources are remembered: enough for a campus, in about 1 MiB. */
 const MAX_SOURCES = 10_000;
 
 export class Greylist {

@@ -1,8 +1,7 @@
-// The handshake of a private network: before any line is read, both ends of a TCP or DHT connection
-// prove that they have the network key, a shared secret. Over TCP this is TLS 1.3 with the network
-// key as pre-shared key (RFC 8446) and an ephemeral key exchange, so that a key that leaks later
-// does not decrypt earlier traffic. Connections over the DHT are already encrypted, so there each
-// end only sends an HMAC as its proof.
+// The handshake of a private network: before any line is read, both ends of a TCP or DHT connection prove that they
+// have the network key, a shared secret. Over TCP this is TLS 1.3 with the network key as pre-shared key (RFC 8446) and
+// an ephemeral key exchange, so that a key that leaks later does not decrypt earlier traffic. Connections over the DHT
+// are already encrypted, so there each end only sends an HMAC as its proof.
 import { createHmac, timingSafeEqual } from "node:crypto";
 import type { Socket } from "node:net";
 import type { Duplex } from "node:stream";
@@ -11,8 +10,8 @@ import { ONLY_PEER_HAS_KEY, OTHER_KEY, PEER_HAS_NO_KEY } from "../common/connect
 import type { NetworkKey } from "./network-key.ts";
 
 /**
- * The first cipher suite is the one that is used. The second is listed because OpenSSL ignores
- * pre-shared keys unless a PSK suite is enabled.
+ * The first cipher suite is the one that is used. The second is listed because OpenSSL ignores pre-shared keys unless a
+ * PSK suite is enabled.
  */
 const TLS_OPTIONS: SecureContextOptions = {
 	minVersion: "TLSv1.3",
@@ -20,13 +19,13 @@ const TLS_OPTIONS: SecureContextOptions = {
 	ciphers: "TLS_AES_128_GCM_SHA256:PSK-AES128-GCM-SHA256",
 };
 /**
- * Created once, at the first handshake: it costs more than the rest of a handshake, and most nodes
+ * The TLS context is created once, at the first handshake: it costs more than the rest of a handshake, and most nodes
  * have no network key.
  */
 let context: SecureContext | undefined;
 /** A proof over the DHT is HANDSHAKE_BYTE followed by an HMAC-SHA256. */
 const PROOF_BYTES = 33;
-/** Time for two round trips to anywhere and a lost packet. */
+/** How long a peer has to prove the network key: two round trips to anywhere, plus a lost packet. */
 const PROOF_TIMEOUT_MS = 5_000;
 /** The first byte of a TLS handshake. No line of JSON begins with it. */
 export const HANDSHAKE_BYTE = 0x16;
@@ -35,19 +34,18 @@ export const HANDSHAKE_BYTE = 0x16;
 export type Direction = "dialled" | "accepted";
 
 /**
- * What a node with a network key replies to plain text over TCP before it disconnects. Other
- * programs ignore these empty lines.
+ * What a node with a network key replies to plain text over TCP before it disconnects. Other programs ignore these
+ * empty lines.
  */
 export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
 /**
- * What a node without a network key replies to a handshake. It is longer than a TLS record header
- * and invalid as one, so TLS fails immediately.
+ * What a node without a network key replies to a handshake. It is longer than a TLS record header and invalid as one,
+ * so TLS fails immediately.
  */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 
 /**
- * The connection ended during the handshake. This does not mean that the key is wrong: the other
- * node may have stopped.
+ * The connection ended during the handshake. This does not mean that the key is wrong: the other node may have stopped.
  */
 const HUNG_UP = "hung up in the handshake";
 /** Reasons that mean that the two nodes do not belong to the same network. */
@@ -57,8 +55,7 @@ export const KEY_REASONS: ReadonlySet<string> = new Set([OTHER_KEY, PEER_HAS_NO_
 const REASONS: Readonly<Record<string, string>> = {
 	ERR_SSL_BINDER_DOES_NOT_VERIFY: OTHER_KEY,
 	ERR_SSL_TLSV1_ALERT_DECRYPT_ERROR: OTHER_KEY,
-	// A peer on Node 24 answers a wrong key with this alert. Its code depends on the version of Node
-	// that receives it.
+	// A peer on Node 24 answers a wrong key with this alert. Its code depends on the version of Node that receives it.
 	ERR_SSL_SSLV3_ALERT_ILLEGAL_PARAMETER: OTHER_KEY,
 	"ERR_SSL_SSL/TLS_ALERT_ILLEGAL_PARAMETER": OTHER_KEY,
 	ERR_SSL_WRONG_VERSION_NUMBER: PEER_HAS_NO_KEY,
@@ -69,10 +66,7 @@ const REASONS: Readonly<Record<string, string>> = {
 	ECONNRESET: HUNG_UP,
 };
 
-/**
- * Runs the TLS handshake on a connected socket. If it fails, closes the socket and rejects with the
- * reason.
- */
+/** Runs the TLS handshake on a connected socket. If it fails, closes the socket and rejects with the reason. */
 export function secure(socket: Socket, direction: Direction, key: NetworkKey): Promise<TLSSocket> {
 	const { promise, resolve, reject } = Promise.withResolvers<TLSSocket>();
 	context ??= createSecureContext(TLS_OPTIONS);
@@ -90,8 +84,8 @@ export function secure(socket: Socket, direction: Direction, key: NetworkKey): P
 		isSecured = true;
 		resolve(secured);
 	});
-	// This listener stays after the handshake, because Node does not close the TCP socket under a TLS
-	// socket that has failed.
+	// This listener stays after the handshake, because Node does not close the TCP socket under a TLS socket that has
+	// failed.
 	secured.on("error", (error) => {
 		const reason = reasonOf(error);
 		reject(new Error(reason));
@@ -110,8 +104,8 @@ function reasonOf({ code, message }: NodeJS.ErrnoException): string {
 }
 
 /**
- * Returns the channel binding of a TLS connection: a secret that only its two ends can derive (RFC
- * 5705). Undefined for plain TCP.
+ * Returns the channel binding of a TLS connection: a secret that only its two ends can derive (RFC 5705). Undefined for
+ * plain TCP.
  */
 export function bindingOf(socket: Socket): string | undefined {
 	if (!(socket instanceof TLSSocket)) return undefined;
@@ -119,9 +113,9 @@ export function bindingOf(socket: Socket): string | undefined {
 }
 
 /**
- * Exchanges proofs of the network key over a DHT connection, and resolves with the reason for
- * refusing the peer, or undefined. The HMAC covers the channel binding and the sender's side, so
- * that a proof can be neither replayed on another connection nor reflected back to its sender.
+ * Exchanges proofs of the network key over a DHT connection, and resolves with the reason for refusing the peer, or
+ * undefined. The HMAC covers the channel binding and the sender's side, so that a proof can be neither replayed on
+ * another connection nor reflected back to its sender.
  */
 export async function checkNetworkKey(
 	stream: Duplex,
@@ -142,8 +136,7 @@ export async function checkNetworkKey(
 }
 
 /**
- * Resolves with the first PROOF_BYTES of the stream, with fewer if it ends early, or with undefined
- * after a timeout.
+ * Resolves with the first PROOF_BYTES of the stream, with fewer if it ends early, or with undefined after a timeout.
  */
 function readProof(stream: Duplex): Promise<Buffer | undefined> {
 	return new Promise((resolve) => {

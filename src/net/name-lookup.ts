@@ -1,5 +1,5 @@
-// Resolves the host name of an address that is being dialled. A name such as a scaled service's may
-// resolve to several nodes, including this one, and the resolver puts this machine's address first.
+// Resolves the host name of an address that is being dialled. A name such as a scaled service's may resolve to several
+// nodes, including this one, and the resolver puts this machine's address first.
 import { networkInterfaces } from "node:os";
 import { type Address, isAllowedFrom, isLoopback, isName, parseHost, type Reach } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -15,9 +15,8 @@ interface LookupOptions {
 }
 
 /**
- * Returns the IP addresses to try. For a name, it omits this node's own, and any that is nearer than
- * the peer that supplied the name: otherwise a peer on the internet could make this node connect to
- * local services.
+ * Returns the IP addresses to try. For a name, it omits this node's own, and any that is nearer than the peer that
+ * supplied the name: otherwise a peer on the internet could make this node connect to local services.
  */
 export async function hostsToDial(
 	{ host: name, port }: Address,
@@ -27,7 +26,7 @@ export async function hostsToDial(
 	const found = new Set((await resolveName(name, signal)).flatMap(({ address }) => parseHost(address) ?? []));
 	const allowed = [...found].filter((host) => learnedFrom === null || isAllowedFrom(learnedFrom, host));
 	if (allowed.length === 0) throw new Error("EFORBIDDEN");
-	// localhost never names another node, so the protocol may find that out and warn about it.
+	// localhost is not filtered out, so that the protocol detects the self-connection and warns about it.
 	const mayBeOwn = port === bound?.port && name !== "localhost";
 	const others = allowed.filter((host) => !(mayBeOwn && isListenedAt(host, bound.host)));
 	if (others.length === 0) throw new Error(NAME_OF_THIS_NODE);

@@ -1,7 +1,7 @@
 // The secret that all nodes of a private network share, and the text format of its file.
 const FILE_FORMAT = /^gimps-node network key 1: ([A-Za-z0-9_-]{43})\n?$/;
 
-/** 32 bytes. */
+/** The shared secret of a private network, 32 bytes. */
 export type NetworkKey = Buffer;
 
 export function formatNetworkKey(key: NetworkKey): string {

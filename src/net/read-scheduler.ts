@@ -1,47 +1,39 @@
-// Decides which link may read, and when. Without this, peers that flood the node would delay the
-// other peers and take the CPU from the search for primes. A link (link.ts) calls onReadable() when
-// bytes have arrived, and the scheduler calls the link's readLine(), immediately or later. Three rules
-// apply:
+// Decides which link may read, and when. Without this, peers that flood the node would delay the other peers and take
+// the CPU from the search for primes. A link (link.ts) calls onReadable() when bytes have arrived, and the scheduler
+// calls the link's readLine(), immediately or later. Three rules apply:
 //
-// 1. Priority. A "light" link, one that sends little, is read ahead of the "heavy" links, and even
-//    during the pauses of rule 3.
-// 2. Fairness (start-time fair queueing). Each link has a virtual time, which grows by the time
-//    that its lines take to process. The heavy link with the lowest virtual time is read next.
-// 3. Throttling. Every read is followed by a proportional pause for all heavy links, which limits
-//    reading to 2/5 of a CPU. A leaky bucket detects sustained floods: it fills while reading takes
-//    more than 1/8 of a CPU. Once it is full, reading is limited to 1/8 until the bucket is half
-//    empty.
+// 1. Priority. A "light" link, one that sends little, is read ahead of the "heavy" links, and even during the pauses of
+//    rule 3.
+// 2. Fairness (start-time fair queueing). Each link has a virtual time, which grows by the time that its lines take to
+//    process. The heavy link with the lowest virtual time is read next.
+// 3. Throttling. Every read is followed by a proportional pause for all heavy links, which limits reading to 2/5 of a
+//    CPU. A leaky bucket detects sustained floods: it fills while reading takes more than 1/8 of a CPU. Once it is
+//    full, reading is limited to 1/8 until the bucket is half empty.
 
-/**
- * A turn: how long reading may occupy the event loop before timers and other sockets are served.
- */
+/** A turn: how long reading may occupy the event loop before timers and other sockets are served. */
 export const READ_TURN_MS = 8;
 /** A slice: the part of a turn that one link gets while others wait. */
 export const READ_SLICE_MS = 1;
 /**
- * Reading the clock costs a thirtieth as much as processing a line, and even 16 expensive lines
- * take only a few milliseconds.
+ * The clock is read only every few lines. Reading it costs a thirtieth as much as processing a line, and even 16
+ * expensive lines take only a few milliseconds.
  */
 export const LINES_BETWEEN_CLOCK_READS = 16;
 
-/**
- * The length of a pause as a multiple of the reading time before it: 1 ms of reading in 2.5 ms is
- * 2/5 of a CPU.
- */
+/** The length of a pause as a multiple of the reading time before it: 1 ms of reading in 2.5 ms is 2/5 of a CPU. */
 export const PAUSE_FACTOR = 1.5;
-/** The same during a sustained flood: 1 ms in 8 ms. */
+/** Replaces PAUSE_FACTOR during a sustained flood: 1 ms of reading in 8 ms. */
 export const FLOOD_PAUSE_FACTOR = 7;
 /**
- * The size of the leaky bucket, as the time in which reading without pauses would fill it. The
- * initial sync of a million records takes less.
+ * The size of the leaky bucket, as the time in which reading without pauses would fill it. The initial sync of a
+ * million records takes less.
  */
 export const READ_BURST_MS = 1_500;
 /**
- * The longest pause that work other than reading can cause, because that work may have nothing to
- * do with the peers.
+ * The longest pause that work other than reading can cause, because that work may have nothing to do with the peers.
  */
 const MAX_PAUSE_MS = 200;
-/** Querying the CPU time of the process takes longer than processing a line. */
+/** How often the process's CPU time is queried, which takes longer than processing a line. */
 const CPU_QUERY_INTERVAL_MS = 50;
 
 /** A link is light if it sends less than this on average: a dozen short messages a second. */
@@ -54,19 +46,19 @@ interface Cost {
 	readonly bytes: number;
 }
 /**
- * Added to the cost of a read, for the system call and the runtime. Otherwise a hundred links that
- * send tiny chunks would stay light and use 2/5 of a CPU.
+ * Added to the cost of a read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks
+ * would stay light and use 2/5 of a CPU.
  */
 const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /**
- * The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by
- * byte is read less often, and its bytes accumulate.
+ * The cost of a read of less than MIN_MESSAGE_BYTES. It is high so that a peer that sends byte by byte is read less
+ * often, and its bytes accumulate.
  */
 const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };
 const MIN_MESSAGE_BYTES = 64;
 /**
- * Twice what an expensive line takes. If a line takes longer, the excess probably went to garbage
- * collection or another process, and is not charged.
+ * The most that one line is charged, twice what an expensive line takes. If a line takes longer, the excess probably
+ * went to garbage collection or another process, and is not charged.
  */
 const MAX_LINE_MS = 0.5;
 
@@ -76,10 +68,7 @@ export interface Reader {
 	readLine(): boolean;
 	readonly bytesRead: number;
 	virtualTimeMs: number;
-	/**
-	 * The link is heavy until performance.now() reaches this time. Every byte that it sends moves the
-	 * time forward.
-	 */
+	/** The link is heavy until performance.now() reaches this time. Every byte that it sends moves the time forward. */
 	heavyUntilMs: number;
 }
 
@@ -87,11 +76,11 @@ export class ReadScheduler {
 	/** Links that have unprocessed bytes. */
 	readonly #waiting = new Set<Reader>();
 	/**
-	 * The highest virtual time at which a read has started. A link that was idle resumes from here,
-	 * so it cannot save up time.
+	 * The highest virtual time at which a read has started. A link that was idle resumes from here, so it cannot save up
+	 * time.
 	 */
 	#virtualTimeMs = 0;
-	/** Undefined between turns. */
+	/** The current turn of reading; undefined between turns. */
 	#turn: { readonly startMs: number; readonly end: NodeJS.Immediate } | undefined;
 	#pausedUntilMs = 0;
 	#pauseTimer: NodeJS.Timeout | undefined;
@@ -100,8 +89,7 @@ export class ReadScheduler {
 	/** True from when the bucket is full until it is half empty. */
 	#isFlooded = false;
 	/**
-	 * The last query of the CPU time that all threads of this process have used, and the time spent
-	 * reading since then.
+	 * The last query of the CPU time that all threads of this process have used, and the time spent reading since then.
 	 */
 	#cpuQuery = { atMs: 0, cpuMs: 0, readMs: 0 };
 
@@ -129,8 +117,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * Begins a turn unless one is running, and returns its start. The turn ends when the event loop
-	 * runs its immediates, after polling the sockets.
+	 * Begins a turn unless one is running, and returns its start. The turn ends when the event loop runs its immediates,
+	 * after polling the sockets.
 	 */
 	#beginTurn(nowMs: number): number {
 		this.#turn ??= { startMs: nowMs, end: setImmediate(() => this.#nextTurn()) };
@@ -171,8 +159,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * Reads from one link for a slice, or for the rest of the turn if no other link waits. Returns
-	 * true if the link has no more lines.
+	 * Reads from one link for a slice, or for the rest of the turn if no other link waits. Returns true if the link has
+	 * no more lines.
 	 */
 	#serve(reader: Reader, nowMs: number, turnEndMs: number): boolean {
 		const othersWaiting = this.#waiting.size - Number(this.#waiting.has(reader));
@@ -201,8 +189,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * During a sustained flood, the links also pause for the work that their messages cause in any
-	 * thread: replies, signatures, garbage collection.
+	 * During a sustained flood, the links also pause for the work that their messages cause in any thread: replies,
+	 * signatures, garbage collection.
 	 */
 	#chargeOtherWork(nowMs: number): void {
 		if (nowMs < this.#cpuQuery.atMs + CPU_QUERY_INTERVAL_MS) return;

@@ -1,7 +1,6 @@
-// The distributed hash table (DHT) in which nodes find each other over the internet; error messages
-// call this "the swarm". loadDht() loads the optional package hyperdht, for --join and for
-// `gimps-node dht`. That command calls openDht(), which runs a private DHT for a lab without
-// internet access.
+// The distributed hash table (DHT) in which nodes find each other over the internet; error messages call this "the
+// swarm". loadDht() loads the optional package hyperdht, for --join and for `gimps-node dht`. That command calls
+// openDht(), which runs a private DHT for a lab without internet access.
 import { createSocket, type Socket } from "node:dgram";
 import { EventEmitter, once } from "node:events";
 import { createRequire } from "node:module";
@@ -37,8 +36,8 @@ export async function loadDht(): Promise<DhtPackage> {
 }
 
 /**
- * hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches
- * it to see an empty list.
+ * hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches it to see an empty
+ * list.
  */
 function stubNetworkInterfaces(): void {
 	const requireInHyperdht = createRequire(createRequire(import.meta.url).resolve("hyperdht"));
@@ -51,8 +50,8 @@ function stubNetworkInterfaces(): void {
 }
 
 /**
- * The size of a private DHT. To learn how its router maps ports, a node needs at least three others
- * to report which port they see.
+ * The size of a private DHT. To learn how its router maps ports, a node needs at least three others to report which
+ * port they see.
  */
 const NODE_COUNT = 4;
 const RELAY_ANNOUNCE_INTERVAL_MS = 600_000;
@@ -65,9 +64,7 @@ interface DhtOptions {
 	readonly port: number;
 }
 
-/**
- * Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken.
- */
+/** Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken. */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
 	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
 	// Each node also binds an ephemeral port, which must not be the fixed port of a later node.

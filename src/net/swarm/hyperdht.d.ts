@@ -16,7 +16,7 @@ declare module "hyperdht" {
 	export interface RawStream extends EventEmitter {
 		readonly remoteHost: string;
 		readonly remotePort: number;
-		/** Including the headers of the packets. */
+		/** The bytes received, including packet headers. */
 		readonly bytesReceived: number;
 	}
 
@@ -38,7 +38,7 @@ declare module "hyperdht" {
 		readonly relayAddresses: readonly DhtAddress[];
 		/** keyPair defaults to the node's own. */
 		listen(keyPair?: KeyPair): Promise<DhtServer>;
-		/** Announces its address to the DHT again soon. */
+		/** Announces the server's address to the DHT again soon. */
 		refresh(): void;
 		close(): Promise<void>;
 	}
@@ -57,13 +57,11 @@ declare module "hyperdht" {
 	}
 
 	interface ConnectOptions {
-		/**
-		 * Called before hole punching, but not if both routers map each connection to a different port.
-		 */
+		/** Called before hole punching, but not if both routers map each connection to a different port. */
 		readonly holepunch: () => boolean;
 		/** Nodes of the DHT that get the handshake before any search. The other node itself may be one. */
 		readonly relayAddresses?: readonly DhtAddress[];
-		/** Keys of relays, of which it uses one. */
+		/** The keys of candidate relays. hyperdht uses one of them. */
 		readonly relayThrough?: readonly Buffer[];
 		/** False: do not try an address in the same local network. */
 		readonly localConnection?: boolean;
@@ -78,10 +76,10 @@ declare module "hyperdht" {
 
 	interface DhtOptions {
 		readonly seed?: Buffer;
-		/** The address to which its sockets are bound. */
+		/** The address to which the node's sockets are bound. */
 		readonly host?: string;
 		readonly port?: number;
-		/** Default: the public ones. */
+		/** The bootstrap nodes. Default: the public ones. */
 		readonly bootstrap?: readonly DhtAddress[];
 		readonly nodes?: readonly DhtAddress[];
 		/**

@@ -1,16 +1,13 @@
-// A relay forwards traffic between two nodes that cannot reach each other through their routers,
-// like a TURN server. Both connect to the relay as clients and form a pair; the package blind-relay
-// does the forwarding, and the data stays encrypted end to end. This file announces the relay in
-// the DHT, where nodes of any network can find it, and limits its clients and traffic.
+// A relay forwards traffic between two nodes that cannot reach each other through their routers, like a TURN server.
+// Both connect to the relay as clients and form a pair; the package blind-relay does the forwarding, and the data stays
+// encrypted end to end. This file announces the relay in the DHT, where nodes of any network can find it, and limits
+// its clients and traffic.
 import { createHmac } from "node:crypto";
 import type HyperDHT from "hyperdht";
 import type { DhtPackage, DhtServer, KeyPair, RawStream, SecretStream } from "hyperdht";
 import { sourceOf } from "../../common/address.ts";
 
-/**
- * The DHT topic under which all networks find relays: a node that needs one has no peer of its own
- * network to ask.
- */
+/** The DHT topic under which all networks find relays: a node that needs one has no peer of its own network to ask. */
 export const RELAY_TOPIC = createHmac("sha256", "").update("gimps-node relay 1").digest();
 
 const LIMITS = {
@@ -18,21 +15,20 @@ const LIMITS = {
 	clients: 128,
 	clientsPerSource: 32,
 	/**
-	 * A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5
-	 * GiB a day, and 64 idle pairs need 12 KB a second.
+	 * A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5 GiB a day, and 64 idle
+	 * pairs need 12 KB a second.
 	 */
 	burstBytes: 256 * 2 ** 20,
 	bytesPerSecond: 64 * 2 ** 10,
 };
 /**
- * All that a client sends on its own connection is one pairing request. The relayed data travels in
- * a separate stream.
+ * All that a client sends on its own connection is one pairing request. The relayed data travels in a separate stream.
  */
 const MAX_REQUEST_BYTES = 256;
 const ACCOUNTING_INTERVAL_MS = 1_000;
 /**
- * A full relay drops its oldest client this often: that node has probably found other peers by now,
- * whereas a new node may have none.
+ * A full relay drops its oldest client this often: that node has probably found other peers by now, whereas a new node
+ * may have none.
  */
 const EVICTION_INTERVAL_MS = 60_000;
 
@@ -58,8 +54,8 @@ export class Relay {
 	}
 
 	/**
-	 * Starts the relay on this DHT node, which must be publicly reachable, and announces it. Call it
-	 * every ten minutes, or the DHT forgets the relay.
+	 * Starts the relay on this DHT node, which must be publicly reachable, and announces it. Call it every ten minutes,
+	 * or the DHT forgets the relay.
 	 */
 	async announce(dht: HyperDHT): Promise<void> {
 		if (this.#listener?.dht !== dht) this.#listener = { dht, server: await this.#listen(dht) };
@@ -116,8 +112,8 @@ export class Relay {
 	}
 
 	/**
-	 * Updates the token bucket. While it is overdrawn, new clients are refused, and each second above
-	 * the rate costs the busiest client its connection.
+	 * Updates the token bucket. While it is overdrawn, new clients are refused, and the busiest client is disconnected in
+	 * each second that exceeds the rate.
 	 */
 	#accountTraffic(): void {
 		const { burstBytes, bytesPerSecond } = this.#limits;

@@ -1,9 +1,7 @@
-// Wraps the package hyperdht for swarm.ts: announces this node in the distributed hash table (DHT)
-// under the topic of its network, looks up the other nodes with that topic, and connects to them by
-// their public keys.
-// Hole punching is hard behind a symmetric NAT, a router that maps each connection to a different
-// port (hyperdht calls it "randomized"). If both nodes are behind one, it is impossible, and they
-// need a relay (relay.ts).
+// Wraps the package hyperdht for swarm.ts: announces this node in the distributed hash table (DHT) under the topic of
+// its network, looks up the other nodes with that topic, and connects to them by their public keys. Hole punching is
+// hard behind a symmetric NAT, a router that maps each connection to a different port (hyperdht calls it "randomized").
+// If both nodes are behind one, it is impossible, and they need a relay (relay.ts).
 import { createHmac } from "node:crypto";
 import { setTimeout as sleep } from "node:timers/promises";
 import type HyperDHT from "hyperdht";
@@ -16,26 +14,23 @@ import { RELAY_TOPIC, type Relay } from "./relay.ts";
 import { TwinCheck } from "./twin-check.ts";
 
 /**
- * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out
- * to leave room for other traffic.
+ * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for
+ * other traffic.
  */
 const HOLE_PUNCH_INTERVAL_MS = 10_000;
 /**
- * Nodes of the DHT normally answer within two seconds. hyperdht gives up on a dead node after six,
+ * The timeout for a search. DHT nodes normally answer within two seconds. hyperdht gives up on a dead node after six,
  * and a search may meet several in a row.
  */
 const SEARCH_TIMEOUT_MS = 20_000;
-/**
- * A stopping node does not wait long for its announcement to be removed, because the announcement
- * also expires.
- */
+/** A stopping node does not wait long for its announcement to be removed, because the announcement also expires. */
 const UNANNOUNCE_TIMEOUT_MS = 500;
 /** DHT nodes that are remembered for a restart, in case the bootstrap nodes are gone. */
 const MAX_REMEMBERED_NODES = 64;
 
 export interface RendezvousOptions {
 	readonly package: DhtPackage;
-	/** 32 bytes. */
+	/** The network's DHT topic (topicOf()), 32 bytes. */
 	readonly topic: Buffer;
 	/** The private key of the node, Ed25519: 32 bytes. */
 	readonly seed: Buffer;
@@ -53,8 +48,8 @@ export interface RendezvousOptions {
 }
 
 /**
- * hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below
- * it by default, and may be started here later.
+ * hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below it by default, and
+ * may be started here later.
  */
 const FIRST_PORT = 49_741;
 
@@ -72,8 +67,8 @@ export class Rendezvous {
 	}
 
 	/**
-	 * Joins the DHT with new sockets, at the start or because the machine may have changed networks.
-	 * Closes all existing DHT connections.
+	 * Joins the DHT with new sockets, at the start or because the machine may have changed networks. Closes all existing
+	 * DHT connections.
 	 */
 	async restart(): Promise<void> {
 		const { package: Dht, seed, isDiscoverable, admits, onAccepted } = this.#options;
@@ -92,7 +87,7 @@ export class Rendezvous {
 			...(isLocal ? { host: "127.0.0.1" } : {}),
 			...(isDiscoverable ? {} : { ephemeral: true }),
 		});
-		// hyperdht has no option for this, and its own lookups would delay the shutdown.
+		// Replace hyperdht's name lookup, which would delay the shutdown. The package has no option for that.
 		dht.udx.lookup = (name) => resolveBootstrap(name, this.#closing.signal);
 		this.#dht = dht;
 		this.#server = undefined;
@@ -100,8 +95,7 @@ export class Rendezvous {
 		const relayed = new WeakSet<Buffer>();
 		const firewall: ServerOptions["firewall"] = (key, { relayThrough }, { host }) => {
 			if (relayThrough !== null) relayed.add(key);
-			// Returning true refuses the connection. Only a node behind a symmetric NAT accepts relayed
-			// ones.
+			// Returning true refuses the connection. Only a node behind a symmetric NAT accepts relayed ones.
 			return (relayThrough !== null && !dht.randomized) || !admits(host);
 		};
 		this.#server = dht.createServer({ firewall }, (stream) => onAccepted(stream, relayed.has(stream.remotePublicKey)));
@@ -110,8 +104,8 @@ export class Rendezvous {
 	}
 
 	/**
-	 * Renews the announcements, and returns the keys of other nodes with the same topic (a random
-	 * sample if there are many). Null if the DHT did not answer.
+	 * Renews the announcements, and returns the keys of other nodes with the same topic (a random sample if there are
+	 * many). Null if the DHT did not answer.
 	 */
 	async search(): Promise<string[] | null> {
 		const dht = this.#dht;
@@ -142,14 +136,14 @@ export class Rendezvous {
 	}
 
 	/**
-	 * Connects to a node by its key. Returns undefined before the first restart(). onUnpunchable: the
-	 * node exists, but seems to need a relay. lastSeen: the node is also asked there, without the DHT.
+	 * Connects to a node by its key. Returns undefined before the first restart(). `onUnpunchable` is called if the node
+	 * exists, but seems to need a relay. The address `lastSeen` is also tried directly, without the DHT.
 	 */
 	connect(key: string, isRelayed: boolean, onUnpunchable: () => void, lastSeen?: DhtAddress): SecretStream | undefined {
-		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the
-		// usual cause is a symmetric NAT at both ends.
+		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a
+		// symmetric NAT at both ends.
 		let isPunching = false;
-		// A node that has restarted has kept only its fixed port.
+		// Also try the fixed port, which is the only one that survives a restart of the peer.
 		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
 		const direct = { holepunch: () => (isPunching = true), relayAddresses };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
@@ -175,7 +169,7 @@ export class Rendezvous {
 	}
 }
 
-/** A DHT that got no UDP port repeats that error here, and leaves its watcher of the interfaces open. */
+/** Destroys a DHT node. One that got no UDP port throws that error again, and leaves its interface watcher open. */
 async function destroy(dht: HyperDHT): Promise<void> {
 	try {
 		await dht.destroy({ force: true });
@@ -200,10 +194,7 @@ async function keysFoundBy(query: Query): Promise<string[]> {
 /** The version of the protocol. Nodes with incompatible versions do not find each other. */
 const PROTOCOL_VERSION = 1;
 
-/**
- * The DHT topic of a network, 32 bytes. The topic of a private network reveals nothing without its
- * key.
- */
+/** The DHT topic of a network, 32 bytes. The topic of a private network reveals nothing without its key. */
 export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffer {
 	return createHmac("sha256", networkKey ?? "")
 		.update(`gimps-node topic ${PROTOCOL_VERSION}\n${name}`)
@@ -211,8 +202,8 @@ export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffe
 }
 
 /**
- * Debian resolves a machine's own name to 127.0.1.1. A node that contacted a DHT on its own machine
- * in that way would be announced with a loopback address, so it uses the machine's network address.
+ * Debian resolves a machine's own name to 127.0.1.1. A node that contacted a DHT on its own machine in that way would
+ * be announced with a loopback address, so it uses the machine's network address.
  */
 async function resolveBootstrap(name: string, signal: AbortSignal): Promise<{ host: string }> {
 	const host = (await resolveName(name, signal)).find(({ family }) => family === 4)?.address;

@@ -1,22 +1,19 @@
-// How long a node waits between searches of the DHT for other nodes: exponential backoff while it
-// has too few links, and a long interval once it has enough.
+// How long a node waits between searches of the DHT for other nodes: exponential backoff while it has too few links,
+// and a long interval once it has enough.
 
-/**
- * The interval while the DHT does not answer. It is short because the internet connection may
- * return at any moment.
- */
+/** The interval while the DHT does not answer. It is short because the internet connection may return at any moment. */
 const OFFLINE_INTERVAL_MS = 3_000;
 const MIN_BACKOFF_MS = 8_000;
 const MAX_BACKOFF_MS = 300_000;
 /**
- * The interval with enough links. A search also renews the node's announcement, which the DHT
- * forgets after twice this time.
+ * The interval with enough links. A search also renews the node's announcement, which the DHT forgets after twice this
+ * time.
  */
 const REFRESH_INTERVAL_MS = 600_000;
 
 /**
- * searches: how many searches the DHT has answered while the node had too few links; null if it has
- * enough links.
+ * The delay before the next search, in milliseconds. `searches` is how many searches the DHT has answered while the
+ * node had too few links; null if it has enough links.
  */
 export function pauseAfterSearch(didDhtAnswer: boolean, searches: number | null, random: () => number): number {
 	// The jitter keeps nodes from searching in step.

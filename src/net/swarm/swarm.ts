@@ -1,8 +1,7 @@
-// The internet side of the transport (--join), the "swarm". Nodes of one network find each other in
-// a distributed hash table (DHT), and connect through their routers by UDP hole punching. This
-// class searches the DHT periodically, reports the addresses that it finds, dials them when asked
-// to, and hands finished connections to transport.ts, which makes them links. rendezvous.ts does
-// the actual DHT calls.
+// The internet side of the transport (--join), the "swarm". Nodes of one network find each other in a distributed hash
+// table (DHT), and connect through their routers by UDP hole punching. This class searches the DHT periodically,
+// reports the addresses that it finds, dials them when asked to, and hands finished connections to transport.ts, which
+// makes them links. rendezvous.ts does the actual DHT calls.
 import { Duplex } from "node:stream";
 import type { SecretStream } from "hyperdht";
 import { addressOfKey, formatAddress, keyOfAddress, parseAddress, parseHost } from "../../common/address.ts";
@@ -16,53 +15,47 @@ import { Rendezvous, type RendezvousOptions, topicOf } from "./rendezvous.ts";
 import { pauseAfterSearch } from "./search-schedule.ts";
 
 /**
- * Within this time, hole punching succeeds 19 times in 20 even through a router that maps each
- * connection to a different port.
+ * Within this time, hole punching succeeds 19 times in 20 even through a router that maps each connection to a
+ * different port.
  */
 const DIAL_TIMEOUT_MS = 15_000;
 /**
- * A node that is left with too few links searches again after a random part of this time, since
- * many may lose theirs at the same moment.
+ * A node that is left with too few links searches again after a random part of this time, since many may lose theirs at
+ * the same moment.
  */
 const MAX_SEARCH_JITTER_MS = 2_000;
 /**
- * The user is warned after this many searches without a result, about 20 s: nodes that start
- * together have found each other by then.
+ * The user is warned after this many searches without a result, about 20 s: nodes that start together have found each
+ * other by then.
  */
 const SEARCHES_BEFORE_WARNING = 3;
 const MAX_UNPUNCHABLE_KEYS = 256;
 /**
- * A node with its maximum of links accepts another only this often. The new link displaces an old
- * one, and a flood must not displace them all.
+ * A node with its maximum of links accepts another only this often. The new link displaces an old one, and a flood must
+ * not displace them all.
  */
 const REPLACE_INTERVAL_MS = 2_000;
 
 export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap" | "onTwinFound"> {
 	/** The name of the network. */
 	readonly name: string;
-	/**
-	 * With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few
-	 * new ones.
-	 */
+	/** With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few new ones. */
 	readonly links: { readonly min: number; readonly max: number };
 	/** For a metered connection: others cannot find this node. */
 	readonly isQuiet: boolean;
 	/**
-	 * Called when the node relays data for others for the first time, which it does if it is publicly
-	 * reachable. Null: never relay.
+	 * Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null:
+	 * never relay.
 	 */
 	readonly onRelaying: (() => void) | null;
 	/**
-	 * Called after each answered search with the addresses of other nodes, which dial() accepts.
-	 * isBack: the node was offline before this search.
+	 * Called after each answered search with the addresses of other nodes, which dial() accepts. isBack: the node was
+	 * offline before this search.
 	 */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
 	readonly onDhtReachable: (isReachable: boolean) => void;
-	/**
-	 * Called if the DHT answers but knows no other node of this network for a while, and nobody
-	 * connects.
-	 */
+	/** Called if the DHT answers but knows no other node of this network for a while, and nobody connects. */
 	readonly onNobodyFound: () => void;
 }
 
@@ -73,24 +66,22 @@ export class Swarm {
 	readonly #rendezvous: Rendezvous;
 	/** Connections that are not links yet. */
 	readonly #connecting = new Map<SecretStream, Direction>();
-	/** The inbound ones among them that have not proved the network key yet. */
+	/** The inbound connections that have not proved the network key yet. */
 	readonly #unproved: PendingConnections<SecretStream>;
 	/** The keys of nodes that seem to be reachable only through a relay. */
 	readonly #unpunchable = new Set<string>();
 	#linkCount = 0;
 	/** When an accepted link last replaced another one. */
 	#replacedAtMs = -Infinity;
-	/**
-	 * Searches that the DHT has answered since the start, or since the node lost links that it needs.
-	 */
+	/** Searches that the DHT has answered since the start, or since the node lost links that it needs. */
 	#searches = 0;
 	#timer: NodeJS.Timeout | undefined;
 	#searching: Promise<void> | undefined;
 	/** When to search next; infinity during a search. */
 	#searchAtMs = Infinity;
 	/**
-	 * True at the start, when all links are lost, and while the DHT does not answer: the machine may
-	 * have moved to another network.
+	 * True at the start, when all links are lost, and while the DHT does not answer: the machine may have moved to
+	 * another network.
 	 */
 	#isOffline = true;
 	#doesDhtAnswer: boolean | undefined;
@@ -131,7 +122,7 @@ export class Swarm {
 		for (const stream of this.#connecting.keys()) stream.destroy();
 	}
 
-	/** The second step, once all links are closed: leaves the DHT. */
+	/** The second step of shutting down, once all links are closed: leaves the DHT. */
 	async close(): Promise<void> {
 		await this.#rendezvous.close();
 		await this.#searching;
@@ -149,8 +140,8 @@ export class Swarm {
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
-		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such
-		// a link is not alone.
+		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such a link is not
+		// alone.
 		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) {
 			this.#options.onNobodyFound();
 		}
@@ -167,13 +158,12 @@ export class Swarm {
 	}
 
 	/**
-	 * Connects to an address that was found. Ends in a link or in dialFailed(). udpAddress: where the
-	 * node was last seen, which is used unless the DHT is known to answer.
+	 * Connects to an address that was found. Ends in a link or in dialFailed(). udpAddress: where the node was last seen,
+	 * which is used unless the DHT is known to answer.
 	 */
 	dial(address: string, udpAddress?: string): void {
 		const key = keyOfAddress(address)!;
-		// Relays serve many nodes, so they are used only if a direct connection is impossible and links
-		// are missing.
+		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
 		// Forget the key now; the outcome of this dial adds it again if a relay is still the only way.
 		this.#unpunchable.delete(key);
@@ -204,7 +194,7 @@ export class Swarm {
 		});
 	}
 
-	/** Asked before hole punching for an inbound connection starts. Reports a refusal. */
+	/** Whether to accept an inbound connection, decided before hole punching starts. Reports a refusal. */
 	#mayConnect(host: string): boolean {
 		const now = performance.now();
 		const hasRoom = this.#linkCount < this.#options.links.max || now - this.#replacedAtMs >= REPLACE_INTERVAL_MS;
@@ -265,8 +255,8 @@ function hostOf({ rawStream }: SecretStream): string {
 }
 
 /**
- * Wraps a hyperdht stream in a Node Duplex with backpressure in both directions, so that a link can
- * use it like a socket.
+ * Wraps a hyperdht stream in a Node Duplex with backpressure in both directions, so that a link can use it like a
+ * socket.
  */
 function toDuplex(stream: SecretStream): Duplex {
 	const duplex = new Duplex({

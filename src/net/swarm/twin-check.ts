@@ -1,15 +1,15 @@
-// Finds out whether another running node has this node's key, as on machines that were cloned from
-// one image. Such twins never meet in the DHT, where a key is an address.
+// Finds out whether another running node has this node's key, as on machines that were cloned from one image. Such
+// clones never meet in the DHT, where a key is an address.
 //
-// Each process appends a random token to a list in the DHT: a mutable record (as in BitTorrent's
-// BEP 44), which only the key's owner can sign. A token that follows ours was added by a process
-// that has both the key and our token, so neither an earlier run nor a stranger can cause an alarm.
-// The last twin to append notices nothing, and keeps the key.
+// Each process appends a random token to a list in the DHT: a mutable record (as in BitTorrent's BEP 44), which only
+// the key's owner can sign. A token that follows ours was added by a process that has both the key and our token, so
+// neither an earlier run nor a stranger can cause an alarm. The last clone to append notices nothing, and keeps the
+// key.
 import { randomBytes } from "node:crypto";
 import type HyperDHT from "hyperdht";
 
 const TOKEN_BYTES = 8;
-/** The list must fit into one packet. A twin whose token has dropped out appends it again. */
+/** The token list must fit into one packet. A node whose token has dropped out appends it again. */
 const MAX_TOKENS = 64;
 
 type Records = Pick<HyperDHT, "defaultKeyPair" | "mutableGet" | "mutablePut">;
@@ -17,7 +17,7 @@ type Records = Pick<HyperDHT, "defaultKeyPair" | "mutableGet" | "mutablePut">;
 export class TwinCheck {
 	readonly #token = randomBytes(TOKEN_BYTES);
 
-	/** Call this from time to time. False if the DHT does not answer. */
+	/** Whether another running node has this node's key; false if the DHT does not answer. Call this periodically. */
 	async hasTwin(dht: Records): Promise<boolean> {
 		const keyPair = dht.defaultKeyPair;
 		const record = await dht.mutableGet(keyPair.publicKey).catch(() => null);
