@@ -1,13 +1,12 @@
-// Parses the lines of worktodo.txt. Most lines are assignments: pieces of work that GIMPS's server
-// has handed out. For example,
+// Parses the lines of worktodo.txt. Most lines are assignments: pieces of work that GIMPS's server has handed out. For
+// example,
 //
 //   PRP=0123456789ABCDEF0123456789ABCDEF,1,2,110527,-1,70,1
 //
-// has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and
-// fields that depend on the keyword. The kinds of work are primality tests (LL, PRP), searches for
-// factors (TF for trial factoring, and P-1), and certificates (Cert), which verify the proof of
-// another user's test. The parser reads the dialects of GIMPS's programs Prime95, PRPLL, Mlucas and
-// AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
+// has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend
+// on the keyword. The kinds of work are primality tests (LL, PRP), searches for factors (TF for trial factoring, and
+// P-1), and certificates (Cert), which verify the proof of another user's test. The parser reads the dialects of
+// GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 
@@ -19,32 +18,25 @@ interface BaseAssignment {
 }
 
 /**
- * The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1
- * means that there is no second stage.
+ * The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1 means that there is
+ * no second stage.
  */
 export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 
 export interface TestAssignment extends BaseAssignment {
 	readonly type: "test";
 	readonly kind: TestKind;
-	/** Set for the PRP test of a cofactor, which is 2^p - 1 divided by these. They have been verified. */
+	/** Verified factors, set for a PRP test of the cofactor: 2^p - 1 divided by their product. */
 	readonly knownFactors?: readonly string[];
-	/**
-	 * Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention
-	 * trial factoring.
-	 */
+	/** Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention trial factoring. */
 	readonly tfBits: number | undefined;
 	/**
-	 * How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is
-	 * done or not wanted.
+	 * How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is done or not wanted.
 	 */
 	readonly testsSaved: number;
 	/** The bounds for the P-1 before the test, if the line has any. */
 	readonly bounds: Bounds | undefined;
-	/**
-	 * Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is
-	 * rewritten.
-	 */
+	/** Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is rewritten. */
 	readonly hints: string;
 }
 
@@ -71,8 +63,8 @@ export type Assignment = TestAssignment | TrialAssignment | PMinusOneAssignment 
 /** A line that this program cannot do. */
 export class Refusal extends Error {}
 /**
- * A line that is work for other programs, or just a note. Unlike other refusals, it is not a
- * mistake that the user should correct.
+ * A line that is work for other programs, or just a note. Unlike other refusals, it is not a mistake that the user
+ * should correct.
  */
 export class Unsupported extends Refusal {}
 
@@ -81,23 +73,22 @@ type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly f
 
 /** A first LL test is always repeated later, so a factor saves two tests. */
 const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
-/** Assignments have about 70 characters, and a few hundred with known factors. */
+/** The longest line accepted. Assignments have about 70 characters, or a few hundred with known factors. */
 const MAX_LINE_LENGTH = 4_000;
-/** The length of the longest test. No certificate needs more. */
+/** The limit on a certificate's squarings. None needs more than the longest test. */
 const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
 /**
- * Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and
- * "KEYWORD=FIELDS".
+ * Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS".
  */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
 /**
- * A line that starts with a letter, or with a number or an id, as an incompletely copied assignment
- * does. Lines that do not match are comments.
+ * A line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines that do
+ * not match are comments.
  */
 const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
 /**
- * An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like
- * M86243, which is an exponent.
+ * An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is an
+ * exponent.
  */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
 const AID_OF_WRONG_LENGTH = /^(?!.{32}$)[\da-f]{16,}$/i;
@@ -122,8 +113,8 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
 ]);
 
 /**
- * Returns undefined for a comment. An assignment that is indented or in quotes is refused instead,
- * so that the user notices it.
+ * Parses one line of worktodo.txt. Returns undefined for a comment. An assignment that is indented or in quotes is
+ * refused instead, so that the user notices it.
  */
 export function parseLine(line: string): Assignment | Refusal | undefined {
 	if (line.length > MAX_LINE_LENGTH) {
@@ -153,8 +144,8 @@ export function parseLine(line: string): Assignment | Refusal | undefined {
 }
 
 /**
- * Formats the assignment of a primality test as a line, for example to note in worktodo.txt how
- * much factoring has been done. The line of a cofactor never needs that.
+ * Formats the assignment of a primality test as a line, for example to note in worktodo.txt how much factoring has been
+ * done. Cofactor tests are not supported, since their lines are never rewritten.
  */
 export function formatLine({
 	keyword,
@@ -189,9 +180,7 @@ export function isWork(line: string): boolean {
 	return NOT_A_COMMENT.test(line.slice(0, 100)) && (PARSERS.has(keyword) || UNSUPPORTED_KEYWORD.test(keyword));
 }
 
-/**
- * Test=p,bits,done, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run.
- */
+/** Parses `Test=p,bits,done`, where p is the exponent, bits is tfBits, and done is 0 if P-1 has not been run. */
 function parseLucasLehmer(
 	keyword: keyof typeof TESTS_SAVED,
 	{ aid, hints, bounds, fields }: LineParts,
@@ -211,7 +200,7 @@ function parseLucasLehmer(
 	};
 }
 
-/** PRP=1,2,p,-1,bits,tests saved,base,residue type,"known factors". PRPLL also accepts PRP=p. */
+/** Parses `PRP=1,2,p,-1,bits,tests saved,base,residue type,"known factors"`, and PRPLL's short form `PRP=p`. */
 function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: LineParts): TestAssignment {
 	const [p, ...others] = fields.length < 4 ? fields : reduceToExponent(fields);
 	const factorList = others.at(-1)?.startsWith('"') ? others.pop() : undefined;
@@ -249,7 +238,7 @@ function parseKnownFactors(list: string, exponent: number): readonly string[] {
 	return factors;
 }
 
-/** Factor=p,from,to, both in bits. An older form has no upper limit. */
+/** Parses `Factor=p,from,to`, with both bounds in bits. An older form has no upper bound. */
 function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 	const [p, low, high] = atMost(3, fields);
 	const exponent = parseExponent(p, limits.MAX_FACTORED_EXPONENT);
@@ -263,8 +252,8 @@ function parseFactor({ aid, fields }: LineParts): TrialAssignment {
 }
 
 /**
- * Pfactor=1,2,p,-1,bits,tests saved. An older form is Pfactor=p,bits,flag, where flag is 0 for a
- * first test and 1 for a double check.
+ * Parses `Pfactor=1,2,p,-1,bits,tests saved`. An older form is `Pfactor=p,bits,flag`, where flag is 0 for a first test
+ * and 1 for a double check.
  */
 function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	const isOldForm = fields.length < 4;
@@ -276,7 +265,7 @@ function parsePfactor({ aid, bounds, fields }: LineParts): PMinusOneAssignment {
 	return { type: "P-1", keyword: "Pfactor", aid, exponent: parseExponent(p), bound: bounds ?? { tfBits, testsSaved } };
 }
 
-/** Pminus1=1,2,p,-1,B1,B2,bits,start of B2. The last two fields are ignored. */
+/** Parses `Pminus1=1,2,p,-1,B1,B2,bits,start of B2`. The last two fields are ignored. */
 function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 	const [p, b1, b2 = "0", ...ignored] = reduceToExponent(fields);
 	refuseKnownFactors(fields);
@@ -287,7 +276,7 @@ function parsePminus1({ aid, fields }: LineParts): PMinusOneAssignment {
 	return { type: "P-1", keyword: "Pminus1", aid, exponent: parseExponent(p), bound };
 }
 
-/** Cert=1,2,p,-1,squarings */
+/** Parses `Cert=1,2,p,-1,squarings`. */
 function parseCert({ aid, fields }: LineParts): CertAssignment {
 	const [p, count] = atMost(2, reduceToExponent(fields));
 	const squarings = parseNumber(count, "squarings");
@@ -345,8 +334,8 @@ function parseBound(name: string, text: string | undefined, max = Number.POSITIV
 }
 
 /**
- * Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so numbers that
- * are too large are capped, and unusable ones dropped.
+ * Parses "B1=...,B2=..." in front of a line. These bounds are only recommendations, so numbers that are too large are
+ * capped, and unusable ones dropped.
  */
 function parseBoundsPrefix(text: string): Bounds | undefined {
 	const find = (name: string): number =>
@@ -356,8 +345,8 @@ function parseBoundsPrefix(text: string): Bounds | undefined {
 }
 
 /**
- * Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the
- * hints off the front.
+ * Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the hints off the
+ * front.
  */
 function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|"[^"]+$|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];

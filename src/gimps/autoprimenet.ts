@@ -1,13 +1,11 @@
-// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of
-// `gimps-node work`. It is a Python client of GIMPS's server: it writes new assignments to
-// worktodo.txt, and uploads results, proofs and progress. It is started through
-// bin/start-autoprimenet.py, which adapts it to this program.
+// Runs AutoPrimeNet (https://github.com/tdulcet/AutoPrimeNet) as a child process of `gimps-node work`. It is a Python
+// client of GIMPS's server: it writes new assignments to worktodo.txt, and uploads results, proofs and progress. It is
+// started through bin/start-autoprimenet.py, which adapts it to this program.
 //
-// AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork()
-// makes the child exit, and the loop in start() runs a new one. Each start may also register the
-// computer again, so two rules spare the server. Such requests are ignored until the child has run
-// for a minimum time, which doubles while no work arrives. And any other end of the child is followed
-// by a pause, which grows with each failure in a row.
+// AutoPrimeNet asks for work whenever it starts. So to get work for an idle worker, requestWork() makes the child exit,
+// and the loop in start() runs a new one. Each start may also register the computer again, so two rules limit the load
+// on the server. Restart requests are ignored until the child has run for a minimum time, which doubles while no work
+// arrives. Any other exit of the child is followed by a pause, which grows with each failure in a row.
 import { type ChildProcess, execFile, spawn } from "node:child_process";
 import { existsSync, readFileSync, realpathSync } from "node:fs";
 import { homedir } from "node:os";
@@ -31,13 +29,16 @@ const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
 const UPLOAD_ONLY = "--upload-proofs";
 
-/** The bounds of that minimum time. */
+/** The bounds on how long the child must run before requestWork() may restart it. */
 const RUN_SECONDS = { min: 30, max: 3_600 } as const;
-/** The last pause is repeated. It is shorter than the hour for which `status` shows a failure. */
+/**
+ * The backoff after consecutive failures. The last value repeats, and is below the hour for which `status` shows a
+ * failure.
+ */
 const PAUSES_SECONDS = [10, 30, 60, 300, 900, 3_000] as const;
 const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
-/** The child is not restarted this soon after an answer, because it may still have to record that. */
+/** The child is not restarted this soon after a server response, which it may still be recording. */
 const QUIET_MS = 2_000;
 
 /** Gives a user at a terminal time to cancel after a warning. */
@@ -65,7 +66,7 @@ export interface AutoPrimeNetOptions {
 	readonly onFailure?: (cause: string) => void;
 	readonly signal?: AbortSignal;
 	readonly onAnswer?: (answer: Answer) => void;
-	/** The largest exponent for which it may request a certificate. */
+	/** The largest exponent for which AutoPrimeNet may request a certificate. */
 	readonly certificateLimit?: () => number;
 	/** Awaited before each start by start() or exchange(). It may call run(). */
 	readonly beforeStart?: () => Promise<void>;
@@ -75,7 +76,7 @@ interface Exit {
 	readonly code: number | null;
 	/** Whether the child has printed an error after which the same request may succeed later. */
 	readonly needsRetry: boolean;
-	/** How it ended, with its last line. */
+	/** How the child ended, including its last line of output. */
 	readonly description: string;
 }
 
@@ -94,7 +95,7 @@ export class AutoPrimeNet {
 	#failuresInARow = 0;
 	/** Whether the child is the one that start() keeps running. */
 	#isInBackground = false;
-	/** These three are times of performance.now(). */
+	/** When the server last answered, and when the child last started and failed, as performance.now() times. */
 	#answeredAt = 0;
 	#startedAt = 0;
 	#failedAt = 0;
@@ -105,10 +106,7 @@ export class AutoPrimeNet {
 		this.#python = python;
 	}
 
-	/**
-	 * Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if the user has to
-	 * install one of them.
-	 */
+	/** Finds AutoPrimeNet and a Python that runs it. Rejects with EngineError if the user has to install one of them. */
 	static async find(options: AutoPrimeNetOptions): Promise<AutoPrimeNet> {
 		const { folder, dataDir, file, log } = options;
 		const home = attempt(homedir, ".");
@@ -126,8 +124,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Keeps AutoPrimeNet running until stop() is called. It uploads each result at once, and requests
-	 * work from time to time.
+	 * Keeps AutoPrimeNet running until stop() is called. It uploads each result at once, and requests work from time to
+	 * time.
 	 */
 	start(): void {
 		this.#stopped = new AbortController();
@@ -147,8 +145,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Sends all results and fetches work, once. Returns whether that succeeded. Rejects with
-	 * EngineError if the options are wrong.
+	 * Sends all results and fetches work, once. Returns whether that succeeded. Rejects with EngineError if the options
+	 * are wrong.
 	 */
 	exchange(): Promise<boolean> {
 		return this.#runUntilDone("--timeout", "0");
@@ -161,7 +159,7 @@ export class AutoPrimeNet {
 
 	async #runUntilDone(...args: readonly string[]): Promise<boolean> {
 		this.#stopped = new AbortController();
-		// The user waits for this, so the pauses begin with the shortest again.
+		// The user is waiting, so the backoff restarts from its shortest pause.
 		this.#failuresInARow = Math.min(this.#failuresInARow, 1);
 		while (this.#failuresInARow < MAX_ATTEMPTS_OF_EXCHANGE && (await this.#awaitTurn())) {
 			const exit = await this.run(...args);
@@ -177,7 +175,9 @@ export class AutoPrimeNet {
 		return false;
 	}
 
-	/** That is no failure, unless it happens again. */
+	/**
+	 * Whether the child exited after only registering this machine. That counts as a failure only if it happens twice.
+	 */
 	#hasJustRegistered({ code }: Exit): boolean {
 		if (code !== EXIT_ONLY_REGISTERED || this.#hasRegistered) return false;
 		this.#hasRegistered = true;
@@ -212,7 +212,7 @@ export class AutoPrimeNet {
 	/** Runs AutoPrimeNet once. */
 	run(...extraArgs: readonly string[]): Promise<Exit> {
 		const { folder, flags, log, onFailure, onAnswer, certificateLimit } = this.#options;
-		// AutoPrimeNet compares its paths with those of file events as text, and macOS reports real ones.
+		// AutoPrimeNet compares its paths with file events as strings, and macOS reports events with symlinks resolved.
 		const realFolder = attempt(() => realpathSync.native(folder), resolve(folder));
 		const args = Object.entries({ "--workdir": realFolder, ...flags }).flatMap(([name, value]) =>
 			value ? [name, value] : [],
@@ -266,7 +266,7 @@ export class AutoPrimeNet {
 		});
 	}
 
-	/** Applies to the running child and to all later ones. */
+	/** Sets how much work may be fetched, for the running child and all later ones. */
 	setPolicy(policy: FetchPolicy): void {
 		const line = `${JSON.stringify(policy)}\n`;
 		if (line !== this.#policy && this.#child?.stdin?.writable === true) this.#child.stdin.write(line);
@@ -274,8 +274,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Restarts the child, unless it has started only recently. `isUrgent` waives that minimum time, for
-	 * a caller that limits its own requests.
+	 * Restarts the child, unless it has started only recently. `isUrgent` waives that minimum time, for a caller that
+	 * limits its own requests.
 	 */
 	requestWork({ isUrgent = false } = {}): void {
 		const isQuiet = performance.now() - Math.max(this.#answeredAt, this.#startedAt) >= QUIET_MS;
@@ -285,8 +285,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Ends the child by closing its stdin, and waits for the loop of start(). Results that are not
-	 * sent by then are sent after the next start.
+	 * Ends the child by closing its stdin, and waits for the loop of start(). Results that are not sent by then are sent
+	 * after the next start.
 	 */
 	stop(): Promise<void> {
 		this.#stopped.abort();
@@ -310,7 +310,7 @@ export function storedPreference(folder: string): string | undefined {
 	return /^WorkPreference\s*=\s*(\d+)/m.exec(read("autoprimenet.ini") || read("prime.ini"))?.[1];
 }
 
-/** The wrapper passes on the fields of the server's protocol as texts. */
+/** Parses a server response that the wrapper has printed. The protocol's fields arrive as strings. */
 function parseAnswer(json: string): Answer | undefined {
 	const { request, code, id, exponent } = fieldsOf(attempt((): unknown => JSON.parse(json), null));
 	if (typeof request !== "string" || !isCount(Number(code))) return undefined;
@@ -323,9 +323,9 @@ function parseAnswer(json: string): Answer | undefined {
 }
 
 /**
- * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If
- * the package is missing, it is installed into a virtual environment, because Debian, Ubuntu and
- * Homebrew do not let pip change the system's Python (PEP 668).
+ * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If the package is
+ * missing, it is installed into a virtual environment, because Debian, Ubuntu and Homebrew do not let pip change the
+ * system's Python (PEP 668).
  */
 async function findPython(probe: string, environmentDir: string, log: (line: string) => void): Promise<string> {
 	const ownPython = join(

@@ -1,7 +1,6 @@
-// Byte strings hold the text of files that users and other programs also edit, such as
-// worktodo.txt. A byte string has one character for each byte of the text in UTF-8 (Node calls this
-// "latin1"), so even a file that is not valid UTF-8 can be changed without losing a byte. UTF-16 is
-// converted both ways.
+// Byte strings hold the text of files that users and other programs also edit, such as worktodo.txt. A byte string has
+// one character for each byte of the text in UTF-8 (Node calls this "latin1"), so even a file that is not valid UTF-8
+// can be changed without losing a byte. UTF-16 is converted both ways.
 import { isUtf8 } from "node:buffer";
 import { encodingOf } from "../common/text-encoding.ts";
 
@@ -9,16 +8,14 @@ import { encodingOf } from "../common/text-encoding.ts";
 export type ByteString = string;
 
 const UTF8_BOM: ByteString = "\u00EF\u00BB\u00BF";
-/**
- * Byte-order marks (BOMs). PowerShell's > and Notepad's "Unicode" write UTF-16 with one of these.
- */
+/** Byte-order marks (BOMs). PowerShell's > and Notepad's "Unicode" write UTF-16 with one of these. */
 const UTF16_BOMS = [Buffer.of(0xff, 0xfe), Buffer.of(0xfe, 0xff)];
 
 export function toByteString(text: string): ByteString {
 	return Buffer.from(text).toString("latin1");
 }
 
-/** If the bytes are not valid UTF-8, all of them are decoded as Latin-1. */
+/** Decodes a byte string as UTF-8, or entirely as Latin-1 if it is not valid UTF-8. */
 export function fromByteString(text: ByteString): string {
 	const bytes = Buffer.from(text, "latin1");
 	return isUtf8(bytes) ? bytes.toString() : text;
@@ -29,8 +26,8 @@ export function withoutBom(text: ByteString): ByteString {
 }
 
 /**
- * Detects the encoding of a file. Returns its UTF-16 byte-order mark, if any, and functions that
- * convert between its bytes and byte strings.
+ * Detects the encoding of a file. Returns its UTF-16 byte-order mark, if any, and functions that convert between its
+ * bytes and byte strings.
  */
 export function codecFor(file: Buffer) {
 	const encoding = encodingOf(file);

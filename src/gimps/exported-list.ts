@@ -1,5 +1,5 @@
-// The exponents whose results have been exported from a node's folder, one a line in exported.txt.
-// `results --export` writes the file, and the node reads it to count what is still to be reported.
+// The exponents whose results have been exported from a node's folder, one per line in exported.txt. `results --export`
+// writes the file, and the node reads it to count what is still to be reported.
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readTextSync } from "../platform/locked-files.ts";
@@ -14,7 +14,7 @@ export function readExported(nodeFolder: string): Set<number> {
 	return new Set(text.match(/\d+/g)?.map(Number));
 }
 
-/** The folder may be read-only for this user. The results then still count as not reported. */
+/** Adds exponents to exported.txt. If the folder is read-only, their results continue to count as unreported. */
 export function noteExported(nodeFolder: string, exponents: readonly number[]): void {
 	const added = [...new Set(exponents).difference(readExported(nodeFolder))];
 	if (added.length === 0) return;

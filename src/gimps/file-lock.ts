@@ -1,5 +1,5 @@
-// Lock files, as GIMPS's programs use them for files that several of them change: only the process
-// that has created FILE.lck may change FILE.
+// Lock files, as GIMPS's programs use them for files that several of them change: only the process that has created
+// FILE.lck may change FILE.
 import { existsSync, linkSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -9,14 +9,14 @@ import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.
 /** Most locks are held for milliseconds, so a longer wait is reported. */
 const REPORT_AFTER_MS = 2_000;
 /**
- * AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock
- * was probably left by a killed program.
+ * AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock was probably left
+ * by a killed program.
  */
 const ADVISE_AFTER_MS = 600_000;
 const POLL_INTERVAL_MS = 50;
 /**
- * Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock
- * with this name was left by a killed process.
+ * Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock with this name was
+ * left by a killed process.
  */
 const OWNER = "gimps-node";
 /** Errors of file systems without hard links. Windows reports EISDIR on a memory stick. */
@@ -28,8 +28,7 @@ export interface FileLockOptions {
 }
 
 /**
- * Runs the action while holding the lock of a file. If aborted while waiting for it, rejects with
- * the signal's reason.
+ * Runs the action while holding the lock of a file. If aborted while waiting for it, rejects with the signal's reason.
  */
 export async function withFileLock<T>(
 	path: string,
@@ -54,9 +53,9 @@ export async function withFileLock<T>(
 }
 
 /**
- * Deletes the locks that AutoPrimeNet held when it was killed. bin/start-autoprimenet.py writes into
- * each for which command it runs. Call this only while that command runs no AutoPrimeNet in the folder.
- * `includesUnmarked` also deletes empty locks, which are those of any other AutoPrimeNet.
+ * Deletes the locks that AutoPrimeNet held when it was killed. bin/start-autoprimenet.py marks each lock with the
+ * command that started it. Call this only while that command runs no AutoPrimeNet in the folder. `includesUnmarked`
+ * also deletes empty locks, which any other AutoPrimeNet leaves.
  */
 export function removeAutoPrimeNetLocks(
 	folder: string,
@@ -73,7 +72,7 @@ export function removeAutoPrimeNetLocks(
 	for (const lock of locksIn(folder)) attempt(() => removeIfStale(lock), undefined);
 }
 
-/** A warning for each lock that is older than any program should need it. */
+/** A warning for each lock that has been held for suspiciously long. */
 export function oldLockWarnings(folder: string): string[] {
 	return locksIn(folder)
 		.filter((lock) => attempt(() => Date.now() - statSync(lock).mtimeMs > ADVISE_AFTER_MS, false))
@@ -89,8 +88,8 @@ function locksIn(folder: string): string[] {
 }
 
 /**
- * Where possible, creates the lock as a hard link to a complete file, so that a killed process does
- * not leave a lock without our name in it.
+ * Where possible, creates the lock as a hard link to a complete file, so that a killed process does not leave a lock
+ * without our name in it.
  */
 function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);

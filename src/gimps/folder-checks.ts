@@ -1,6 +1,6 @@
-// Checks of the folder in which `gimps-node work` runs. They find problems that would otherwise
-// show up only at the end of a test, or never: files that are not writable, lists of assignments
-// under the wrong name, missing input files, and temporary files of a killed process.
+// Checks of the folder in which `gimps-node work` runs. They find problems that would otherwise show up only at the end
+// of a test, or never: files that are not writable, lists of assignments under the wrong name, missing input files, and
+// temporary files of a killed process.
 import { accessSync, constants, existsSync, lstatSync, readdirSync, readlinkSync, statSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -11,27 +11,21 @@ import type { CertAssignment } from "./assignment.ts";
 import { readText } from "./text-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
-/**
- * PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with
- * such a name.
- */
+/** PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with such a name. */
 const PRPLL_LIST = /^worktodo-\d+\.txt$/;
-/**
- * Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt,
- * work-to-do.txt.
- */
+/** Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
 const SIMILAR_LIST = /^work[ _-]?to[ _-]?do(?!.*\.(lck|new)$)/i;
 /** A file that has not changed for this long is assumed to be no longer downloading. */
 const DOWNLOAD_STALL_MS = 5_000;
 
-/** Also true if worktodo.txt is a link to a missing file. */
+/** Whether worktodo.txt exists, even if only as a broken symlink. */
 function hasWorktodo(folder: string): boolean {
 	return lstatSync(join(folder, "worktodo.txt"), { throwIfNoEntry: false }) !== undefined;
 }
 
 /**
- * Returns a warning if worktodo.txt is missing but a file has a similar name, or if PRPLL has moved
- * assignments out of it.
+ * Returns a warning if worktodo.txt is missing but a file has a similar name, or if PRPLL has moved assignments out of
+ * it.
  */
 export function ignoredListsWarning(folder: string): string | undefined {
 	const names = readdirSync(folder);
@@ -48,9 +42,9 @@ export function ignoredListsWarning(folder: string): string | undefined {
 }
 
 /**
- * A certificate verifies another user's proof by repeatedly squaring a start value, which is
- * downloaded from GIMPS's server. This looks for that download. problem: why the file cannot be
- * used yet. fingerprint: changes when the file does.
+ * A certificate verifies another user's proof by repeatedly squaring a start value, which is downloaded from GIMPS's
+ * server. This looks for that download. problem: why the file cannot be used yet. fingerprint: changes when the file
+ * does.
  */
 export function findStartValue(
 	folder: string,
@@ -70,8 +64,8 @@ export function findStartValue(
 }
 
 /**
- * Deletes temporary files of a killed process. Safe because only one gimps-node works in a folder,
- * and no computation has started yet.
+ * Deletes temporary files of a killed process. Safe because only one gimps-node works in a folder, and no computation
+ * has started yet.
  */
 export function removeTemporaryFiles(folder: string, dataDir: string): void {
 	const patterns = [
@@ -87,8 +81,8 @@ export function removeTemporaryFiles(folder: string, dataDir: string): void {
 }
 
 /**
- * Throws EngineError if worktodo.txt is a link into a folder that does not exist, for example on a
- * disk that is not mounted.
+ * Throws EngineError if worktodo.txt is a link into a folder that does not exist, for example on a disk that is not
+ * mounted.
  */
 export function checkLink(folder: string): void {
 	const worktodo = join(folder, "worktodo.txt");

@@ -1,11 +1,10 @@
-// Does the work that one line of worktodo.txt asks for (an assignment), and records its results in
-// the folder. The workers in workers.ts call runJob().
+// Does the work that one line of worktodo.txt asks for (an assignment), and records its results in the folder. The
+// workers in workers.ts call runJob().
 //
-// A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate
-// (Cert: the squarings that verify another user's proof), or for a primality test. A factor makes a
-// test unnecessary, so the searches that a test's line leaves open are done first. If a test finds
-// a prime, the result is written at once, and the folder lists the line as `unconfirmed`. A later
-// job confirms the prime with a second run.
+// A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings
+// that verify another user's proof), or for a primality test. A factor makes a test unnecessary, so the searches that a
+// test's line leaves open are done first. If a test finds a prime, the result is written at once, and the folder lists
+// the line as `unconfirmed`. A later job confirms the prime with a second run.
 import type {
 	Engine,
 	FactorProgress,
@@ -28,8 +27,8 @@ import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 import { checkFences } from "../platform/write-fence.ts";
 
 /**
- * If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result.
- * This bound B1 gives one quickly.
+ * If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result. This bound B1 gives
+ * one quickly.
  */
 const MIN_B1 = 100;
 
@@ -39,7 +38,7 @@ export interface JobDependencies {
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that this PRP test makes, if any. */
 	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
-	/** Whether a test of Prime95 is left alone if its proof cannot be completed here. */
+	/** If set, a Prime95 test is not imported unless its proof can be completed here. */
 	readonly needsProofs?: boolean;
 	/** Warns if this machine has too little memory or disk space for a test. */
 	readonly checkRequirements?: (exponent: number) => Promise<void>;
@@ -51,18 +50,15 @@ export type EngineRequest<T> = (options: WorkOptions<FactorProgress>) => Promise
 interface Job extends JobDependencies {
 	readonly assignment: Assignment;
 	/**
-	 * Runs a request to the engine. All computations go through this function, so that the worker can
-	 * pause and stop them.
+	 * Runs a request to the engine. All computations go through this function, so that the worker can pause and stop
+	 * them.
 	 */
 	readonly compute: <T>(request: EngineRequest<T>) => Promise<T>;
-	/**
-	 * Called once for each result: after it is recorded, or earlier if the disk is full or recording
-	 * fails.
-	 */
+	/** Called once for each result: after it is recorded, or earlier if the disk is full or recording fails. */
 	readonly onResult: (result: GimpsResult) => void;
 }
 
-/** Finishes the work even if its line is deleted from the file meanwhile. */
+/** Runs one assignment to completion, even if its line is deleted from worktodo.txt meanwhile. */
 export async function runJob(job: Job): Promise<void> {
 	const { assignment, engine, folder, credit, log } = job;
 	const { exponent } = assignment;
@@ -123,18 +119,15 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 }
 
 /**
- * Continues trial factoring above 2^tfBits, if given, and then tries P-1 unless testsSaved is 0.
- * Returns whether a factor was found.
+ * Continues trial factoring above 2^tfBits, if given, and then tries P-1 unless testsSaved is 0. Returns whether a
+ * factor was found.
  */
 async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignment): Promise<boolean> {
-	/**
-	 * Without a factor, the line is updated with what was done, so that a later process does not
-	 * repeat it.
-	 */
+	/** Without a factor, the line is updated with what was done, so that a later process does not repeat it. */
 	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>
 		record(job, gimpsFactorResult(result, job.credit), { factoringDone: result.factor === null ? done : undefined });
 	if (tfBits !== undefined) {
-		// The engine would only warn after the trial factoring, which can take weeks.
+		// Check memory and disk space now. The engine would warn only after trial factoring, which can take weeks.
 		await job.checkRequirements?.(job.assignment.exponent);
 		const trial = await factor(job, { method: "TF", from: tfBits });
 		const hasAdvanced = trial.method === "TF" && trial.bits > tfBits;

@@ -1,6 +1,5 @@
-// AutoPrimeNet, the client of GIMPS's server, reports the progress of tests, but can read it only
-// from the files of programs that it knows. So `gimps-node work` writes its progress in the format
-// of one of them, Mlucas.
+// AutoPrimeNet, the client of GIMPS's server, reports the progress of tests, but can read it only from the files of
+// programs that it knows. So `gimps-node work` writes its progress in the format of one of them, Mlucas.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -8,18 +7,12 @@ import type { FactorProgress, TestProgress } from "../engine/engine.ts";
 import type { SavedRun } from "../engine/saved-work.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
-/**
- * Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to
- * get iterations.
- */
+/** Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to get iterations. */
 const STAGE_TWO_STEP = 20;
-/** Progress arrives twice a second, and writing that often would wear the disk for months. */
+/** Limits how often the file is written. Progress arrives twice a second, which would wear the disk over months. */
 const WRITE_INTERVAL_MS = 30_000;
 
-/**
- * Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report
- * depends on it.
- */
+/** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */
 export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
 	// When a second run confirms a prime, its result has already been written.
 	if (progress.kind === "TF" || progress.isConfirmation === true) return;

@@ -1,8 +1,8 @@
-// What Prime95 has sent to GIMPS's server from a folder that gimps-node takes over. Prime95 keeps no
-// list of sent results, and AutoPrimeNet would send its whole results file again. But it keeps those
-// that it has not sent in a spool file, prime.spl, whose layout follows its commonc.c and primenet.h.
-// It also discards a result after repeated errors, which only prime.log shows. When in doubt, a result
-// counts as unsent, because the server ignores duplicates.
+// Works out which results Prime95 has already sent to the GIMPS server, when gimps-node takes over its folder. Prime95
+// keeps no list of sent results, and AutoPrimeNet would send its whole results file again. But Prime95 keeps unsent
+// results in a spool file, prime.spl, whose layout follows its commonc.c and primenet.h. It also discards a result
+// after repeated errors, which only prime.log shows. When in doubt, a result counts as unsent, because the server
+// ignores duplicates.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -25,11 +25,11 @@ const NEXT_REQUEST = /^(?:Sending|Getting|Updating|Exchanging|Registering|Unrese
 
 interface SpooledResult {
 	readonly exponent: number;
-	/** As in results.json.txt. Old versions spooled none. */
+	/** The result's JSON line, as in results.json.txt. Old versions of Prime95 did not spool it. */
 	readonly line: ByteString | undefined;
 }
 
-/** Returns undefined if the file is damaged. */
+/** Extracts the unsent results from prime.spl. Returns undefined if the file is damaged. */
 export function decodeSpool(file: Buffer): SpooledResult[] | undefined {
 	if (file.length < SPOOL_HEADER_BYTES || file.readUInt32LE(0) !== SPOOL_MAGIC) return undefined;
 	const results: SpooledResult[] = [];
@@ -42,7 +42,7 @@ export function decodeSpool(file: Buffer): SpooledResult[] | undefined {
 		if (!isResult) continue;
 		const message = file.subarray(start, offset);
 		if (message.length < EXPONENT_OFFSET + 4) return undefined;
-		// The place of the JSON differs between versions. Like every text, it ends with a zero byte.
+		// The JSON's offset differs between versions, so look for it among the null-terminated strings.
 		const texts = message.toString("latin1").split("\0");
 		const json = texts.find((text) => text.includes('{"status"'));
 		results.push({
@@ -100,7 +100,7 @@ function textInLog({ res64, factors, b1, bithi, worktype }: ReturnType<typeof pa
 	return worktype === "Cert" ? "certification hash" : "prime!";
 }
 
-/** Old versions of Prime95 keep their settings in prime.ini. */
+/** Reads a Prime95 setting from prime.txt, or from prime.ini, which old versions use. */
 function prime95Setting(folder: string, name: string): string | undefined {
 	const settings = `${readOrEmpty(folder, "prime.txt")}\n${readOrEmpty(folder, "prime.ini")}`;
 	return new RegExp(`^${name}[ \\t]*=[ \\t]*(\\S.*)`, "im").exec(withoutBom(settings))?.[1]?.trim();
@@ -116,9 +116,9 @@ export function isPrime95Folder(folder: string): boolean {
 }
 
 /**
- * Returns a warning if Prime95 used a different account in this folder. Neither Prime95 nor AutoPrimeNet
- * has a request to transfer an assignment: after registering a new computer, both keep the account and
- * report progress under the existing assignment IDs.
+ * Returns a warning if Prime95 used a different account in this folder. Neither Prime95 nor AutoPrimeNet has a request
+ * to transfer an assignment: after registering a new computer, both keep the account and report progress under the
+ * existing assignment IDs.
  */
 export function accountWarning(folder: string, user: string | null | undefined): string | undefined {
 	const previous = fromByteString(prime95Setting(folder, "V5UserID") ?? "");
@@ -132,7 +132,7 @@ export function proofsOfPrime95(folder: string): string[] {
 	return attempt(() => readdirSync(folder), []).filter((name) => /^p[0-9A-Z]{3}\d{4,}\.proof$/.test(name));
 }
 
-/** Moves those proofs to where AutoPrimeNet looks for them. */
+/** Moves the proofs that Prime95 has not uploaded into proof/, where AutoPrimeNet looks for them. */
 export function moveProofsOfPrime95(folder: string, log: (line: string) => void): void {
 	for (const name of proofsOfPrime95(folder)) {
 		ensureFolder(join(folder, "proof"));

@@ -1,16 +1,16 @@
-// Decides what `gimps-node work` does about the answers of GIMPS's server, PrimeNet, and about lines
-// of worktodo.txt that it cannot do. The codes are those of Prime95's primenet.h, and the reactions
-// follow its commonc.c where AutoPrimeNet does not. primenet-session.ts carries them out. Pure.
+// Decides what `gimps-node work` does about the answers of GIMPS's server, PrimeNet, and about lines of worktodo.txt
+// that it cannot do. The codes are those of Prime95's primenet.h, and the reactions follow its commonc.c where
+// AutoPrimeNet does not. primenet-session.ts carries them out. Pure.
 
 /** One answer of the server, as bin/start-autoprimenet.py reports it. */
 export interface Answer {
 	/**
-	 * "uc" registers the computer, "po" sets its options, "ga" gets an assignment, "ra" registers one,
-	 * "ap" reports progress, "ar" reports a result, and "au" gives an assignment back. "cert" is "ga"
-	 * for a certificate. Undefined if the wrapper could not see the request.
+	 * "uc" registers the computer, "po" sets its options, "ga" gets an assignment, "ra" registers one, "ap" reports
+	 * progress, "ar" reports a result, and "au" gives an assignment back. "cert" is "ga" for a certificate. Undefined if
+	 * the wrapper could not see the request.
 	 */
 	readonly request?: string | undefined;
-	/** 0 for success. */
+	/** PrimeNet's error code; 0 for success. */
 	readonly code: number;
 	/** The id of the assignment, in upper case. */
 	readonly id?: string | undefined;
@@ -29,7 +29,7 @@ interface Code {
 	readonly isFinal?: true;
 	/** Whether the server no longer expects a result for the assignment. */
 	readonly endsAssignment?: true;
-	/** What the owner must do. The other errors pass, or AutoPrimeNet deals with them. */
+	/** What the user must do. Errors without a remedy are temporary, or AutoPrimeNet handles them. */
 	readonly remedy?: string;
 }
 
@@ -80,7 +80,7 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 		const advice = "find the assignment in autoprimenet.log, stop gimps-node, and delete its line";
 		return { type: "warn", warning: `${answered}; ${advice}` };
 	}
-	// After a refused result, as in Prime95, only the next report of progress ends the rest of its line.
+	// As in Prime95, a rejected result does not cancel the assignment. The response to the next progress report does.
 	if (endsAssignment && id !== undefined && (request === "ap" || request === "au")) {
 		return { type: "drop", id, reason: meaning };
 	}
@@ -104,23 +104,26 @@ export interface Held {
 }
 
 /**
- * The limit while work of a kind that we request is set aside: one running and one queued per
- * worker, plus two spare. Without it, a machine that fails every test would reserve work forever.
+ * The most assignments to hold while requested work cannot be run: one running and one queued per worker, plus two
+ * spare. Without it, a machine that fails every test would reserve work forever.
  */
 export function assignmentLimit(workers: number): number {
 	return 2 * workers + 2;
 }
 
-/** This many useless assignments without a result in between cause a warning, and the first pause. */
+/** After this many unusable assignments without a result in between, the user is warned and fetching backs off. */
 const MAX_USELESS = 3;
-/** The pause doubles each time. Its limit is the interval at which AutoPrimeNet asks for work anyway. */
+/** The backoff between requests for work doubles each time, up to the interval at which AutoPrimeNet asks anyway. */
 const PAUSE_MS = { min: 15_000, max: 3_600_000 } as const;
-/** The warning outlasts a pause by this time, in which the next assignment arrives. */
+/** The warning stays for this long after a pause, which gives the next assignment time to arrive. */
 const WARNING_MS = 600_000;
 /** An assignment that the server ends this soon after sending it counts as useless. */
 const FRESH_MS = 600_000;
 const FORGET_USELESS_MS = 24 * 3_600_000;
-/** Each attempt delays the next request for work, and the server lets the assignment expire anyway. */
+/**
+ * Limits the attempts to return an assignment. Each one delays the next request for work, and the server lets the
+ * assignment expire anyway.
+ */
 const MAX_GIVE_BACK_ATTEMPTS = 3;
 
 export interface Fetched {
@@ -129,12 +132,15 @@ export interface Fetched {
 }
 
 /**
- * Tracks which assignments may be given back, and slows the requests for work while they bring
- * nothing of use. None of this outlasts the process, because another program may begin an assignment
- * before the next start. Times are in milliseconds.
+ * Tracks which assignments may be given back, and slows the requests for work while they bring nothing of use. None of
+ * this outlasts the process, because another program may begin an assignment before the next start. Times are in
+ * milliseconds.
  */
 export class Intake {
-	/** What this process has fetched, with the remaining attempts to give it back: none once it is begun. */
+	/**
+	 * The assignments that this process has fetched, by id. `attempts` is how often it may still try to return one, and
+	 * is 0 once work has started.
+	 */
 	readonly #fetched = new Map<string, { readonly exponent: number; readonly at: number; attempts: number }>();
 	/** The lines that cannot be done, by their id or else their text. Undefined until the list has been seen. */
 	#unusable: ReadonlySet<string> | undefined;
@@ -142,7 +148,7 @@ export class Intake {
 	#useless = 0;
 	#lastUselessAt = Number.NEGATIVE_INFINITY;
 
-	/** Takes the ids of the lines that are listed before anything is fetched. */
+	/** Records the assignment ids that were in worktodo.txt before anything was fetched. */
 	onStart(ids: readonly string[]): void {
 		this.#idsAtStart = new Set(ids);
 	}
@@ -163,7 +169,10 @@ export class Intake {
 		this.#useless = 0;
 	}
 
-	/** Old assignments may all expire at once, as after a holiday. That must not delay the new ones. */
+	/**
+	 * The server has cancelled an assignment. Only a fresh one counts as useless: old ones may all expire together, as
+	 * after a holiday, and that must not delay new work.
+	 */
 	onDropped(now: number, id: string): void {
 		const fetched = this.#fetched.get(id);
 		if (fetched !== undefined && now - fetched.at <= FRESH_MS) this.#countUseless(now);
@@ -171,8 +180,8 @@ export class Intake {
 	}
 
 	/**
-	 * Takes all lines that cannot be done. Returns whether one is new. Lines that arrive together count
-	 * as useless once. Those that were there at the start, or have no id, are not the server's fault.
+	 * Updates the set of lines that cannot be run. Returns whether one is new. Lines that arrive together count as
+	 * useless once. Those that were there at the start, or have no id, are not the server's fault.
 	 */
 	onUnusable(now: number, lines: readonly { readonly line: string; readonly id: string | undefined }[]): boolean {
 		const added = lines.filter(({ line, id }) => this.#unusable?.has(id ?? line) === false);
@@ -181,7 +190,9 @@ export class Intake {
 		return added.length > 0;
 	}
 
-	/** The assignments to give back now, unless the caller finds a save of theirs. Counts an attempt. */
+	/**
+	 * The assignments to return to the server now, unless the caller finds save files for them. Uses up one attempt each.
+	 */
 	takeGiveBacks(): Fetched[] {
 		const chosen: Fetched[] = [];
 		for (const [id, fetched] of this.#fetched) {
@@ -214,9 +225,12 @@ export class Intake {
 	}
 }
 
-/** Certificates expire within days. Their requests aim lower, because the length is not known in advance. */
+/**
+ * Limits on a certificate's run time, since it expires within days. `requested` is lower than `accepted` because the
+ * length is not known in advance.
+ */
 const CERTIFICATE_SECONDS = { requested: 24 * 3_600, accepted: 3 * 24 * 3_600 } as const;
-/** A proof of power 8 leaves this share of its test to the certificate. Most proofs have a higher power. */
+/** A certificate's cost as a fraction of the test, for a proof of power 8. Most proofs have a higher power. */
 const CERTIFICATE_SHARE = 2 ** -8;
 const EXPONENT_STEP = 10_000_000;
 
@@ -230,7 +244,7 @@ export function certificateLimit(testSeconds: TestSeconds, maxExponent: number):
 	return Math.max(0, limit);
 }
 
-/** Undefined if this machine finishes the certificate in time. */
+/** Explains why the certificate would take too long; undefined if this machine can finish it in time. */
 export function whyTooLong(
 	{ exponent, squarings }: Readonly<Record<"exponent" | "squarings", number>>,
 	testSeconds: TestSeconds,

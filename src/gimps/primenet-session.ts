@@ -1,9 +1,9 @@
-// Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what
-// primenet-rules.ts decides.
+// Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what primenet-rules.ts
+// decides.
 //
-// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet never closes it, and
-// a FetchPolicy excludes it from the amount of queued work. Its progress is still reported, unless it is
-// "unsupported": of a kind that this program never runs, such as ECM.
+// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet never closes it, and a
+// FetchPolicy excludes it from the amount of queued work. Its progress is still reported, unless it is "unsupported":
+// of a kind that this program never runs, such as ECM.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
@@ -25,9 +25,9 @@ import type { Workers } from "./workers.ts";
 import type { Worktodo } from "./worktodo.ts";
 
 const REVIEW_INTERVAL_MS = 1_000;
-/** With --exit-when-done, a longer pause ends the work instead. */
+/** With --exit-when-done, the command exits rather than wait longer than this to request work. */
 const MAX_AWAITED_PAUSE_MS = 30_000;
-/** A lasting cause recurs within this time, since AutoPrimeNet talks to the server every hour. */
+/** How long a warning is shown. A persistent cause recurs sooner, since AutoPrimeNet contacts the server every hour. */
 const WARNING_SHOWN_MS = 2 * 3_600_000;
 
 interface SessionOptions extends Omit<AutoPrimeNetOptions, "folder" | "onAnswer" | "certificateLimit" | "beforeStart"> {
@@ -65,7 +65,7 @@ export class PrimeNetSession {
 		this.#options = options;
 	}
 
-	/** Rejects with EngineError if the user has to install AutoPrimeNet or Python. */
+	/** Creates a session. Rejects with EngineError if the user has to install AutoPrimeNet or Python. */
 	static async open(options: SessionOptions): Promise<PrimeNetSession> {
 		const session = new PrimeNetSession(options);
 		session.#client = await AutoPrimeNet.find({
@@ -80,7 +80,7 @@ export class PrimeNetSession {
 		return session;
 	}
 
-	/** Undefined unless the assignment limit applies. */
+	/** The number of assignments held, and their limit; undefined while no limit applies. */
 	get held(): rules.Held | undefined {
 		return this.#held;
 	}
@@ -91,7 +91,10 @@ export class PrimeNetSession {
 		return [...recent, this.#limitWarning ?? this.#intake.warning(now) ?? []].flat();
 	}
 
-	/** Call this once the folder is recovered, and before work is fetched. */
+	/**
+	 * Takes over Prime95's unsent results, and records the existing assignments. Call this once the folder is recovered,
+	 * and before work is fetched.
+	 */
 	async begin(): Promise<void> {
 		const { folder, log, signal } = this.#options;
 		await takeOverFromPrime95(folder.path, { signal, log });
@@ -126,8 +129,8 @@ export class PrimeNetSession {
 	}
 
 	/**
-	 * Whether a line has turned out useless since the last exchange() began, so that another one may
-	 * bring work. Waits for the pause that is due. Rejects with EngineError if that is long.
+	 * Whether another exchange() may bring work, because a line has become unusable since the last one began. Waits out
+	 * any backoff first, and rejects with EngineError if that would take too long.
 	 */
 	async awaitOtherWork(): Promise<boolean> {
 		await this.#prepare();
@@ -141,7 +144,7 @@ export class PrimeNetSession {
 		return true;
 	}
 
-	/** Call this while a worker has nothing to do. */
+	/** Requests more work, unless fetching is paused. Call this while a worker is idle. */
 	requestWork(): void {
 		// At the limit, a restart only helps if there may be a line to give back.
 		if (this.#limitWarning !== undefined && !this.#needsOtherWork) return;
@@ -161,7 +164,7 @@ export class PrimeNetSession {
 		this.#intake.onResult(exponent);
 	}
 
-	/** Why this certificate should not be begun, if it should not. */
+	/** The reason not to start this certificate; undefined if it can run. */
 	whyNot(certificate: CertAssignment): string | undefined {
 		const reason = serverId(certificate) && rules.whyTooLong(certificate, this.#options.testSeconds);
 		return reason && !hasBegun(this.#options.dataDir, certificate.exponent, "cert") ? reason : undefined;

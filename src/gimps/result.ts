@@ -1,8 +1,7 @@
-// Formats results as the JSON lines that GIMPS's programs write and its server accepts, following
-// their field names and order. The program's name is our own, and the secret security code of
-// GIMPS's program Prime95 is never imitated. The `worktype` of a line is a primality test (LL, or
-// PRP-3 to base 3), a search for factors (TF for trial factoring, or P-1), or a certificate (Cert).
-// A test's residue is the number that it ends with.
+// Formats results as the JSON lines that GIMPS's programs write and its server accepts, following their field names and
+// order. The program's name is our own, and the secret security code of GIMPS's program Prime95 is never imitated. The
+// `worktype` of a line is a primality test (LL, or PRP-3 to base 3), a search for factors (TF for trial factoring, or
+// P-1), or a certificate (Cert). A test's residue is the number that it ends with.
 import { crc32 } from "node:zlib";
 import { attempt } from "../common/attempt.ts";
 import type {
@@ -24,9 +23,7 @@ import type { RunDetails } from "./run-details.ts";
 export interface GimpsResultOptions {
 	/** When the work ended. Default: now. */
 	readonly time?: Date;
-	/**
-	 * Set if the test was asked to stop after this many iterations. The line then has no `status`.
-	 */
+	/** Set if the test was asked to stop after this many iterations. The line then has no `status`. */
 	readonly interim?: number | undefined;
 	/** The user and computer that GIMPS credits. */
 	readonly user?: string | undefined;
@@ -36,8 +33,8 @@ export interface GimpsResultOptions {
 }
 
 /**
- * A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no
- * factor found). Undefined fields are left out of the JSON.
+ * A result line. Its `status`, if any, is P (prime), C (composite), F (factor found) or NF (no factor found). Undefined
+ * fields are left out of the JSON.
  */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
@@ -139,8 +136,8 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 }
 
 /**
- * Rounds down the bound of trial factoring. It is computed as a logarithm, so a rounding error can
- * put it just below a whole number.
+ * Rounds down the bound of trial factoring. It is computed as a logarithm, so a rounding error can put it just below a
+ * whole number.
  */
 export function wholeBits(bits: number): number {
 	return Math.floor(bits + 1e-9);
@@ -158,8 +155,8 @@ interface TrialFactoringResult extends GimpsResult {
 }
 
 /**
- * Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined
- * it. Fields that our lines do not have stay empty.
+ * Adds the checksum that GIMPS has required for trial factoring since 2026, as mfaktc 0.24 defined it. Fields that our
+ * lines do not have stay empty.
  */
 function withChecksum(line: GimpsResult): GimpsResult {
 	const { exponent, factors = [], bitlo, bithi, rangecomplete, program, os, timestamp } = line as TrialFactoringResult;
@@ -168,10 +165,7 @@ function withChecksum(line: GimpsResult): GimpsResult {
 	return { ...line, checksum: { version: 1, checksum: toHex32(crc32(text)) } };
 }
 
-/**
- * True for a factor from an imported list, and for a residue from the check of another node's
- * proof.
- */
+/** True for a factor from an imported list, and for a residue from the check of another node's proof. */
 export function isComputedByOthers(record: ResultRecord): boolean {
 	return (record.kind === "factor" ? record.isListed : record.isByProof) === true;
 }
@@ -186,8 +180,7 @@ export function gimpsRecordResult(
 	if (record.kind === "factor") {
 		const { factor, b1 } = record;
 		if (b1 !== undefined) return gimpsResult({ ...details, exponent, prime: false, factor, b1 }, options);
-		// The range that was searched is not stored, so the line claims only a part of the factor's own
-		// bit level.
+		// The range that was searched is not stored, so the line claims only a part of the factor's own bit level.
 		const bits = BigInt(factor).toString(2).length;
 		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}
@@ -200,9 +193,9 @@ function fftLength({ transformLength = 0 }: { readonly transformLength?: number 
 }
 
 /**
- * Error counts in Prime95's layout: failed Jacobi checks in bits 4 to 7, round-off errors in bits 8
- * to 13, failed Gerbicz checks in bits 20 to 23. Each count is capped to fit its bits. GIMPS's
- * server uses them to judge how reliable a Lucas-Lehmer test is.
+ * Error counts in Prime95's layout: failed Jacobi checks in bits 4 to 7, round-off errors in bits 8 to 13, failed
+ * Gerbicz checks in bits 20 to 23. Each count is capped to fit its bits. GIMPS's server uses them to judge how reliable
+ * a Lucas-Lehmer test is.
  */
 function errorCode(result: RunDetails & { readonly kind?: TestKind }): string | undefined {
 	const { kind, errors, failedChecks = 0 } = result;
@@ -222,8 +215,8 @@ function boundFields({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: n
 }
 
 /**
- * The fields that end most lines: program, time (UTC), and who gets the credit. `details` go after
- * the time, as in GIMPS's programs.
+ * The fields that end most lines: program, time (UTC), and who gets the credit. `details` go after the time, as in
+ * GIMPS's programs.
  */
 function commonFields(
 	{ time = new Date(), user, computer, aid }: GimpsResultOptions = {},
@@ -233,22 +226,22 @@ function commonFields(
 	return { program: { name: "gimps-node", version: VERSION }, timestamp, ...details, user, computer, aid };
 }
 
-/** The factors by which the tested number was divided. Empty unless the line is about a cofactor. */
+/** The known factors that were divided out of the tested number. Empty unless the line is about a cofactor. */
 export function knownFactorsOf(result: GimpsResult): string[] {
 	return JSON.stringify(result["known-factors"] ?? []).match(/\d+/g) ?? [];
 }
 
-/** The status P alone does not say so, because a probably prime cofactor has it too. */
+/** Whether the line reports a Mersenne prime. Status P is not enough, since a probably prime cofactor has it too. */
 export function reportsMersennePrime(result: GimpsResult): boolean {
 	return result["status"] === "P" && knownFactorsOf(result).length === 0;
 }
 
-/** As in M127, or M11/23 for a cofactor. */
+/** The name of the tested number, such as M127, or M11/23 for a cofactor. */
 export function numberOf(result: GimpsResult): string {
 	return numberName(Number(result["exponent"]), knownFactorsOf(result));
 }
 
-/** Returns an object without fields if the line is not JSON. */
+/** Parses a result line. Returns an empty object if the line is not JSON. */
 export function parseResult(line: ByteString): GimpsResult {
 	return attempt(() => Object(JSON.parse(fromByteString(withoutBom(line)))), {});
 }
@@ -270,8 +263,8 @@ export function resultSentence(result: GimpsResult): string {
 }
 
 /**
- * True if this result line completes the assignment. A factor completes any assignment for its
- * exponent; other results must be for the same work.
+ * True if this result line completes the assignment. A factor completes any assignment for its exponent; other results
+ * must be for the same work.
  */
 export function completes(assignment: Assignment, line: string): boolean {
 	const result = parseResult(line);

@@ -1,5 +1,5 @@
-// results.json.txt, which grows for years. It is read once, and again only after another program
-// has changed it, so that looking up or appending a result does not take longer as it grows.
+// Cached access to results.json.txt, which grows for years. It is read once, and again only after another program has
+// changed it, so that looking up or appending a result does not take longer as it grows.
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import type { ByteString } from "./byte-string.ts";
@@ -29,8 +29,8 @@ export class ResultsFile {
 	}
 
 	/**
-	 * Appends a line, unless an earlier attempt did. offset: the end of the file before the first
-	 * attempt. The caller holds the file's lock.
+	 * Appends a line, unless an earlier attempt did. offset: the end of the file before the first attempt. The caller
+	 * holds the file's lock.
 	 */
 	appendOnce(line: ByteString, offset: number): void {
 		if (this.end.offset > offset) {

@@ -1,5 +1,5 @@
-// A node publishes only what its peers need of a result. GIMPS wants more: the transform length for
-// the credit, the errors, a longer residue, and both bounds of P-1. The node appends these to
+// A node publishes only the parts of a result that its peers need. GIMPS wants more: the transform length for the
+// credit, the error counts, a longer residue, and both P-1 bounds. The node appends these details to the file
 // runs.jsonl in its folder, where `results --export` finds them.
 import { createReadStream, existsSync } from "node:fs";
 import { join } from "node:path";
@@ -18,10 +18,10 @@ export type RunDetails = Partial<
 const FILE = "runs.jsonl";
 /** The fields of a line. `run` identifies the result. */
 const FIELDS = ["run", "transformLength", "errors", "failedChecks", "res2048", "b2", "programLine"];
-/** The details of a shorter test are not worth waiting for the disk. */
+/** The file is synced to disk only for tests that took at least this long. */
 const MIN_SYNCED_SECONDS = 60;
 
-/** If the file cannot be written, the result will be exported without its details. */
+/** Appends a test's details to runs.jsonl. If that fails, the result will be exported without them. */
 export function storeRunDetails(nodeFolder: string, result: TestResult): void {
 	const isFromTrialFactoring = "factor" in result && result.b1 === undefined;
 	if (isFromTrialFactoring || result.exponent < MIN_SHARED_EXPONENT) return;
@@ -42,7 +42,7 @@ export async function readRunDetails(nodeFolder: string): Promise<(record: Resul
 	return (record) => byRun.get(runOf(record));
 }
 
-/** Two tests of one exponent differ in their random shift. */
+/** A string that identifies a run. Two tests of the same exponent differ in their random shift. */
 function runOf(result: TestResult | ResultRecord): string {
 	const outcome = "factor" in result ? [result.factor, result.b1] : [result.res64, result.shift];
 	return [result.exponent, ...outcome].join(" ");

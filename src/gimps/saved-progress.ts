@@ -1,5 +1,5 @@
-// Reads how far the assignments of a work folder have come, from our own saves and from Prime95's.
-// `status` and the progress reports to the GIMPS server both use it, so that they agree.
+// Reads how far the assignments of a work folder have come, from our own saves and from Prime95's. `status` and the
+// progress reports to the GIMPS server both use it, so that they agree.
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { prime95Runs } from "../engine/prime95-import.ts";
@@ -21,7 +21,7 @@ export async function savedProgress(
 	const unsaved = new Map(tests.map((test) => [keyOf(test), test.exponent]));
 	for (const run of runs) unsaved.delete(keyOf(run));
 	if (unsaved.size === 0) return runs;
-	// The worker that starts a test reports a save that cannot be read.
+	// Ignore unreadable saves here. The worker that starts the test reports them.
 	const inherited = attempt(() => prime95Runs(folder, new Set(unsaved.values())), []);
 	for (const run of inherited.toSorted((a, b) => b.done - a.done)) {
 		if (unsaved.delete(keyOf(run)) && !hasResult(folder, run.exponent, run.finalShift)) runs.push(run);
@@ -39,7 +39,7 @@ export function saveOf(assignment: Assignment, runs: readonly SavedRun[]): Saved
 	return assignment.type === "P-1" ? factoring : undefined;
 }
 
-/** Prime95's save stays in the folder after its test has finished here, but a repeated test does not use it. */
+/** Whether the run with this shift already has a result. Prime95's save file outlives it, but is not used again. */
 function hasResult(folder: string, exponent: number, shift: number): boolean {
 	return attempt(() => readText(join(folder, RESULTS_FILE)).split("\n"), [])
 		.filter((line) => line.includes(String(exponent)))

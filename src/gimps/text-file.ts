@@ -1,6 +1,6 @@
-// Reads and changes text files that users and other programs also edit. A changed file keeps its
-// encoding, its links, and if possible its permissions and owner. Changes are synced to disk,
-// except those of truncateText(). To change a file, the caller must hold its lock (file-lock.ts).
+// Reads and changes text files that users and other programs also edit. A changed file keeps its encoding, its links,
+// and if possible its permissions and owner. Changes are synced to disk, except those of truncateText(). To change a
+// file, the caller must hold its lock (file-lock.ts).
 import {
 	closeSync,
 	existsSync,
@@ -20,13 +20,10 @@ import { openSync, readLimitedSync, rmSync, truncateSync, writeFileSync } from "
 import { syncFolderSync } from "../platform/fsync.ts";
 import { type ByteString, codecFor, fromByteString } from "./byte-string.ts";
 
-/**
- * Errors for files that can be written but not replaced: the file is a mount point, or its folder
- * is not writable.
- */
+/** Errors for files that can be written but not replaced: the file is a mount point, or its folder is not writable. */
 const NOT_REPLACEABLE = new Set(["EBUSY", "EXDEV", "EACCES", "EPERM", "EROFS"]);
 
-/** About a million results. */
+/** The size limit for reading a file, enough for about a million results. */
 const MAX_FILE_MIB = 400;
 
 /** The bytes of a file before and after it is overwritten, in Node's encoding "latin1". */
@@ -35,16 +32,13 @@ interface RedoLog {
 	readonly after: string;
 }
 
-/** Returns "" if there is no file. */
+/** Reads a text file as a byte string. Returns "" if the file does not exist. */
 export function readText(path: string): ByteString {
 	const bytes = readBytes(path);
 	return codecFor(bytes).decode(bytes);
 }
 
-/**
- * Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError
- * if it is damaged.
- */
+/** Reads one of this program's JSON files; undefined if it is missing or empty. Throws EngineError if it is damaged. */
 export function readJson(path: string): unknown {
 	const text = fromByteString(readText(path));
 	try {
@@ -61,8 +55,8 @@ export function appendText(path: string, text: ByteString): void {
 }
 
 /**
- * Overwrites the first bytes of `expected`, if the file has it at this offset. Returns false if it
- * does not, as in UTF-16, or if the file is read-only.
+ * If the file has `expected` at this offset, overwrites its beginning with `start`. Returns false if the text differs,
+ * as it does in UTF-16, or if the file is read-only.
  */
 export function overwriteStart(path: string, offset: number, expected: ByteString, start: ByteString): boolean {
 	const file = attempt(() => openSync(path, "r+"), undefined);
@@ -85,10 +79,9 @@ export function truncateText(path: string, length: number): void {
 }
 
 /**
- * Replaces a file's text, atomically if possible. Some files must be overwritten in place: a mount
- * point, or a file with several hard links, whose other names would keep the old text. In that case
- * the change is first written to the file `redoLog`, so that finishReplacing() can complete it
- * after a crash.
+ * Replaces a file's text, atomically if possible. Some files must be overwritten in place: a mount point, or a file
+ * with several hard links, whose other names would keep the old text. In that case the change is first written to the
+ * file `redoLog`, so that finishReplacing() can complete it after a crash.
  */
 export function replaceText(path: string, text: ByteString, redoLog: string): void {
 	const before = readBytes(path);
@@ -107,16 +100,15 @@ export function replaceText(path: string, text: ByteString, redoLog: string): vo
 }
 
 /**
- * Applies the redo log, if there is one, and deletes it. If another program has changed the file
- * since the log was written, the file is left as it is.
+ * Applies the redo log, if there is one, and deletes it. If another program has changed the file since the log was
+ * written, the file is left as it is.
  */
 export function finishReplacing(path: string, redoLog: string): void {
 	const change = readJson(redoLog) as RedoLog | undefined;
 	if (change === undefined) return;
 	const { before, after } = change;
 	const current = readBytes(path);
-	// An interrupted overwrite leaves a file in which each byte is that of the old content or that of
-	// the new one.
+	// After an interrupted overwrite, every byte matches either the old or the new content.
 	const isUntouchedByOthers =
 		existsSync(path) &&
 		current.length >= Math.min(before.length, after.length) &&
@@ -140,7 +132,7 @@ function readBytes(path: string): Buffer {
 	return ifPresent(() => readLimitedSync(path, MAX_FILE_MIB)) ?? Buffer.alloc(0);
 }
 
-/** Enough to detect the encoding. */
+/** The file's first two bytes, which are enough to detect its encoding. */
 function firstBytes(path: string): Buffer {
 	const bytes = Buffer.alloc(2);
 	const file = openSync(path, "r");

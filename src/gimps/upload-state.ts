@@ -1,7 +1,7 @@
-// What GIMPS's server has received of a folder. AutoPrimeNet deletes a proof once it is uploaded, and
-// lists every line that the server has answered in results_sent.txt, even if the answer was a refusal.
-// bin/start-autoprimenet.py lists the refusals in results_rejected.txt as well: the server's reason,
-// a tab, and the line.
+// Tracks which results and proofs in a folder have reached the GIMPS server. AutoPrimeNet deletes a proof once it is
+// uploaded, and lists every line that the server has answered in results_sent.txt, even if the answer was a refusal.
+// bin/start-autoprimenet.py lists the refusals in results_rejected.txt as well: the server's reason, a tab, and the
+// line.
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { basename, join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -22,19 +22,19 @@ import { appendText, readText } from "./text-file.ts";
 export const RESULTS_FILE = "results.json.txt";
 export const REJECTED_FILE = "results_rejected.txt";
 const SENT_FILE = "results_sent.txt";
-/** The reason in the list of refusals while uploadFrom() hides a line, and the extension of a hidden proof. */
+/** Marks what uploadFrom() hides from AutoPrimeNet: as a result's rejection reason, and as a proof's file extension. */
 const WITHHELD = "withheld";
 
 export interface UploadState {
 	/** The lines of the results file that the server has not answered. */
 	readonly unsent: readonly ByteString[];
-	/** The lines that it has refused, with its reasons. */
+	/** The lines that the server has rejected, with its reasons. */
 	readonly rejected: ReadonlyMap<ByteString, string>;
 	/** The number of proofs that are not uploaded. */
 	readonly proofs: number;
 }
 
-/** Leaves out the exponents below `lowest`. */
+/** Reads what has not been uploaded or accepted yet, ignoring exponents below `lowest`. */
 export function uploadState(folder: string, lowest = 0): UploadState {
 	const results = linesOf(folder, RESULTS_FILE).filter((line) => !(exponentOfLine(line) < lowest));
 	const [sent, reasons] = [new Set(linesOf(folder, SENT_FILE)), refusals(folder)];
@@ -50,13 +50,13 @@ export function uploadState(folder: string, lowest = 0): UploadState {
 }
 
 /**
- * Makes AutoPrimeNet send exactly what Prime95 has left unsent in this folder. Call this before
- * AutoPrimeNet starts. It changes nothing the second time.
+ * Makes AutoPrimeNet send exactly what Prime95 has left unsent in this folder. Call this before AutoPrimeNet starts. It
+ * is idempotent.
  */
 export async function takeOverFromPrime95(folder: string, options: FileLockOptions): Promise<void> {
 	const spooled = spooledResults(folder);
 	if (spooled === undefined) options.log("prime.spl is damaged, so some of Prime95's results may be sent twice");
-	// Prime95 can be told to write no results file.
+	// Prime95 can be configured to write no results file, so add any results that are only in its spool.
 	const known = new Set([RESULTS_FILE, SENT_FILE].flatMap((name) => linesOf(folder, name)).map((line) => line.trim()));
 	const missing = (spooled ?? []).flatMap(({ line }) => (line === undefined || known.has(line) ? [] : line));
 	if (missing.length > 0) {
@@ -67,8 +67,8 @@ export async function takeOverFromPrime95(folder: string, options: FileLockOptio
 }
 
 /**
- * Records which results Prime95 has already sent. This happens only once per folder, so that lines
- * appended later are always sent.
+ * Records which results Prime95 has already sent. This happens only once per folder, so that lines appended later are
+ * always sent.
  */
 export function markSentByPrime95(folder: string, log: (line: string) => void): void {
 	if (!isSwitchPending(folder)) return;
@@ -81,7 +81,10 @@ export function markSentByPrime95(folder: string, log: (line: string) => void): 
 	);
 }
 
-/** AutoPrimeNet's settings are checked too, so that deleting results_sent.txt resends everything. */
+/**
+ * Whether this is a Prime95 folder that gimps-node has not taken over yet. AutoPrimeNet's settings are checked too, so
+ * that deleting results_sent.txt resends everything.
+ */
 function isSwitchPending(folder: string): boolean {
 	if (existsSync(join(folder, SENT_FILE)) || !isPrime95Folder(folder)) return false;
 	const settings = ["prime.ini", "autoprimenet.ini"].flatMap((name) => linesOf(folder, name));
@@ -110,9 +113,9 @@ export function notAccepted({ unsent, rejected }: UploadState): ByteString[] {
 }
 
 /**
- * Runs an upload that sends the refused lines again, and leaves out the exponents below `lowest`.
- * AutoPrimeNet cannot be told to skip anything, so meanwhile their lines count as sent and refused,
- * and their proofs have another extension. After a crash the next call restores both.
+ * Runs an upload that sends the refused lines again, and leaves out the exponents below `lowest`. AutoPrimeNet cannot
+ * be told to skip anything, so meanwhile their lines count as sent and refused, and their proofs have another
+ * extension. After a crash the next call restores both.
  */
 export async function uploadFrom(folder: string, lowest: number, upload: () => Promise<unknown>): Promise<void> {
 	forgetRefusals(folder, (line, reason) => reason === WITHHELD || !(exponentOfLine(line) < lowest));
@@ -159,12 +162,12 @@ export function proofFiles(folder: string, extension: string): string[] {
 	return attempt(() => readdirSync(join(folder, "proof")), []).filter((name) => name.endsWith(extension));
 }
 
-/** NaN if the name does not start with one, as in 9689-3.proof. */
+/** The exponent at the start of a proof's file name, such as 9689-3.proof; NaN if there is none. */
 export function exponentOfProof(name: string): number {
 	return Number.parseInt(name, 10);
 }
 
-/** NaN if the line has none. */
+/** The exponent of a result line; NaN if there is none. */
 function exponentOfLine(line: ByteString): number {
 	return Number(/"exponent":\s*"?(\d+)/.exec(line)?.[1]);
 }

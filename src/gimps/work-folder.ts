@@ -1,13 +1,12 @@
-// The folder in which `gimps-node work` runs, in the layout that GIMPS's programs share:
-// assignments are lines in worktodo.txt, and results are appended to results.json.txt. The workers
-// of that command read and change these files through this class.
+// The folder in which `gimps-node work` runs, in the layout that GIMPS's programs share: assignments are lines in
+// worktodo.txt, and results are appended to results.json.txt. The workers of that command read and change these files
+// through this class.
 //
-// Recording a result changes two files: the result is appended, and then the assignment's line is
-// removed. The process may be killed in between, and no result may be lost or written twice. So the
-// intended changes (a Recording) are first saved in a write-ahead log, recordings.json, which
-// recover() replays at the next start. Calls of read() and record() are queued and run one at a
-// time. On a full disk they wait until there is space (disk-reserve.ts). That can take days, so a
-// recording has a checksum. A damaged one is dropped, which leaves its line and its saves in place.
+// Recording a result changes two files: the result is appended, and then the assignment's line is removed. The process
+// may be killed in between, and no result may be lost or written twice. So the intended changes (a Recording) are first
+// saved in a write-ahead log, recordings.json, which recover() replays at the next start. Calls of read() and record()
+// are queued and run one at a time. On a full disk they wait until there is space (disk-reserve.ts). That can take
+// days, so a recording has a checksum. A damaged one is dropped, which leaves its line and its saves in place.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -34,9 +33,7 @@ import { keyOf, type UnusableLine, Worktodo } from "./worktodo.ts";
 export const UNCONFIRMED_FILE = "confirming.txt";
 
 interface WorkFolderOptions extends FolderOptions {
-	/**
-	 * Deletes the engine's save files for an exponent. Called once the result of its test is on disk.
-	 */
+	/** Deletes the engine's save files for an exponent. Called once the result of its test is on disk. */
 	readonly deleteSaves: (exponent: number) => Promise<void>;
 }
 
@@ -44,40 +41,37 @@ type DroppedLine = UnusableLine & { readonly assignment: Assignment | undefined 
 type FactoringDone = Pick<TestAssignment, "tfBits" | "testsSaved">;
 
 export interface RecordOptions {
-	/**
-	 * For a result of the factoring before a test: the line is updated with these values instead of
-	 * being removed.
-	 */
+	/** For a result of the factoring before a test: the line is updated with these values instead of being removed. */
 	readonly factoringDone?: FactoringDone | undefined;
 	/** Called if the disk is full and the result has to wait in memory. */
 	readonly onWait?: () => void;
 	/**
-	 * For the first run of a test that found a prime: its save files are kept, and it is listed in
-	 * `unconfirmed` until markConfirmed() is called.
+	 * For the first run of a test that found a prime: its save files are kept, and it is listed in `unconfirmed` until
+	 * markConfirmed() is called.
 	 */
 	readonly isUnconfirmed?: boolean;
 }
 
 /**
- * An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names
- * of its fields are part of the file format.
+ * An entry of the write-ahead log, with the data for each of the four steps of #apply(). The names of its fields are
+ * part of the file format.
  */
 interface Recording {
 	/**
-	 * Step 1: the text to append to the results file. `offset` is that file's length before the first
-	 * try; a replay looks for the text from there on.
+	 * Step 1: the text to append to the results file. `offset` is that file's length before the first try; a replay looks
+	 * for the text from there on.
 	 */
 	readonly result: { readonly line: ByteString; readonly offset: number | null } | null;
 	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
 	/**
-	 * Step 2: the values to update that line with, or null to remove it. Earlier versions stored the
-	 * whole new line as a string.
+	 * Step 2: the values to update that line with, or null to remove it. Earlier versions stored the whole new line as a
+	 * string.
 	 */
 	readonly rest: FactoringDone | string | null;
 	/**
-	 * Step 2: how many lines matched the key when this step was first reached. If a replay finds
-	 * another number, it assumes that the step is done.
+	 * Step 2: how many lines matched the key when this step was first reached. If a replay finds another number, it
+	 * assumes that the step is done.
 	 */
 	readonly count: number | null;
 	/** Step 3: the line to add to the list of unconfirmed primes. */
@@ -85,11 +79,11 @@ interface Recording {
 	/** Step 4: the exponent of a finished test, whose save files are deleted. */
 	readonly tested: number | null;
 	/**
-	 * Step 4: the input file of a finished certificate (a check of another user's proof), which is
-	 * deleted. Earlier versions stored null for none.
+	 * Step 4: the input file of a finished certificate (a check of another user's proof), which is deleted. Earlier
+	 * versions stored null for none.
 	 */
 	readonly used?: string | null | undefined;
-	/** Covers the other fields, which only #update() changes. Earlier versions stored none. */
+	/** A checksum of the other fields, which only #update() may change. Earlier versions did not store it. */
 	checksum?: number;
 }
 
@@ -118,8 +112,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Completes what a killed process left unfinished. Like the other methods, it rejects with the
-	 * signal's reason or with an error about a file.
+	 * Completes what a killed process left unfinished. Like the other methods, it rejects with the signal's reason or
+	 * with an error about a file.
 	 */
 	recover(): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
@@ -188,15 +182,16 @@ export class WorkFolder {
 		});
 	}
 
-	/** Removes the finished lines that a long list still has as comments. If it fails, a later read() does. */
+	/**
+	 * Removes finished lines that were only commented out in a long worktodo.txt. If this fails, a later read() does it.
+	 */
 	async tidy(): Promise<void> {
 		if (!this.isLocked) await this.#enqueue(this.#worktodo.removeCrossedOut).catch(() => {});
 	}
 
 	/**
-	 * Writes the result, if any, and then removes or updates its line. Returns the result as written,
-	 * with the assignment id that the line has by then. Rejects with EngineError if the result was
-	 * damaged while it waited.
+	 * Writes the result, if any, and then removes or updates its line. Returns the result as written, with the assignment
+	 * id that the line has by then. Rejects with EngineError if the result was damaged while it waited.
 	 */
 	record(assignment: Assignment, result: GimpsResult | null, options: RecordOptions = {}): Promise<GimpsResult | null> {
 		const { factoringDone, onWait, isUnconfirmed = false } = options;
@@ -217,8 +212,7 @@ export class WorkFolder {
 			try {
 				await this.#reserve.retryWhileFull(() => this.#apply(recording), onWait);
 			} catch (error) {
-				// The user interrupted the work, or a file cannot be written. The next process will replay
-				// the recording.
+				// The user interrupted the work, or a file cannot be written. The next process will replay the recording.
 				attempt(() => this.#saveRecordings(), undefined);
 				throw error;
 			}
@@ -240,8 +234,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Whether the results file already has a result that completes this assignment. Always false for
-	 * assignments without an id.
+	 * Whether the results file already has a result that completes this assignment. Always false for assignments without
+	 * an id.
 	 */
 	isRecorded(assignment: Assignment): boolean {
 		const aid = serverId(assignment);
@@ -253,8 +247,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * AutoPrimeNet uploads proofs from this folder. The proofs of different cofactors of one number are
-	 * numbered, because an earlier one may still be waiting there.
+	 * The path for a test's proof, in the folder that AutoPrimeNet uploads from. The proofs of different cofactors of one
+	 * number are numbered, because an earlier one may still be waiting there.
 	 */
 	proofFile({ exponent, knownFactors }: TestAssignment, power: number): string {
 		const proved = this.#provedNumbers(exponent);
@@ -263,7 +257,10 @@ export class WorkFolder {
 		return join(this.path, "proof", `${exponent}${serial}-${power}.proof`);
 	}
 
-	/** A process may be killed between a proof and its result. The next one must not add a second proof. */
+	/**
+	 * The power of a proof file whose result was never recorded, because the process was killed in between. Reusing that
+	 * power avoids a second proof file.
+	 */
 	powerOfUnrecordedProof(test: TestAssignment): number | undefined {
 		const { exponent, knownFactors } = test;
 		if (this.#provedNumbers(exponent).includes(numberName(exponent, knownFactors))) return undefined;
@@ -277,8 +274,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Imports a test that Prime95 left unfinished in this folder, unless the results show that it has
-	 * ended. A random number, the shift, identifies the run.
+	 * Imports a test that Prime95 left unfinished in this folder, unless the results show that it has ended. A random
+	 * number, the shift, identifies the run.
 	 */
 	async importPrime95Test(exponent: number, kind: TestKind, needsProof?: boolean): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
@@ -290,24 +287,24 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Makes the changes that a recording describes. It can be repeated after a failure, because it
-	 * skips the steps that are done.
+	 * Makes the changes that a recording describes. It can be repeated after a failure, because it skips the steps that
+	 * are done.
 	 */
 	async #apply(recording: Recording): Promise<void> {
 		const { key, result, tested: testedExponent, used: certificateInput, unconfirmed } = recording;
 		await this.#worktodo.withLock(async () => {
 			const matches = this.#worktodo.current().matching(key);
 			const [line] = matches;
-			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in
-			//    the same order, so there is no deadlock.
+			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so
+			//    there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) {
 				await withFileLock(this.#results.path, lockOptions, () =>
 					this.#appendResult(recording, line && serverId(line)),
 				);
 			}
-			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users
-			//    may edit the file while a full disk delays that step.
+			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users may edit the file
+			//    while a full disk delays that step.
 			this.#update(recording, { count: recording.count ?? matches.length });
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
@@ -317,11 +314,11 @@ export class WorkFolder {
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0) {
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
 		}
-		// 4. Delete the files of the finished work. A second line for this exponent is a double check,
-		//    which must not resume from these save files.
+		// 4. Delete the files of the finished work. A second line for this exponent is a double check, which must not
+		//    resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
-		// An absent disk would have seemed to have no such files.
+		// If the disk was unavailable, those deletions silently did nothing, so check that it is still there.
 		checkFences(this.path);
 		this.#pendingRecordings.delete(recording);
 		// If this fails, the next process replays the recording, and finds that it is complete.
@@ -329,8 +326,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Appends a result to the results file, unless an earlier attempt did. aid: the id that its
-	 * assignment has now, which may be new.
+	 * Appends a result to the results file, unless an earlier attempt did. aid: the id that its assignment has now, which
+	 * may be new.
 	 */
 	#appendResult(recording: Recording, aid: string | undefined): void {
 		this.#assertIntact(recording);
@@ -370,8 +367,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Another program may hold a lock for minutes, and this process may be killed meanwhile, so the
-	 * waiting results are saved first.
+	 * Another program may hold a lock for minutes, and this process may be killed meanwhile, so the waiting results are
+	 * saved first.
 	 */
 	readonly #onLongLockWait = (message: string): void => {
 		attempt(() => this.#saveRecordings(), undefined);
@@ -393,7 +390,7 @@ function isIntact(recording: Recording): boolean {
 	return recording.checksum === undefined || recording.checksum === checksumOfRecording(recording);
 }
 
-/** Returns undefined if the line is to be removed. */
+/** The assignment's new line in worktodo.txt; undefined if the line is to be removed. */
 function updatedLine({ rest: update }: Recording, line: Assignment): string | undefined {
 	if (typeof update === "string") return update;
 	return update !== null && line.type === "test" ? formatLine({ ...line, ...update }) : undefined;

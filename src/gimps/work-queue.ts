@@ -1,7 +1,6 @@
-// Decides which line of worktodo.txt is done next: certificates, which expire within days, then the
-// second runs of primes, tests that the user has put back on the list, other work in progress, and the
-// rest in file order. A line that cannot be run is reported once and skipped. No decision scans the
-// whole list.
+// Decides which line of worktodo.txt is done next: certificates, which expire within days, then the second runs of
+// primes, tests that the user has put back on the list, other work in progress, and the rest in file order. A line that
+// cannot be run is reported once and skipped. No decision scans the whole list.
 import { excerpt } from "../common/printable-name.ts";
 import { type Assignment, type CertAssignment, idOfLine, parseLine, Refusal } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
@@ -14,7 +13,7 @@ export type WaitingLines = Iterable<Assignment> & { readonly length: number };
 export class WorkQueue {
 	/** The exponents of work that has a save. */
 	readonly begun = new Set<number>();
-	/** The subset that was dropped from the list. Once restored, it outranks the work that replaced it. */
+	/** The exponents in `begun` whose lines were dropped. A restored line outranks the work that replaced it. */
 	readonly displaced = new Set<number>();
 	readonly #folder: WorkFolder;
 	readonly #log: (line: string) => void;
@@ -57,7 +56,7 @@ export class WorkQueue {
 		return this.#failures.size > 0;
 	}
 
-	/** Whether no line can be done. Running lines count. */
+	/** Whether there is no runnable line, not even one that is already running. */
 	get isEmpty(): boolean {
 		return this.next([]) === undefined;
 	}
@@ -69,7 +68,7 @@ export class WorkQueue {
 		);
 	}
 
-	/** Takes the list as it has just been read. */
+	/** Updates the queue from a freshly read worktodo.txt. */
 	update(worktodo: Worktodo): void {
 		if (worktodo !== this.#worktodo) this.#reportRefused(worktodo);
 		this.#worktodo = worktodo;
@@ -94,8 +93,8 @@ export class WorkQueue {
 	next(running: readonly Assignment[]): Assignment | undefined {
 		const busy = new Set(running.map(({ exponent }) => exponent));
 		const worktodo = this.#worktodo;
-		// Another line for the exponent of an unconfirmed prime would resume from its save files, so it
-		// must not come before the second run.
+		// Another line for the exponent of an unconfirmed prime would resume from its save files, so it must not come
+		// before the second run.
 		const groups = [
 			worktodo.certificates,
 			this.#folder.unconfirmed,
@@ -130,8 +129,8 @@ export class WorkQueue {
 	}
 
 	/**
-	 * Identifies a line together with its input file, so that a failed certificate is tried again
-	 * when its start value is downloaded again.
+	 * Identifies a line together with its input file, so that a failed certificate is tried again when its start value is
+	 * downloaded again.
 	 */
 	attemptId(assignment: Assignment): string {
 		const input = assignment.type === "Cert" ? findStartValue(this.#folder.path, assignment).fingerprint : "";

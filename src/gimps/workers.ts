@@ -1,10 +1,10 @@
-// The workers of `gimps-node work`. Each worker is a loop: it takes the next line of worktodo.txt
-// (work-queue.ts), and has job.ts do the work that the line asks for. Two workers never work on the
-// same exponent, because they would share its save files.
+// The workers of `gimps-node work`. Each worker is a loop: it takes the next line of worktodo.txt (work-queue.ts), and
+// has job.ts do the work that the line asks for. Two workers never work on the same exponent, because they would share
+// its save files.
 //
-// Aborting a computation makes the engine save it. That happens when the workers stop, when they
-// pause, when the server cancels a line, and when a job is preempted for a resumed test or for a
-// certificate (a "Cert=" line, which verifies another user's proof and expires within days).
+// Aborting a computation makes the engine save it. That happens when the workers stop, when they pause, when the server
+// cancels a line, and when a job is preempted for a resumed test or for a certificate (a "Cert=" line, which verifies
+// another user's proof and expires within days).
 import { setTimeout as sleep } from "node:timers/promises";
 import { EngineError, type FactorProgress, NoProcessError, type StepProgress } from "../engine/engine.ts";
 import { unfinishedTests } from "../engine/prime95-import.ts";
@@ -16,19 +16,20 @@ import { keyOf, matchingIndexes, type UnusableLine } from "./worktodo.ts";
 import { isOutage, retryAfterOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
-/** A line is also missing for a moment while its job ends, or while an editor saves the file. */
+/**
+ * A line counts as deleted only after this many polls, since it is briefly missing while its job ends or an editor
+ * saves the file.
+ */
 const POLLS_UNTIL_DELETED = 3;
 
 interface WorkersOptions extends JobDependencies {
 	readonly workers: number;
 	readonly exitWhenDone: boolean;
-	/**
-	 * While this returns true, no computation starts. The caller stops the running ones with pause().
-	 */
+	/** While this returns true, no computation starts. The caller stops the running ones with pause(). */
 	readonly isPaused: () => boolean;
 	/** When aborted, all workers save and stop. */
 	readonly signal: AbortSignal;
-	/** Workers are numbered from 1. */
+	/** Reports a worker's progress. Workers are numbered from 1. */
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
 	readonly onStep?: (worker: number, progress: StepProgress) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
@@ -42,9 +43,7 @@ interface WorkersOptions extends JobDependencies {
 
 interface RunningJob {
 	readonly assignment: Assignment;
-	/**
-	 * The 2 in the progress text "line 2 of 5". Jobs are numbered in the order in which they start.
-	 */
+	/** The 2 in the progress text "line 2 of 5". Jobs are numbered in the order in which they start. */
 	readonly number: number;
 	readonly preempt: AbortController;
 }
@@ -67,10 +66,7 @@ export class Workers {
 	/** The `number` of each preempted job, which the next jobs reuse. */
 	readonly #freedJobNumbers: number[] = [];
 	#hasLoggedOutOfWork = false;
-	/**
-	 * The running requests to the engine. pause() aborts them through #nextPause, and waits until
-	 * they have saved.
-	 */
+	/** The running requests to the engine. pause() aborts them through #nextPause, and waits until they have saved. */
 	readonly #computations = new Set<Promise<unknown>>();
 	#nextPause = new AbortController();
 
@@ -91,7 +87,7 @@ export class Workers {
 		return this.#lines.blocked;
 	}
 
-	/** One for each job that continues although its line was deleted. */
+	/** A warning for each job that continues although its line was deleted. */
 	get warnings(): string[] {
 		return [...this.#jobsByWorker.values()]
 			.filter((job) => (this.#pollsWithoutLine.get(job) ?? 0) >= POLLS_UNTIL_DELETED)
@@ -109,7 +105,10 @@ export class Workers {
 		for (const { preempt } of this.#jobsOf(line)) preempt.abort();
 	}
 
-	/** The line of a job may have got its id after the job began. */
+	/**
+	 * The running jobs for a line. A job without an assignment id matches too, since its line may have received one
+	 * later.
+	 */
 	#jobsOf(line: Assignment): RunningJob[] {
 		return [...this.#jobsByWorker.values()].filter(
 			({ assignment }) =>
@@ -123,9 +122,7 @@ export class Workers {
 		return { started: this.#lastJobNumber - this.#freedJobNumbers.length, running: this.#jobsByWorker, waiting };
 	}
 
-	/**
-	 * Resolves when all workers have saved. They keep their lines, and resume them after the pause.
-	 */
+	/** Resolves when all workers have saved. They keep their lines, and resume them after the pause. */
 	async pause(): Promise<void> {
 		this.#nextPause.abort();
 		this.#nextPause = new AbortController();
@@ -133,8 +130,8 @@ export class Workers {
 	}
 
 	/**
-	 * With exitWhenDone, resolves when no doable line is left: with false if work was skipped.
-	 * Rejects with the signal's reason or a worker's error.
+	 * With exitWhenDone, resolves when no doable line is left: with false if work was skipped. Rejects with the signal's
+	 * reason or a worker's error.
 	 */
 	async run(): Promise<boolean> {
 		const { workers, signal, engine, folder } = this.#options;
@@ -158,15 +155,14 @@ export class Workers {
 	}
 
 	/**
-	 * Reads the folder even while all workers are busy, which may last weeks, so that new lines in
-	 * worktodo.add are merged before that file is overwritten.
+	 * Reads the folder even while all workers are busy, which may last weeks, so that new lines in worktodo.add are
+	 * merged before that file is overwritten.
 	 */
 	async #watchFolder(signal: AbortSignal): Promise<void> {
 		const { folder, isPaused } = this.#options;
 		while (await sleep(POLL_INTERVAL_MS, true, { signal }).catch(() => false)) {
 			if (folder.isLocked) continue;
-			// If the files cannot be read, tests continue, and the next worker that needs a line reports
-			// the error.
+			// If the files cannot be read, tests continue, and the next worker that needs a line reports the error.
 			await this.#readLines(signal).catch(() => {});
 			if (!isPaused()) this.#jobToPreempt()?.preempt.abort();
 			this.#reportDeletedLines();
@@ -183,8 +179,8 @@ export class Workers {
 	}
 
 	/**
-	 * If all workers are busy, a certificate may take one of them, and a test that the user has resumed
-	 * takes over from the most recently started job.
+	 * If all workers are busy, a certificate may take one of them, and a test that the user has resumed takes over from
+	 * the most recently started job.
 	 */
 	#jobToPreempt(): RunningJob | undefined {
 		const { workers, folder } = this.#options;
@@ -250,10 +246,7 @@ export class Workers {
 		}
 	}
 
-	/**
-	 * Sends a request to the engine, and repeats it after each pause. The engine then resumes from
-	 * its save file.
-	 */
+	/** Sends a request to the engine, and repeats it after each pause. The engine then resumes from its save file. */
 	async #compute<T>(worker: number, request: EngineRequest<T>, stop: AbortSignal): Promise<T> {
 		const onProgress = (progress: FactorProgress): void => this.#options.onProgress(worker, progress);
 		const onStep = (progress: StepProgress): void => this.#options.onStep?.(worker, progress);

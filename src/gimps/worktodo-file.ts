@@ -1,10 +1,9 @@
-// Reads and rewrites worktodo.txt, the list of assignments, under the lock that GIMPS's programs
-// share. Users add assignments by creating a file called worktodo.add. It is renamed to
-// worktodo.adding, appended to the list, and deleted, so that no line is lost or added twice if the
-// process is killed.
+// Reads and rewrites worktodo.txt, the list of assignments, under the lock that GIMPS's programs share. Users add
+// assignments by creating a file called worktodo.add. It is renamed to worktodo.adding, appended to the list, and
+// deleted, so that no line is lost or added twice if the process is killed.
 //
-// Removing a line means rewriting the file. So in a long list of short assignments, finished lines
-// are crossed out in place, and removed together from time to time.
+// Removing a line means rewriting the file. So in a long list of short assignments, finished lines are crossed out in
+// place, and removed together from time to time.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
@@ -15,8 +14,8 @@ import { finishReplacing, overwriteStart, readText, replaceText } from "./text-f
 import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
 
 /**
- * The files with new lines. Windows hides the last extension, so users may save worktodo.add or
- * worktodo.txt with an extra ".txt" by mistake.
+ * The files with new lines. Windows hides the last extension, so users may save worktodo.add or worktodo.txt with an
+ * extra ".txt" by mistake.
  */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
 
@@ -49,8 +48,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	/** Returns the content, after merging new lines into it. */
 	async function read(): Promise<Worktodo> {
 		if (fingerprint() !== cachedFingerprint || [addingPath, ...addPaths].some(hasContent)) {
-			// Other programs overwrite the file in place, so reading without the lock could return half a
-			// line.
+			// Other programs overwrite the file in place, so reading without the lock could return half a line.
 			await withLock(() => {
 				resumeMerge();
 				for (const addPath of addPaths) mergeFrom(addPath);
@@ -72,8 +70,8 @@ export function openWorktodoFile(options: FolderOptions) {
 	}
 
 	/**
-	 * Runs an action while holding the lock, which all functions below need. First completes a write
-	 * that a crash or a full disk interrupted.
+	 * Runs an action while holding the lock, which all functions below need. First completes a write that a crash or a
+	 * full disk interrupted.
 	 */
 	function withLock(action: () => void | Promise<void>): Promise<void> {
 		return withFileLock(path, options, () => {
@@ -105,7 +103,7 @@ export function openWorktodoFile(options: FolderOptions) {
 		}
 	}
 
-	/** The next read() compares the file with what was written, whether or not this succeeds. */
+	/** Rewrites worktodo.txt. The cache is invalidated first, so the next read() reloads the file even if this fails. */
 	function save(worktodo: Worktodo): void {
 		cachedFingerprint = "";
 		replaceText(path, worktodo.text, redoLog);
@@ -133,8 +131,8 @@ export function openWorktodoFile(options: FolderOptions) {
 		const text = readText(addingPath);
 		if (text === "") return;
 		const isMerged = `\n${readText(path)}`.includes(`\n${withoutBom(text)}`);
-		// If the process was killed after copying a mount point and before emptying it, the lines will
-		// be merged from there.
+		// If the process was killed after copying a mount point and before emptying it, the lines will be merged from
+		// there.
 		const isCopy = addPaths.some((addPath) => readText(addPath) === text);
 		if (!isMerged && !isCopy) save(load().appended(withoutBom(text)));
 		rmSync(addingPath, { force: true });

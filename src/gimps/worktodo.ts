@@ -1,7 +1,7 @@
-// The content of worktodo.txt, the list of assignments. Removing or replacing a line preserves every
-// byte of the other lines (see byte-string.ts). Users and other programs edit the file during the
-// weeks that a test takes, so a line is looked up by its content (keyOf), not its position. Finding
-// a line and crossing it out take the same time however long the list is.
+// The content of worktodo.txt, the list of assignments. Removing or replacing a line preserves every byte of the other
+// lines (see byte-string.ts). Users and other programs edit the file during the weeks that a test takes, so a line is
+// looked up by its content (keyOf), not its position. Finding a line and crossing it out take the same time however
+// long the list is.
 import { getHeapStatistics } from "node:v8";
 import { EngineError } from "../engine/engine.ts";
 import {
@@ -16,13 +16,13 @@ import {
 import { type ByteString, fromByteString, withoutBom } from "./byte-string.ts";
 
 /**
- * Matches a line with its terminator: LF, CR or CRLF. PowerShell's >> appends UTF-16, which puts a
- * zero byte between CR and LF.
+ * Matches a line with its terminator: LF, CR or CRLF. PowerShell's >> appends UTF-16, which puts a zero byte between CR
+ * and LF.
  */
 // oxlint-disable-next-line no-control-regex
 const LINES = /[^\r\n]*(?:\r\u0000?\n|\r|\n)|[^\r\n]+$/g;
 
-/** A parsed line takes about a third of this, and two versions of a list may be in memory. */
+/** The heap budget per line. A parsed line takes about a third of it, and two versions of the list may be in memory. */
 const HEAP_BYTES_PER_LINE = 1_500;
 const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_LINE));
 
@@ -31,7 +31,7 @@ export const CROSSED_OUT: ByteString = ";~#~";
 
 /** Version 1.5.0 hid lines from AutoPrimeNet with this prefix, and left it behind if it was killed. */
 const SET_ASIDE: ByteString = "; set aside by gimps-node: ";
-/** A line that the server has ended. It is a comment for this program too. */
+/** Matches a line that was commented out because the server cancelled its assignment. */
 const DROPPED = /^\uFEFF?; dropped by the server \(([a-z ]+)\): (.*)$/;
 
 /** A line that is not being done. */
@@ -41,9 +41,9 @@ export interface UnusableLine {
 }
 
 interface RefusedLine extends UnusableLine {
-	/** False for a note, and for a line that other programs take for a comment. */
+	/** Whether GIMPS programs treat the line as an assignment, rather than as a note or a comment. */
 	readonly isWork: boolean;
-	/** False for a note, and for work that only other programs do. */
+	/** Whether the user should correct the line. False for notes, and for work that only other programs do. */
 	readonly isMistake: boolean;
 }
 
@@ -66,8 +66,8 @@ export class Worktodo {
 	#hasCrossedOutLines = false;
 
 	/**
-	 * previous: an earlier version of the same file, whose assignments are not parsed again. Throws
-	 * EngineError if there are too many lines.
+	 * previous: an earlier version of the same file, whose assignments are not parsed again. Throws EngineError if there
+	 * are too many lines.
 	 */
 	constructor(text: ByteString, previous?: Worktodo) {
 		if (text.matchAll(LINES).drop(MAX_LINES).next().done !== true) {
@@ -149,8 +149,8 @@ export class Worktodo {
 	}
 
 	/**
-	 * Returns a new list in which the lines with this id are comments, and the first of these lines.
-	 * Undefined if there is none. `cause` is the server's answer in lower-case words.
+	 * Comments out the lines with this id. Returns the new list and the first such line, or undefined if there is none.
+	 * `cause` is the server's response in lower case.
 	 */
 	withDropped(id: string, cause: string) {
 		const hasId = ({ text }: Line): boolean => idOfLine(text) === id && isWork(shown(text));
@@ -168,8 +168,8 @@ export class Worktodo {
 	}
 
 	/**
-	 * Turns the line that best matches the key into a comment of the same length. `write` gets the
-	 * line as it was, and may return false to leave it so. Returns whether a line was crossed out.
+	 * Turns the line that best matches the key into a comment of the same length. `write` gets the line as it was, and
+	 * may return false to leave it so. Returns whether a line was crossed out.
 	 */
 	crossOut(key: string, write = (_text: ByteString, _offset: number): boolean => true): boolean {
 		const [line] = this.#matchingLines(key);
@@ -183,8 +183,8 @@ export class Worktodo {
 	}
 
 	/**
-	 * Replaces the line that best matches the key, if there is one, by another form of the same
-	 * assignment. Without a replacement, the line is removed.
+	 * Replaces the line that best matches the key, if there is one, by another form of the same assignment. Without a
+	 * replacement, the line is removed.
 	 */
 	replace(key: string, replacement?: ByteString): this {
 		const [line] = this.#matchingLines(key);
@@ -209,7 +209,7 @@ export class Worktodo {
 		return this;
 	}
 
-	/** Returns a new list. */
+	/** Returns a new list with these lines appended. */
 	appended(lines: ByteString): Worktodo {
 		const { text } = this;
 		const isTerminated = text === "" || /[\r\n]$/.test(text);
@@ -250,10 +250,9 @@ export class Worktodo {
 }
 
 /**
- * Returns the lookup key of a line: "keyword,assignment id,exponent,parameters", such as
- * "Factor,N/A,110527,60,64". Of a primality test's parameters only the known factors count. The others
- * say how much factoring has been done, and change as the work proceeds. See assignment.ts for the
- * kinds of work.
+ * Returns the lookup key of a line: "keyword,assignment id,exponent,parameters", such as "Factor,N/A,110527,60,64". Of
+ * a primality test's parameters only the known factors count. The others say how much factoring has been done, and
+ * change as the work proceeds. See assignment.ts for the kinds of work.
  */
 export function keyOf(assignment: Assignment): string {
 	const key = `${assignment.keyword},${assignment.aid?.toUpperCase() ?? ""},${assignment.exponent}`;
@@ -264,8 +263,8 @@ export function keyOf(assignment: Assignment): string {
 }
 
 /**
- * Returns the indexes of the lines whose keys have the same stablePart() as this key: exact matches
- * first, then those with its keyword, then the rest.
+ * Returns the indexes of the lines whose keys have the same stablePart() as this key: exact matches first, then those
+ * with its keyword, then the rest.
  */
 export function matchingIndexes(key: string, lines: readonly (Assignment | undefined)[]): readonly number[] {
 	const [keyword, , exponent] = key.split(",");
@@ -279,8 +278,8 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
 }
 
 /**
- * Drops what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id, its
- * kind of test, and the parameters of the keyword Pfactor.
+ * Drops what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id, its kind of test, and
+ * the parameters of the keyword Pfactor.
  */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");

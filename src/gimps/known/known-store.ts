@@ -1,7 +1,6 @@
-// The SQLite database into which `gimps-node known` imports GIMPS's lists of factors and finished
-// tests. It is shared by all nodes that use the data folder, and they can read it even during an
-// import. Nodes publish the factors to the network, because division verifies them. The rest stays
-// on this machine.
+// The SQLite database into which `gimps-node known` imports GIMPS's lists of factors and finished tests. It is shared
+// by all nodes that use the data folder, and they can read it even during an import. Nodes publish the factors to the
+// network, because division verifies them. The rest stays on this machine.
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import type { DatabaseSync, StatementSync } from "node:sqlite";
@@ -11,9 +10,9 @@ import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
 /**
- * `readings` has a row for each import of a list. `known` has a row for each exponent (see Fact);
- * if the row has a factor, `reading` is the import that brought it. `told` stores for each node, by
- * its public key, the last import whose factors that node has published.
+ * `readings` has a row for each import of a list. `known` has a row for each exponent (see Fact); if the row has a
+ * factor, `reading` is the import that brought it. `told` stores for each node, by its public key, the last import
+ * whose factors that node has published.
  */
 const SCHEMA = `
 	CREATE TABLE readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
@@ -30,23 +29,17 @@ const SCHEMA = `
 	) STRICT;
 	CREATE TABLE told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
 	PRAGMA user_version = ${VERSION}`;
-/**
- * Importing a list never removes what is known: the highest bounds are kept, and the first factor
- * and residues.
- */
+/** Importing a list never removes what is known: the highest bounds are kept, and the first factor and residues. */
 const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
 	reading = iif(factor IS NULL AND excluded.factor IS NOT NULL, excluded.reading, reading), factor = coalesce(factor, excluded.factor),
 	bits = max(bits, excluded.bits), b1 = max(b1, excluded.b1), b2 = max(b2, excluded.b2),
 	composite = max(composite, excluded.composite), ll = coalesce(ll, excluded.ll), prp = coalesce(prp, excluded.prp)`;
-/** Short, because a node must not block while a long list is being imported. */
+/** The wait for a locked database is short, because a node must not block while a long list is being imported. */
 const BUSY_TIMEOUT_MS = 20;
 
 /** Unverified reports about an exponent. */
 export interface ReportedWork {
-	/**
-	 * Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0
-	 * means not done.
-	 */
+	/** Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0 means not done. */
 	readonly bits: number;
 	readonly b1: number;
 	readonly b2: number;
@@ -63,8 +56,8 @@ export class KnownStore {
 	readonly #inode: bigint | undefined;
 
 	/**
-	 * Opens or creates the database in a data folder. Throws StorageError if it is damaged or was
-	 * made by a later version.
+	 * Opens or creates the database in a data folder. Throws StorageError if it is damaged or was made by a later
+	 * version.
 	 */
 	constructor(dataDir: string) {
 		this.#path = pathIn(dataDir);
@@ -95,8 +88,8 @@ export class KnownStore {
 	}
 
 	/**
-	 * Imports a list in one transaction, and throws StorageError if the database is damaged or
-	 * unusable. time: Unix seconds.
+	 * Imports a list in one transaction, and throws StorageError if the database is damaged or unusable. time: Unix
+	 * seconds.
 	 */
 	async add(name: string, time: number, facts: AsyncIterable<Fact> | Iterable<Fact>): Promise<void> {
 		try {
@@ -133,10 +126,7 @@ export class KnownStore {
 		return query<[number]>(this.#database, "SELECT coalesce(max(id), 0) FROM readings")[0]![0];
 	}
 
-	/**
-	 * Returns up to `limit` factors that were imported after `afterImport`, in ascending order of
-	 * their exponents.
-	 */
+	/** Returns up to `limit` factors that were imported after `afterImport`, in ascending order of their exponents. */
 	factors(afterImport: number, aboveExponent: number, limit: number): Required<Pick<Fact, "exponent" | "factor">>[] {
 		const sql =
 			"SELECT exponent, factor FROM known WHERE exponent > ? AND reading > ? AND factor IS NOT NULL ORDER BY exponent LIMIT ?";
@@ -144,10 +134,7 @@ export class KnownStore {
 		return rows.map(([exponent, factor]) => ({ exponent, factor }));
 	}
 
-	/**
-	 * Returns up to `limit` exponents whose Mersenne numbers are reported to be composite, in
-	 * ascending order.
-	 */
+	/** Returns up to `limit` exponents whose Mersenne numbers are reported to be composite, in ascending order. */
 	composites(aboveExponent: number, to: number, limit: number): number[] {
 		const sql =
 			"SELECT exponent FROM known WHERE exponent > ? AND exponent <= ? AND (composite = 1 OR factor IS NOT NULL) ORDER BY exponent LIMIT ?";
@@ -155,8 +142,8 @@ export class KnownStore {
 	}
 
 	/**
-	 * Counts the exponents in a range that have a factor, that are marked as composite, and that have
-	 * been searched for factors.
+	 * Counts the exponents in a range that have a factor, that are marked as composite, and that have been searched for
+	 * factors.
 	 */
 	counts(from: number, to: number): { readonly factors: number; readonly tests: number; readonly bounds: number } {
 		const sql = `SELECT count(factor), count(*) FILTER (WHERE composite = 1), count(*) FILTER (WHERE bits + b1 > 0)
@@ -185,8 +172,8 @@ export class KnownStore {
 	}
 
 	/**
-	 * Lets only one node at a time publish factors; returns null if another one does. The lock is a
-	 * transaction in an empty database, and ends when disposed of.
+	 * Lets only one node at a time publish factors; returns null if another one does. The lock is a transaction in an
+	 * empty database, and ends when disposed of.
 	 */
 	lockPublishing(): Disposable | null {
 		const lock = openSqlite(`${this.#path}.turn`);
@@ -200,17 +187,14 @@ export class KnownStore {
 		}
 	}
 
-	/**
-	 * The latest import whose factors the node with this public key has published, or has received
-	 * from other nodes.
-	 */
+	/** The latest import whose factors the node with this public key has published, or has received from other nodes. */
 	lastImportPublishedBy(key: string): number {
 		return query<[number]>(this.#database, "SELECT reading FROM told WHERE key = ?", key)[0]?.[0] ?? 0;
 	}
 
 	/**
-	 * Does nothing if an import has locked the database. The node then checks the same factors again
-	 * later, and finds that they are already published.
+	 * Does nothing if an import has locked the database. The node then checks the same factors again later, and finds
+	 * that they are already published.
 	 */
 	markPublished(key: string, latestImport: number): void {
 		try {

@@ -1,6 +1,6 @@
-// Reads the lists that GIMPS publishes line by line, for `gimps-node known`. A list may be in UTF-8
-// or UTF-16, and may be compressed with gzip, xz or zip, which is detected from its first bytes.
-// Files and pipes are streamed, so even large ones take little memory.
+// Reads the lists that GIMPS publishes line by line, for `gimps-node known`. A list may be in UTF-8 or UTF-16, and may
+// be compressed with gzip, xz or zip, which is detected from its first bytes. Files and pipes are streamed, so even
+// large ones take little memory.
 import { createReadStream, createWriteStream, mkdtempSync, rmSync, statSync } from "node:fs";
 import { createRequire } from "node:module";
 import { tmpdir } from "node:os";
@@ -15,13 +15,13 @@ import { StorageError } from "../../storage/types.ts";
 
 const FIRST_BYTES_HEX = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as const;
 const SIGNATURE_BYTES = 6;
-/** The longest lines are results, with about 600 characters. */
+/** The longest line accepted. Real lists reach about 600 characters, in result lines. */
 const MAX_LINE_LENGTH = 10_000;
-/** Read through process.stdin, which also works on Windows and for a socket. */
+/** This path is read through process.stdin, which also works on Windows and for a socket. */
 const STANDARD_INPUT = "/dev/stdin";
 /** Excel, LibreOffice and Numbers save zip files that contain one of these entries. */
 const SPREADSHEET_ENTRY = /^(\[Content_Types\]\.xml|mimetype|content\.xml|Index\/.*\.iwa)$/;
-/** Folders, and what macOS and Windows add to them. */
+/** Zip entries to skip: folders, and the metadata files of macOS and Windows. */
 const IGNORED_ENTRY = /\/$|^__MACOSX\/|(^|\/)(\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/;
 
 export interface ListFile {
@@ -31,8 +31,8 @@ export interface ListFile {
 }
 
 /**
- * Yields the lists in a file: one, or each file in a zip archive. Read each list before you ask for
- * the next. Throws StorageError for unreadable files.
+ * Yields the lists in a file: one, or each file in a zip archive. Read each list before you ask for the next. Throws
+ * StorageError for unreadable files.
  */
 export async function* listsIn(path: string): AsyncGenerator<ListFile> {
 	const isStandardInput = path === STANDARD_INPUT;
@@ -51,7 +51,7 @@ export async function* listsIn(path: string): AsyncGenerator<ListFile> {
 	}
 }
 
-/** Returns the first bytes in hex, and all bytes. A pipe cannot be read twice. */
+/** Returns a stream's first bytes in hex, and an iterable of all its bytes, since a pipe cannot be read twice. */
 async function peek(source: Readable): Promise<{ readonly start: string; readonly bytes: AsyncIterable<Uint8Array> }> {
 	const chunks: AsyncIterableIterator<Buffer> = source[Symbol.asyncIterator]();
 	let head = Buffer.alloc(0);
@@ -77,8 +77,8 @@ async function* decompressed(
 			.on("error", (error) => gunzip.destroy(error))
 			.pipe(gunzip);
 	} else if (compression === "xz") {
-		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a
-		// CommonJS module without named exports.
+		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS module without
+		// named exports.
 		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
 		yield* new XzReadableStream(ReadableStream.from(bytes));
 	} else yield* bytes;
@@ -111,7 +111,7 @@ async function* pipedZipEntries(bytes: AsyncIterable<Uint8Array>, archiveName: s
 	}
 }
 
-/** Errors that do not come from the system come from a decompressor. */
+/** Explains a read error. Anything but a system error comes from a decompressor, and so means a damaged file. */
 function unreadable(name: string, error: unknown): StorageError {
 	if (error instanceof StorageError) return error;
 	const reason = isSystemError(error)

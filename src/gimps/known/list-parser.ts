@@ -1,7 +1,7 @@
-// Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables
-// of factors and bounds, mersenne.org's reports of tests, and the JSON result lines of GIMPS's
-// programs. The kind of table is recognized by its header row. A table may have been saved by a
-// spreadsheet, with other delimiters, quotes and empty cells. Pure.
+// Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables of factors and
+// bounds, mersenne.org's reports of tests, and the JSON result lines of GIMPS's programs. The kind of table is
+// recognized by its header row. A table may have been saved by a spreadsheet, with other delimiters, quotes and empty
+// cells. Pure.
 import { dividesMersenne, isPrime, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
 
@@ -10,17 +10,11 @@ export interface Fact {
 	readonly exponent: number;
 	/** A factor of 2^exponent - 1 in decimal. It was verified by division. */
 	readonly factor?: string;
-	/**
-	 * Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0
-	 * means not done.
-	 */
+	/** Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0 means not done. */
 	readonly bits?: number;
 	readonly b1?: number;
 	readonly b2?: number;
-	/**
-	 * Set if a test found the number composite, or the list says that it has a factor without giving
-	 * it.
-	 */
+	/** Set if a test found the number composite, or the list says that it has a factor without giving it. */
 	readonly isComposite?: true;
 	/** The test's residue in 16 upper-case hex digits, if the list has all 64 bits. */
 	readonly res64?: string;
@@ -46,7 +40,7 @@ type ParsedRow = Fact | SkipReason;
 /** The index of each column by its name, reduced to lower-case letters and digits. */
 type Columns = ReadonlyMap<string, number>;
 
-/** Used until a header row is seen. Most lists of factors have none. */
+/** The columns assumed until a header row is seen. Most lists of factors have none. */
 const DEFAULT_COLUMNS: Columns = new Map(Object.entries({ exponent: 0, factor: 1 }));
 
 export class ListParser {
@@ -72,7 +66,7 @@ export class ListParser {
 		return this.#hasUnderstoodALine ? null : this.#firstNotUnderstood;
 	}
 
-	/** Returns null only for blank lines, header rows and section headings. */
+	/** Returns the line's fact, or why it is skipped. Returns null for blank lines, header rows and section headings. */
 	parseLine(line: string): ParsedRow | null {
 		const text = line.trim();
 		if (text === "") return null;
@@ -86,8 +80,8 @@ export class ListParser {
 		const delimiter = this.#delimiter ?? delimiterOf(line.trim());
 		// In a table with tabs, a tab at the start of a line follows an empty cell.
 		const cells = splitCells(line, delimiter);
-		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test
-		// results" at its comma.
+		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test results" at its
+		// comma.
 		const heading = cells
 			.filter(Boolean)
 			.slice(0, 2)
@@ -137,19 +131,19 @@ interface Row {
 }
 
 /**
- * The parser for each kind of table, by the name of a column that identifies it. If a table has
- * several of these columns, the first entry applies.
+ * The parser for each kind of table, by the name of a column that identifies it. If a table has several of these
+ * columns, the first entry applies.
  */
 const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
-	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to
-	// which there is no factor.
+	// mersenne.ca's tf_pm1_bounds. "tfnf" (trial factored, no factor) is the number of bits up to which there is no
+	// factor.
 	tfnf: ({ exponent, cell }) => {
 		const [bits, b1, b2] = ["tfnf", "b1", "b2"].map((name) => wholeNumber(cell(name) || "0"));
 		if (bits == null || b1 == null || b2 == null) return "not understood";
 		return { exponent, bits, b1, b2, ...(wholeNumber(cell("factored")) === 1 ? { isComposite: true } : {}) };
 	},
-	// mersenne.org's report_LL and report_PRP. User names may contain unquoted commas, so the residue
-	// is found by its form, not by its column.
+	// mersenne.org's report_LL and report_PRP. User names may contain unquoted commas, so the residue is found by its
+	// form, not by its column.
 	residue: ({ exponent, cell, cells, section }) => {
 		if (/\bbad\b/i.test(section)) return "marked as bad";
 		const isPrp = cell("residuetype") !== "";
@@ -163,8 +157,8 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
 };
 
 /**
- * A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all
- * factors have. Division tells which.
+ * A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all factors have. Division
+ * tells which.
  */
 function factorFact(exponent: number, text: string): ParsedRow {
 	const digits = digitsOf(text);
@@ -177,19 +171,13 @@ function factorFact(exponent: number, text: string): ParsedRow {
 	return factor === undefined ? "false factor" : { exponent, factor: String(factor) };
 }
 
-/**
- * A result that reports a prime is ignored: the exponent stays in the search and is tested like any
- * other.
- */
+/** A result that reports a prime is ignored: the exponent stays in the search and is tested like any other. */
 function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedRow {
 	if (isResidueOfPrime(kind, res64 ?? null)) return "reported as prime";
 	return { exponent, kind, isComposite: true, ...(res64 === undefined ? {} : { res64 }) };
 }
 
-/**
- * Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in
- * upper case.
- */
+/** Reads a line of results.json.txt. Old programs write numbers as strings, and some field names in upper case. */
 function parseResultLine(text: string, whySkipped: (exponent: number) => SkipReason | undefined): ParsedRow {
 	let fields: ReadonlyMap<string, string>;
 	try {
@@ -237,8 +225,8 @@ function wholeNumber(text: string): number | null {
 }
 
 /**
- * Removes thousands separators, and the ".0" that spreadsheets append. A rounded number such as
- * 1.4E+08 stays as it is and is then refused.
+ * Removes thousands separators, and the ".0" that spreadsheets append. A rounded number like "1.4E+08" is left
+ * unchanged, and so is refused later.
  */
 function digitsOf(text: string): string {
 	return /^\d+$/.test(text)
@@ -275,7 +263,7 @@ function splitCells(line: string, delimiter: string): readonly string[] {
 	return cells;
 }
 
-/** Returns -1 if the quote is never closed. */
+/** The index of the quote that closes a CSV cell; -1 if there is none. */
 function closingQuote(line: string, opening: number): number {
 	let index = line.indexOf('"', opening + 1);
 	while (index >= 0 && line[index + 1] === '"') index = line.indexOf('"', index + 2);
