@@ -1,7 +1,6 @@
-// Creates the data folder and locks it, so that only one process uses it at a time. On one host the
-// lock is SQLite's lock on an empty database. The operating system releases it when the process ends,
-// even after a crash, and a second attempt in the same process fails too. Other hosts are kept out
-// by a lease (folder-lease.ts).
+// Creates the data folder and locks it, so that only one process uses it at a time. On one host the lock is SQLite's
+// lock on an empty database. The operating system releases it when the process ends, even after a crash, and a second
+// attempt in the same process fails too. Other hosts are kept out by a lease (folder-lease.ts).
 import { accessSync, constants, existsSync } from "node:fs";
 import { hostname } from "node:os";
 import { join } from "node:path";
@@ -25,15 +24,13 @@ import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.
 import { isRequeuedJob } from "../platform/slurm.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
-/** isLocked() takes the lock for an instant, which must not make a start fail. */
+/** How long to wait for the lock. isLocked() holds it for an instant, which must not make a start fail. */
 const LOCK_WAIT_MS = 250;
-/** The same for two simultaneous calls of isLocked(). */
+/** How long isLocked() waits for the lock, which another call of isLocked() may hold for an instant. */
 const PROBE_WAIT_MS = 10;
 const BUSY_RETRY_MS = 2_000;
 
-/**
- * Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used.
- */
+/** Creates the folder and its parents if they are missing. Throws StorageError if it cannot be used. */
 export function makeFolder(folder: string, description = "the data folder"): void {
 	try {
 		ensureFolder(folder);
@@ -46,9 +43,8 @@ export function makeFolder(folder: string, description = "the data folder"): voi
 export type FolderLock = Lease;
 
 /**
- * Creates the folder if it is missing, and locks it until release() is called or the process ends.
- * Takes up to 45 s if a process on another host has left it locked. Rejects with StorageError if
- * another process uses it.
+ * Creates the folder if it is missing, and locks it until release() is called or the process ends. Takes up to 45 s if
+ * a process on another host has left it locked. Rejects with StorageError if another process uses it.
  */
 export async function lockFolder(folder: string, options: LeaseOptions = {}): Promise<FolderLock> {
 	const { onBusy, signal } = options;
@@ -60,7 +56,7 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, signal);
 			return await lockOnce(folder, options);
 		} catch (error) {
-			// A job's own earlier run may still be ending, and Slurm would never start a failed job again.
+			// A requeued Slurm job waits: its earlier run may still be exiting, and Slurm never restarts a failed job.
 			const isInUse = error instanceof StorageError && error.code === "in-use";
 			if (!isInUse || onBusy === undefined || !isRequeuedJob()) throw error;
 			if (isFirstTry) onBusy(error.message);
@@ -71,8 +67,8 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 }
 
 /**
- * A file server may keep the lock of a hung host until that host boots again. A new file has no lock,
- * which leaves the decision to the lease, as on a disk whose locks do not reach other hosts.
+ * Deletes the lock file of a hung host, whose lock a file server may keep until that host reboots. The lease alone then
+ * decides who gets the folder, as on disks whose locks do not reach other hosts.
  */
 async function removeLockOfHungHost(folder: string, signal: AbortSignal | undefined): Promise<void> {
 	const isHung = isLocked(folder) === true && (await isSilent(folder, signal));
@@ -88,18 +84,18 @@ async function lockOnce(folder: string, options: LeaseOptions): Promise<FolderLo
 		database = openSqlite(join(folder, "lock.sqlite"));
 		takeLock(database, LOCK_WAIT_MS);
 		lease = await takeLease(folder, options);
-		// For the error message of a second process. After a crash this file remains, but the lock does
-		// not.
+		// The pid file is only for the error message of a second process. After a crash this file remains, but the lock
+		// does not.
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		lease?.release();
 		if (database?.isOpen) database.close();
 		throw explainLockError(error, folder);
 	}
-	// This fails if the folder was lost, and then the file is that of the new holder.
+	// If another host has taken the folder over, this fails, which preserves the new holder's pid file.
 	const removePidFile = (): void => attempt(() => rmSync(pidFile, { force: true }), undefined);
-	// The lease outlasts a sudden exit, since compute processes may still be saving. The reference to
-	// the database also keeps it from being garbage-collected, which would release the lock.
+	// The lease outlasts a sudden exit, since compute processes may still be saving. The reference to the database also
+	// keeps it from being garbage-collected, which would release the lock.
 	const cancelAtExit = atExit(() => {
 		removePidFile();
 		database.close();
@@ -125,9 +121,8 @@ function explainLockError(error: unknown, folder: string): unknown {
 }
 
 /**
- * Whether a process holds the lock. Its id would not tell: another process may have it after a crash,
- * and it means nothing outside its container. Undefined if the lock cannot be tried, as in the folder
- * of another user.
+ * Whether a process holds the lock. Checking the pid would be unreliable: it may be reused after a crash, and it means
+ * nothing outside its container. Undefined if the lock cannot be tested, as in the folder of another user.
  */
 export function isLocked(folder: string): boolean | undefined {
 	if (!existsSync(join(folder, "lock.pid"))) return false;

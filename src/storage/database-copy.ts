@@ -1,5 +1,5 @@
-// Copies a database that a process on another host may have open. SQLite cannot share a database
-// with a write-ahead log between hosts: even a reader would rebuild the log's index under the writer.
+// Copies a database that a process on another host may have open. SQLite cannot share a database with a write-ahead log
+// between hosts: even a reader would rebuild the log's index under the writer.
 import { closeSync, copyFileSync, existsSync, openSync, readSync } from "node:fs";
 import { dirname } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -8,14 +8,14 @@ import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { syncFileSync, syncFolderSync } from "../platform/fsync.ts";
 import { StorageError } from "./types.ts";
 
-/** The header changes whenever the log starts again: https://sqlite.org/fileformat.html#walformat */
+/** The write-ahead log's header changes whenever the log is reset: https://sqlite.org/fileformat.html#walformat */
 const LOG_HEADER_BYTES = 32;
-/** A log starts again after about 4 MB of writes. */
+/** A copy is retried if the write-ahead log was reset meanwhile, which happens after about 4 MB of writes. */
 const MAX_ATTEMPTS = 10;
 
 /**
- * Copies the main file, and then the log. Unless the log has started again in between, it contains
- * every page that changed in the main file meanwhile, so the copy is consistent. Throws StorageError.
+ * Copies the main file, and then the log. Unless the log was reset in between, it contains every page that changed in
+ * the main file meanwhile, so the copy is consistent. Throws StorageError.
  */
 export function copyDatabase(from: string, to: string): void {
 	try {
@@ -38,8 +38,8 @@ export function copyDatabase(from: string, to: string): void {
 }
 
 /**
- * Replaces the files of a database with copies, after a takeover of its folder. If the old holder
- * wakes up, then whatever SQLite still writes, even when it closes, goes to files that are gone.
+ * Replaces the files of a database with copies, after a takeover of its folder. If the old holder wakes up, then
+ * whatever SQLite still writes, even when it closes, goes to files that are gone.
  */
 export function detachDatabase(path: string): void {
 	if (!existsSync(path)) return;
@@ -57,7 +57,7 @@ export function detachDatabase(path: string): void {
 	}
 }
 
-/** Empty if there is no log. */
+/** The header of the write-ahead log in hex; empty if there is no log. */
 function logHeader(path: string): string {
 	const log = attempt(() => openSync(`${path}-wal`, "r"), undefined);
 	if (log === undefined) return "";

@@ -1,6 +1,6 @@
-// Owns the SQLite database, and answers the daemon's requests in the order in which they arrive.
-// Usually runs as a worker thread (see node-database.ts). Consecutive writes that are waiting go
-// into one transaction (group commit), so that they share one fsync. The SQL itself is in store.ts.
+// Owns the SQLite database, and answers the daemon's requests in the order in which they arrive. Usually runs as a
+// worker thread (see node-database.ts). Consecutive writes that are waiting go into one transaction (group commit), so
+// that they share one fsync. The SQL itself is in store.ts.
 import { type Stats, statSync } from "node:fs";
 import { type MessagePort, receiveMessageOnPort, workerData } from "node:worker_threads";
 import type { Want } from "../search/payloads.ts";
@@ -15,10 +15,7 @@ export type Request =
 	| { readonly type: "records"; readonly afterId: number }
 	| { readonly type: "close" };
 
-/**
- * The first reply reports the opening of the database. After that there is one reply for each
- * request.
- */
+/** The first reply reports the opening of the database. After that there is one reply for each request. */
 export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
 	| { readonly type: "error"; readonly code: StorageErrorCode; readonly message: string };
@@ -48,8 +45,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		try {
 			if (store.needsSync) store.sync();
 		} catch (error) {
-			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write
-			// fails too, and its caller reports that.
+			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write fails too, and its
+			// caller reports that.
 			handleError(folder, error);
 			syncTimer = setTimeout(sync, SYNC_DELAY_MS);
 		}
@@ -63,8 +60,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		} catch (error) {
 			reply = handleError(folder, error);
 		}
-		// "gap": one change has a batch of results whose predecessor is not stored. The others must not
-		// fail with it, so we retry them one by one.
+		// "gap": one change has a batch of results whose predecessor is not stored. The others must not fail with it, so we
+		// retry them one by one.
 		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) {
 			return changes.forEach((change) => write([change]));
 		}
@@ -78,8 +75,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 				const chunk = store.records(request.afterId);
 				return port.postMessage(success(chunk), [chunk.records.rows.buffer as ArrayBuffer]);
 			}
-			// The request is "close". If this last sync fails, writing the data to the disk is left to
-			// the operating system.
+			// The request is "close". If this last sync fails, writing the data to the disk is left to the operating system.
 			sync();
 			clearTimeout(syncTimer);
 			store.close();
@@ -110,7 +106,7 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 function assertSameFile(path: string, opened: Stats): void {
 	const current = statSync(path, { throwIfNoEntry: false });
 	if (current?.ino === opened.ino) return;
-	// The node opens its files again by itself if its disk was mounted again.
+	// A remounted disk does not count as lost, because the node then reopens its files.
 	const code = current === undefined || current.dev === opened.dev ? "lost" : "unusable";
 	throw new StorageError(code, `${path} was deleted or replaced while the node ran: start it again`);
 }
@@ -118,8 +114,8 @@ function assertSameFile(path: string, opened: Stats): void {
 const success = (value: unknown): Reply => ({ type: "done", value });
 
 /**
- * If the error shows damage, marks the database for replacement at the next start. Returns the
- * reply for the daemon. Rethrows bugs.
+ * If the error shows damage, marks the database for replacement at the next start. Returns the reply for the daemon.
+ * Rethrows bugs.
  */
 function handleError(folder: string, error: unknown): Reply {
 	const { code, message } = toStorageError(error, databasePath(folder));
@@ -127,6 +123,6 @@ function handleError(folder: string, error: unknown): Reply {
 	return { type: "error", code, message };
 }
 
-// A program may import this file in a worker thread of its own.
+// Serve only if node-database.ts started this thread. Another program may import this file in its own worker.
 const { databaseFolder, port: threadPort } = (workerData ?? {}) as { databaseFolder?: string; port?: MessagePort };
 if (databaseFolder !== undefined && threadPort !== undefined) serveDatabase(databaseFolder, threadPort);

@@ -1,13 +1,11 @@
 // Opens the node's database file, ledger.sqlite, in three steps:
-// 1. Check it without changing it. A file that a later version of this program has written is
-//    refused.
-// 2. If it is damaged, copy what is intact into ledger.sqlite.new (salvage.ts), rename the damaged
-//    file, and put the new one in its place.
+// 1. Check it without changing it. A file that a later version of this program has written is refused.
+// 2. If it is damaged, copy what is intact into ledger.sqlite.new (salvage.ts), rename the damaged file, and put the
+//    new one in its place.
 // 3. Open it for writing, and read the state with which the node resumes.
-// Losing data is dangerous. The node publishes its results in its journal, a chain of numbered,
-// signed batches, and if it ever used a number twice, peers would reject its key for good. So after
-// a loss we store the key in the table "notes" (NOTES.lostKey): the node then asks its peers for
-// the last number.
+// Losing data is dangerous. The node publishes its results in its journal, a chain of numbered, signed batches, and if
+// it ever used a number twice, peers would reject its key for good. So after a loss we store the key in the table
+// "notes" (NOTES.lostKey): the node then asks its peers for the last number.
 import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { DatabaseSync } from "node:sqlite";
@@ -30,13 +28,11 @@ import { hashText } from "./signatures.ts";
 import { openSqlite, query, rowByRow, toStorageError } from "./sqlite.ts";
 import { isBatchOf, Store, withUnwrittenTimes } from "./store.ts";
 
-/**
- * How long to wait if another process, such as one of SQLite's own tools, has locked the database.
- */
+/** How long to wait if another process, such as one of SQLite's own tools, has locked the database. */
 const BUSY_TIMEOUT_MS = 5_000;
 /**
- * The integrity check reads the whole file, at about 1 GB a second. Larger files skip it; their
- * batches are still checked when they are read.
+ * The integrity check reads the whole file, at about 1 GB a second. Larger files skip it; their batches are still
+ * checked when they are read.
  */
 const MAX_CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */
@@ -55,10 +51,13 @@ export function databasePath(folder: string): string {
 	return join(folder, "ledger.sqlite");
 }
 
-/** The caller must hold the folder's lock. Throws StorageError or SQLite's errors. */
+/**
+ * Opens the database, and replaces it if it is damaged. The caller must hold the folder's lock. Throws StorageError or
+ * SQLite's errors.
+ */
 export function openDatabase(folder: string): OpenedDatabase {
 	const path = databasePath(folder);
-	// Completes step 2 if an earlier start was killed after it had renamed the damaged file.
+	// Finish replacing a damaged database if an earlier start was killed after renaming it.
 	if (!existsSync(path) && existsSync(`${path}.new`)) swapInNewDatabase(path);
 	try {
 		if (existsSync(path)) assertHealthy(path);
@@ -76,8 +75,8 @@ export function openDatabase(folder: string): OpenedDatabase {
 }
 
 /**
- * For damage that is found while the node runs: writes a marker file, so that the next start
- * replaces the database even if its checks find nothing.
+ * For damage that is found while the node runs: writes a marker file, so that the next start replaces the database even
+ * if its checks find nothing.
  */
 export function markDamaged(folder: string, reason: string): void {
 	// If this fails, the damage is reported again the next time it is read.
@@ -85,8 +84,8 @@ export function markDamaged(folder: string, reason: string): void {
 }
 
 /**
- * Throws StorageError if a later version has written the database, or if it is not empty but lacks
- * any of our tables or columns.
+ * Opens the database read-only. Throws StorageError if a later version has written the database, or if it is not empty
+ * but lacks any of our tables or columns.
  */
 export function openForReading(path: string): DatabaseSync {
 	let database: DatabaseSync | undefined;
@@ -105,17 +104,13 @@ export function openForReading(path: string): DatabaseSync {
 	}
 }
 
-/**
- * Throws StorageError if the database is damaged or too new. Opens it read-only, so that it stays
- * as it is.
- */
+/** Throws StorageError if the database is damaged or too new. Opens it read-only, so that it stays as it is. */
 function assertHealthy(path: string): void {
 	if (existsSync(`${path}.is-damaged`)) {
 		throw new StorageError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
 	}
 	using database = openForReading(path);
-	// The file lost its content in a power cut, or was never written. SQLite would silently start a
-	// new database in it.
+	// The file lost its content in a power cut, or was never written. SQLite would silently start a new database in it.
 	if (isEmpty(database)) throw new StorageError("damaged", `${path} is damaged: it is empty`);
 	if (statSync(path).size > MAX_CHECKED_BYTES) return;
 	const [verdict] = query<[string]>(database, "PRAGMA integrity_check(1)")[0]!;
@@ -126,11 +121,11 @@ function ownKeyIn(folder: string): string {
 	return hasIdentity(folder) ? readPublicKey(folder) : "";
 }
 
-/** Creates the database if it is missing. */
+/** Opens and migrates the database, creating it if it is missing. */
 function openForWriting(path: string): OpenedDatabase {
 	const folder = dirname(path);
-	// The key is generated after the first database. So if a key exists when migrate() creates the
-	// tables, an earlier database was lost.
+	// The key is generated after the first database. So if a key exists when migrate() creates the tables, an earlier
+	// database was lost.
 	const key = ownKeyIn(folder);
 	const noteLossSql =
 		key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;
@@ -141,8 +136,8 @@ function openForWriting(path: string): OpenedDatabase {
 			`PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`,
 		);
 		migrate(database, noteLossSql);
-		// Earlier versions wrote no such note. Their losses show as a renamed damaged file beside a
-		// database without batches of our own.
+		// Earlier versions did not write the `lostKey` note. Their losses show as a renamed damaged file beside a database
+		// without batches of our own.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
 		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) {
 			database.exec(noteLossSql);
@@ -155,8 +150,8 @@ function openForWriting(path: string): OpenedDatabase {
 }
 
 /**
- * Step 2. The new database is complete and synced before the first rename. Throws StorageError if
- * the disk has no room for it.
+ * Replaces a damaged database with what can be salvaged from it. The new database is complete and synced before the
+ * first rename. Throws StorageError if the disk has no room for it.
  */
 function replaceDamaged(path: string): { readonly movedTo: string; readonly batchCount: number } {
 	const newPath = `${path}.new`;
@@ -165,8 +160,8 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
 		const { batchCount, isComplete } = salvage(path, store, ownKeyIn(dirname(path)));
-		// If the node has a key, openForWriting() has noted a loss. We clear that note if salvage()
-		// found its journal complete.
+		// If the node has a key, openForWriting() has noted a loss. We clear that note if salvage() found its journal
+		// complete.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
@@ -177,9 +172,9 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 }
 
 /**
- * Moves the damaged files aside, puts the new database in their place, and returns the damaged
- * file's new path. The main file must go first: if a crash left it behind without its write-ahead
- * log, it could pass for a healthy database that merely ends earlier.
+ * Moves the damaged files aside, puts the new database in their place, and returns the damaged file's new path. The
+ * main file must go first: if a crash left it behind without its write-ahead log, it could pass for a healthy database
+ * that merely ends earlier.
  */
 function swapInNewDatabase(path: string): string {
 	const movedTo = `${path}.damaged-${new Date().toISOString().replaceAll(":", "")}`;
@@ -190,8 +185,8 @@ function swapInNewDatabase(path: string): string {
 }
 
 /**
- * Reads the end of each journal, and the small tables (see schema.ts). Throws StorageError if they
- * are damaged, before a write builds on them.
+ * Reads the end of each journal, and the small tables (see schema.ts). Throws StorageError if they are damaged, before
+ * a write builds on them.
  */
 export function readState(database: DatabaseSync): StoredState {
 	// Ordered by id, because Store.records() refers to a journal by its index in this order.
@@ -200,8 +195,7 @@ export function readState(database: DatabaseSync): StoredState {
 	const journals = Array.from(
 		rowByRow<[string, number, string, number, string | null]>(database, sql),
 		([key, seq, hash, bytes, text]) => {
-			// The next batch will contain this hash, and a wrong one would make the journal invalid for
-			// good.
+			// The next batch will contain this hash, and a wrong one would make the journal invalid for good.
 			if (text !== null && hashText(text) === hash && isBatchOf(text, key, seq)) return { key, seq, hash, bytes };
 			throw new StorageError("damaged", `the database is damaged: the last batch of ${key} is lost`);
 		},

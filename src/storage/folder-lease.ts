@@ -1,13 +1,12 @@
-// Prevents two hosts from using the same folder on a shared disk. Many such disks grant locks on each
-// host separately, so the system's lock (data-folder.ts) is not enough. This is a lease with a
-// heartbeat:
+// Prevents two hosts from using the same folder on a shared disk. Many such disks grant locks on each host separately,
+// so the system's lock (data-folder.ts) is not enough. This is a lease with a heartbeat:
 //
 // - The holder creates the file lock.lease, and rewrites it every few seconds.
-// - Another host that wants the folder watches the file. If it changes, that host is refused. If it
-//   stays the same for LEASE_MS, that host replaces it. Each host measures time only on its own
-//   monotonic clock, so the clocks need not agree.
-// - The old holder may only have been suspended. It reads the file before each write
-//   (platform/write-fence.ts), and so finds out in time.
+// - Another host that wants the folder watches the file. If it changes, that host is refused. If it stays the same for
+//   LEASE_MS, that host replaces it. Each host measures time only on its own monotonic clock, so the clocks need not
+//   agree.
+// - The old holder may only have been suspended. It reads the file before each write (platform/write-fence.ts), and so
+//   finds out in time.
 // - A holder that cannot read the file writes nothing, and keeps polling: the disk may come back.
 import { randomUUID } from "node:crypto";
 import { closeSync, existsSync, fstatSync, openSync, readFileSync, statSync, writeSync } from "node:fs";
@@ -33,16 +32,19 @@ import { StorageError } from "./types.ts";
 export const HEARTBEAT_MS = 5_000;
 /** A holder that has missed two heartbeats has probably ended. */
 const SILENCE_MS = 2.5 * HEARTBEAT_MS;
-/** Long enough for a busy host, and shorter than a scheduler takes to requeue a job. */
+/**
+ * A silent holder loses its lease after this time: long enough for a busy host, but less than a scheduler takes to
+ * requeue a job.
+ */
 const LEASE_MS = 30_000;
 /**
- * After replacing a lease, a host waits this long and reads it again. Of several that replaced it at
- * once only the last one stays (Fischer's algorithm), and a write of the old holder can end meanwhile.
+ * After replacing a lease, a host waits this long and reads it again. If several replaced it concurrently, only the
+ * last one wins (Fischer's algorithm), and a write of the old holder can finish meanwhile.
  */
 const SETTLE_MS = 2_000;
 /** How long a holder waits for a folder that is out of reach. A file server can restart meanwhile. */
 const OUTAGE_MS = 600_000;
-/** The same if the disk is there, and shows that the folder or the lease was deleted. */
+/** How long a holder waits if the disk is reachable, but the folder or its lease file has been deleted. */
 const DELETION_MS = 20_000;
 const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
 const WATCH_INTERVAL_MS = 250;
@@ -71,19 +73,21 @@ export interface Holder extends Place {
 export interface LeaseOptions {
 	/** The folder in which writes stop if the lease is lost. Default: the leased folder. */
 	readonly protects?: string | undefined;
-	/** This process has used the folder before. If it is missing, it is awaited and not created. */
+	/** Set if this process has used the folder before. It then waits for a missing folder instead of creating it. */
 	readonly isRestart?: boolean;
 	/** Ends the wait for a silent holder, with the signal's reason. */
 	readonly signal?: AbortSignal | undefined;
 	/** Called once if the holder is silent, with the seconds until its folder is taken over. */
 	readonly onWait?: ((holder: string, seconds: number) => void) | undefined;
-	/** Called once if a requeued job waits for a holder that is alive. Without it, that job is refused too. */
+	/**
+	 * Called once when a requeued Slurm job starts waiting for a live holder. Without this callback, the job is refused.
+	 */
 	readonly onBusy?: ((reason: string) => void) | undefined;
 	/** Called when the folder goes out of reach, with the seconds until it counts as lost. */
 	readonly onAway?: ((seconds: number) => void) | undefined;
-	/** Called when it is back. If its disk was mounted again, files that were open are useless now. */
+	/** Called when the folder is reachable again. If its disk was remounted, open files must be reopened. */
 	readonly onBack?: ((isRemounted: boolean) => void) | undefined;
-	/** Called once. From then on, the fence refuses writes to the folder. */
+	/** Called once if the lease is lost. From then on, the write fence refuses writes to the folder. */
 	readonly onLost?: ((error: StorageError) => void) | undefined;
 }
 
@@ -97,8 +101,8 @@ export interface Lease {
 const leaseFileIn = (folder: string): string => join(resolve(folder), "lock.lease");
 
 /**
- * The caller must hold the system's lock on the folder. Rejects with StorageError if a process on
- * another host uses the folder, or with the system's error.
+ * Acquires the folder's lease. The caller must hold the system's lock on the folder. Rejects with StorageError if a
+ * process on another host uses the folder, or with the system's error.
  */
 export async function takeLease(folder: string, options: LeaseOptions): Promise<Lease> {
 	const file = leaseFileIn(folder);
@@ -169,8 +173,8 @@ export async function isSilent(folder: string, signal?: AbortSignal): Promise<bo
 }
 
 /**
- * Whether the holder could be running although the system's lock is free here. If not, its lease was
- * left by a crash or a power cut of this host, or came with a copy of the folder.
+ * Whether the holder could be running although the system's lock is free here. If not, its lease was left by a crash or
+ * a power cut of this host, or came with a copy of the folder.
  */
 function isBeyondLock(holder: Place, here: Place): boolean {
 	const isLocalDisk = holder.isLocalDisk && here.isLocalDisk;
@@ -280,7 +284,10 @@ function openFolder(folder: string): { readonly showsDeletion: () => boolean; re
 	};
 }
 
-/** Reads and writes through one descriptor, and so cannot overwrite a lease that has just replaced ours. */
+/**
+ * Writes a heartbeat. It reads and writes through one descriptor, so it cannot overwrite a lease that has just replaced
+ * ours.
+ */
 function renew(file: string, self: Holder): void {
 	const descriptor = openSync(file, "r+");
 	try {
@@ -291,7 +298,7 @@ function renew(file: string, self: Holder): void {
 	}
 }
 
-/** False if the file exists. */
+/** Creates the lease file. Returns false if it already exists. */
 function create(file: string, self: Holder): boolean {
 	try {
 		writeFileSync(file, encode(self), { flag: "wx" });
@@ -315,7 +322,10 @@ function replace(file: string, self: Holder): void {
 	}
 }
 
-/** Undefined if there is none. Opening the file makes NFS ask its server, which stat() would not. */
+/**
+ * The text of the lease file; undefined if there is none. Opening the file makes NFS ask its server, which stat() would
+ * not.
+ */
 function readLease(folder: string): string | undefined {
 	try {
 		return readTextSync(leaseFileIn(folder));
@@ -329,7 +339,7 @@ function encode(holder: Holder): string {
 	return `${JSON.stringify(holder).padEnd(FILE_LENGTH - 1)}\n`;
 }
 
-/** Undefined if the file is damaged, or is being created. */
+/** The holder named in a lease file; undefined if the file is damaged or still being created. */
 function parse(text = ""): Holder | undefined {
 	const holder: Holder = Object(attempt(() => JSON.parse(text), undefined));
 	return typeof holder.host === "string" && Number.isFinite(holder.time) ? holder : undefined;

@@ -5,14 +5,14 @@ import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { readFileSync } from "../platform/retrying-files.ts";
 
-/** Files that cannot be read are left out. */
+/** The public keys that the node has retired, oldest first. Unreadable files are skipped. */
 export function readFormerPublicKeys(folder: string): string[] {
 	return publicKeysIn(folder, namesByAge(folder));
 }
 
 /**
- * The keys that were retired since the node's last wrong result. That result may have come from any
- * earlier key, because a new key takes over the results of a forked one.
+ * The keys that were retired since the node's last wrong result. That result may have come from any earlier key,
+ * because a new key takes over the results of a forked one.
  */
 export function readKeysSinceLastMistake(folder: string): string[] {
 	const names = namesByAge(folder).filter((name) => /\.(copied|forked|given-up|mistaken)-/.test(name));
@@ -20,7 +20,7 @@ export function readKeysSinceLastMistake(folder: string): string[] {
 	return publicKeysIn(folder, names.slice(lastMistake + 1));
 }
 
-/** The oldest first. */
+/** The file names of the retired keys, oldest first. */
 function namesByAge(folder: string): string[] {
 	const timeIn = (name: string): string => name.replace(/^\D+/, "");
 	const names = readdirSync(folder).filter((name) => name.startsWith("identity.pem."));

@@ -1,6 +1,6 @@
-// The node's Ed25519 key pair, with which it signs its messages and results. It is generated at the
-// first start and stored in the data folder. A key file that cannot be read is an error, and is
-// never replaced. Only a retired key (see Retired) is moved aside for a new one.
+// The node's Ed25519 key pair, with which it signs its messages and results. It is generated at the first start and
+// stored in the data folder. A key file that cannot be read is an error, and is never replaced. Only a retired key (see
+// Retired) is moved aside for a new one.
 import { createPrivateKey, generateKeyPairSync, sign } from "node:crypto";
 import { chmodSync, lstatSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -11,25 +11,22 @@ import { StorageError } from "./types.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync } from "../platform/retrying-files.ts";
 
-/** Only the owner may read it, as with ssh's private keys. */
+/** Only the owner may read the key file, as with SSH private keys. */
 const KEY_FILE_MODE = 0o600;
 const GROUP_AND_OTHERS_BITS = 0o077;
 
 export interface Identity {
-	/** 43 characters of base64url. */
+	/** The public key, as 43 characters of base64url. */
 	readonly publicKey: string;
 	/** Returns the signature: 86 characters of base64url. */
 	sign(text: string): string;
-	/**
-	 * The 32 bytes of the private key, which the DHT library needs to authenticate our connections
-	 * (net/swarm).
-	 */
+	/** The 32 bytes of the private key, which the DHT library needs to authenticate our connections (net/swarm). */
 	seed(): Buffer;
 }
 
 interface IdentityOptions {
 	/**
-	 * Created if it is missing. The caller should hold its lock, or two simultaneous first starts
+	 * The node's folder, created if it is missing. The caller should hold its lock, or two simultaneous first starts
 	 * could generate two keys.
 	 */
 	readonly folder: string;
@@ -40,10 +37,9 @@ interface IdentityOptions {
 }
 
 /**
- * Why a key can no longer be used. "forked": it has signed two different versions of its journal,
- * the log of its results. "given-up": the database was lost, and no peer could tell the node where
- * that journal ends, so the next result might fork it. "mistaken": it has signed a wrong result.
- * "copied": another running node has it too.
+ * Why a key can no longer be used. "forked": it has signed two different versions of its journal, the log of its
+ * results. "given-up": the database was lost, and no peer could tell the node where that journal ends, so the next
+ * result might fork it. "mistaken": it has signed a wrong result. "copied": another running node has it too.
  */
 export type Retired = "copied" | "forked" | "given-up" | "mistaken";
 
@@ -62,14 +58,13 @@ function identityPath(folder: string): string {
 }
 
 /**
- * Also true for a link to a file that is missing or cannot be reached, as on a disk that is not
- * mounted. Throws the system's errors.
+ * Whether the key file exists, even if only as a broken symlink, such as to an unmounted disk. Throws system errors.
  */
 export function hasIdentity(folder: string): boolean {
 	return lstatSync(identityPath(folder), { throwIfNoEntry: false }) !== undefined;
 }
 
-/** Throws StorageError if the key cannot be read, or a new one cannot be stored. */
+/** Loads the node's key, and generates one if it is missing or retired. Throws StorageError if either step fails. */
 export function openIdentity({ folder, whyRetired = () => null, onReport }: IdentityOptions): Identity {
 	makeFolder(folder);
 	const path = identityPath(folder);
@@ -100,7 +95,7 @@ export function replaceKey(folder: string, reason: Retired, onReport: IdentityOp
 	}
 }
 
-/** Never generates a key. Throws StorageError. */
+/** Reads the node's public key, without ever generating one. Throws StorageError. */
 export function readPublicKey(folder: string): string {
 	try {
 		return readIdentity(identityPath(folder)).publicKey;
@@ -133,9 +128,7 @@ function readIdentity(path: string): Identity {
 	};
 }
 
-/**
- * Stores the key durably before it is used: a node that has signed with a key must find it again.
- */
+/** Stores the key durably before it is used: a node that has signed with a key must find it again. */
 function generateKey(path: string): void {
 	const { privateKey } = generateKeyPairSync("ed25519", {
 		publicKeyEncoding: { type: "spki", format: "pem" },
@@ -146,7 +139,7 @@ function generateKey(path: string): void {
 
 /** If other users could read the key, tries to restore its mode, and reports the outcome. */
 function restrictPermissions(path: string, onReport: (line: string) => void): void {
-	// Windows has no such modes.
+	// Windows has no Unix permission bits.
 	const isExposed = (): boolean => process.platform !== "win32" && (statSync(path).mode & GROUP_AND_OTHERS_BITS) !== 0;
 	if (!isExposed()) return;
 	attempt(() => chmodSync(path, KEY_FILE_MODE), undefined);

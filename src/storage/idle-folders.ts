@@ -12,7 +12,10 @@ export function nodeFoldersIn(dataDir: string): string[] {
 		.map((name) => join(dataDir, name));
 }
 
-/** Also true if a process on another host has crashed in it, which only waiting could show. */
+/**
+ * Whether a process is using the folder. Also true if one on another host has crashed, since only waiting for its
+ * heartbeat would reveal that.
+ */
 export function isInUse(folder: string): boolean {
 	if (remoteHolder(folder) !== undefined) return true;
 	return isLocked(folder) ?? processExists(lockHolder(folder));

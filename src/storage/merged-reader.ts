@@ -1,5 +1,5 @@
-// Reads the databases of several nodes as one, such as those of the jobs of a hunt. They mostly have
-// the same batches, so each part of a journal is read from only one of them.
+// Reads the databases of several nodes as one, for example for all jobs on a compute cluster. They mostly have the same
+// batches, so each part of a journal is read from only one of them.
 import { statSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import type { Batch } from "../search/batch.ts";
@@ -29,15 +29,15 @@ export class MergedReader {
 	readonly trustedKeys = new Set<string>();
 	readonly rejectedKeys = new Set<string>();
 	readonly forkedKeys = new Set<string>();
-	/** Why databases were left out. */
+	/** The errors of the databases that could not be read. */
 	readonly problems: StorageError[] = [];
 	readonly #sources: Source[] = [];
 	readonly #unsigned = new Map<string, readonly Batch[]>();
 	readonly #lastSeqs = new Map<string, number>();
 
-	/** Batches that are stored later are not seen. Throws StorageError if no database can be read. */
+	/** Opens the databases. Batches that are stored afterwards are not seen. Throws StorageError if none can be read. */
 	constructor(folders: readonly string[]) {
-		// In this order few of the later ones have anything to add, and stay open.
+		// Reading the largest first means that most later databases add nothing, and can be closed immediately.
 		for (const folder of largestFirst(folders)) {
 			try {
 				this.#add(folder);
@@ -76,7 +76,7 @@ export class MergedReader {
 				parts.set(key, { after, last });
 				this.#lastSeqs.set(key, last);
 			}
-			// A copy of the database alone has no key.
+			// The key file is missing if only the database was copied.
 			const ownKey = attempt(() => readPublicKey(folder), undefined);
 			if (ownKey !== undefined) this.ownKeys.add(ownKey);
 			const unsigned = reader.unsignedBatches();

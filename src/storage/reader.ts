@@ -1,6 +1,6 @@
-// Reads a node's database for `gimps-node results`. It does not lock the data folder and only
-// reads, so it also works while the node is running. On a disk that other hosts may use it reads a
-// copy, since even a reader on another host would disturb the node (database-copy.ts).
+// Reads a node's database for `gimps-node results`. It does not lock the data folder and only reads, so it also works
+// while the node is running. On a disk that other hosts may use it reads a copy, since even a reader on another host
+// would disturb the node (database-copy.ts).
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
@@ -53,8 +53,8 @@ export class DatabaseReader {
 	}
 
 	/**
-	 * Yields the signed batches of results in the order in which they were stored, including those
-	 * that are stored meanwhile, and then unsignedBatches(). Throws StorageError.
+	 * Yields the signed batches of results in the order in which they were stored, including those that are stored
+	 * meanwhile, and then unsignedBatches(). Throws StorageError.
 	 */
 	*batches({ from = 0, to = Number.MAX_SAFE_INTEGER, key }: BatchRange = {}): Generator<Batch> {
 		const sql = `SELECT p.id, j.key, p.seq, p.sum, p.sig, p.text FROM pages p JOIN journals j ON j.id = p.journal
@@ -72,9 +72,8 @@ export class DatabaseReader {
 	}
 
 	/**
-	 * The node's own results that wait for its signature (search/journals/head-check.ts), as batches with
-	 * the number 0 and the times that they will be signed with. None if the folder has no key. Throws
-	 * StorageError.
+	 * The node's own results that wait for its signature (search/journals/head-check.ts), as batches with the number 0
+	 * and the times that they will be signed with. None if the folder has no key. Throws StorageError.
 	 */
 	unsignedBatches(): Batch[] {
 		const { unwritten, unwrittenTimes = [] } = withUnwrittenTimes(this.values(), (sql) => this.#query<unknown[]>(sql));
@@ -84,7 +83,7 @@ export class DatabaseReader {
 		return Array.from(byTime, ([time, records]) => ({ key, seq: 0, prev: "", sig: "", time, records }));
 	}
 
-	/** Reads the other content, such as the primes and the trusted keys. Throws StorageError. */
+	/** Reads everything except the journals, such as the primes and the trusted keys. Throws StorageError. */
 	values(): Omit<StoredState, "journals"> {
 		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}

@@ -1,8 +1,7 @@
-// Copies what is still intact from a damaged database into a new one, and never changes the damaged
-// file. Each key's journal, a hash chain of signed batches of results, is copied up to its first
-// missing or altered batch; the node fetches the rest from its peers later. The "small tables",
-// which hold the node's other state (primes, peers, forks, its reserved exponents, and named values
-// called notes), are copied as far as SQLite can read them.
+// Copies what is still intact from a damaged database into a new one, and never changes the damaged file. Each key's
+// journal, a hash chain of signed batches of results, is copied up to its first missing or altered batch; the node
+// fetches the rest from its peers later. The "small tables", which hold the node's other state (primes, peers, forks,
+// its reserved exponents, and named values called notes), are copied as far as SQLite can read them.
 import type { DatabaseSync } from "node:sqlite";
 import { type Batch, recordsOf } from "../search/batch.ts";
 import { dividesMersenne } from "../search/exponents.ts";
@@ -14,8 +13,8 @@ import { checksum, type Store, toBatch, toRow } from "./store.ts";
 const EMPTY_JOURNAL = { seq: 0, hash: "" };
 
 /**
- * Returns the number of batches copied, and whether the journal of `ownKey` is certainly complete,
- * so that the node may continue it without asking its peers.
+ * Returns the number of batches copied, and whether the journal of `ownKey` is certainly complete, so that the node may
+ * continue it without asking its peers.
  */
 export function salvage(
 	damagedPath: string,
@@ -37,13 +36,14 @@ export function salvage(
 		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
-		// A node does not verify stored factors. It relies on the notes to name the keys that lied.
+		// Stored factors are normally not verified again, because the notes list the keys that lied. If the notes are
+		// damaged, check the factors here.
 		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
 		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
 		batchCount++;
 	}
 	const { lease, lostKey, ...values } = readSmallTables((table) => readUntilDamage(database, table).rows);
-	// A write takes no null for the lease (the reserved exponents): a missing one has to be left out.
+	// write() does not accept null for the lease (the reserved exponents), so a missing one is omitted.
 	target.write([{ ...values, ...(lease !== null && { lease }), durable: false, batches: [] }]);
 
 	const journals = readUntilDamage(database, "journals");
@@ -65,7 +65,7 @@ function hasFalseFactor(batch: Batch): boolean {
 	);
 }
 
-/** Returns undefined if SQLite reports an error. */
+/** Runs a read, and returns undefined instead of throwing if SQLite reports an error. */
 function unlessDamaged<Result>(read: () => Result): Result | undefined {
 	try {
 		return read();
@@ -76,8 +76,8 @@ function unlessDamaged<Result>(read: () => Result): Result | undefined {
 }
 
 /**
- * Yields the batches (the table "pages") in the order in which they were written. Uses one query
- * per row, so that it can skip damaged regions.
+ * Yields the batches (the table "pages") in the order in which they were written. Uses one query per row, so that it
+ * can skip damaged regions.
  */
 function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 	const readFrom = (id: number): Row | "end" | "damaged" => {
@@ -85,8 +85,8 @@ function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 		if (rows === undefined) return "damaged";
 		const [row] = rows;
 		if (row === undefined) return "end";
-		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id.
-		// Continuing from there would never end.
+		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id. Continuing from there
+		// would never end.
 		return Number(row[0]) >= id ? row : "damaged";
 	};
 	let id = 1;
@@ -102,8 +102,8 @@ function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 }
 
 /**
- * Finds the end of a damaged region by exponential search: doubles the distance until an id is
- * readable, then bisects. Infinity if there is no end.
+ * Finds the end of a damaged region by exponential search: doubles the distance until an id is readable, then bisects.
+ * Infinity if there is no end.
  */
 function nextReadableId(damagedId: number, isReadable: (id: number) => boolean): number {
 	let distance = 1;

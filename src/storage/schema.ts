@@ -1,6 +1,6 @@
-// The tables of the node's database: their definition, their migrations, and how the small ones are
-// read. docs/reference/files.md describes them for users. Each key publishes its results in a journal, an
-// append-only chain of signed batches. The table of batches is called "pages".
+// The tables of the node's database: their definition, their migrations, and how the small ones are read.
+// docs/reference/files.md describes them for users. Each key publishes its results in a journal, an append-only chain
+// of signed batches. The table of batches is called "pages".
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { keyOfAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -15,12 +15,10 @@ import type { StoredState, StoredPrime } from "./types.ts";
 import { query } from "./sqlite.ts";
 
 /**
- * Migration n turns the tables of version n - 1 into those of version n. Released migrations never
- * change.
- * - journals: `seq` and `hash` are those of the journal's last batch; `bytes` is the size of its
- *   batches and its fork.
- * - pages: `text` is the exact text that was signed, `sum` a checksum of text and signature, `low`
- *   and `high` the lowest and highest exponent.
+ * Migration n turns the tables of version n - 1 into those of version n. Released migrations never change.
+ * - journals: `seq` and `hash` are those of the journal's last batch; `bytes` is the size of its batches and its fork.
+ * - pages: `text` is the exact text that was signed, `sum` a checksum of text and signature, `low` and `high` the
+ *   lowest and highest exponent.
  * - forks: two different batches that a key signed with the same number.
  * - leases: at most one row, with the exponents that this node has reserved.
  */
@@ -66,12 +64,12 @@ export const NOTES = {
 } as const;
 
 /**
- * A note whose name is this prefix and a key says that the key is rejected, whether or not the note
- * "standing" lists it.
+ * A note whose name is this prefix and a key says that the key is rejected, whether or not the note "standing" lists
+ * it.
  */
 export const REJECTED_PREFIX = "rejected ";
 
-/** 0 for an empty database. */
+/** The database's schema version; 0 if it is empty. */
 export function versionOf(database: DatabaseSync): number {
 	return query<[number]>(database, "PRAGMA user_version")[0]![0];
 }
@@ -81,8 +79,7 @@ export function isEmpty(database: DatabaseSync): boolean {
 }
 
 /**
- * Runs all missing migrations in one transaction. If the database is new, `initialSql` runs in the
- * same transaction.
+ * Runs all missing migrations in one transaction. If the database is new, `initialSql` runs in the same transaction.
  */
 export function migrate(database: DatabaseSync, initialSql: string): void {
 	const version = versionOf(database);
@@ -93,10 +90,7 @@ export function migrate(database: DatabaseSync, initialSql: string): void {
 	);
 }
 
-/**
- * Every column that this program reads or writes. Preparing this query fails if one of them is
- * missing.
- */
+/** Every column that this program reads or writes. Preparing this query fails if one of them is missing. */
 const ALL_COLUMNS = `
 	SELECT j.id, j.key, j.seq, j.hash, j.bytes, p.id, p.journal, p.seq, p.low, p.high, p.sum, p.sig, p.text, f.journal, f.pages,
 		e.exponent, e.finder, e.message, a.address, a.id, a.last_good_at, l.id, l.value, n.name, n.text
@@ -109,10 +103,7 @@ export function hasExpectedTables(database: DatabaseSync): boolean {
 	return version > 0 && attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
 }
 
-/**
- * Columns are read by position, not by name, so that their data can be salvaged even if a column's
- * name is damaged.
- */
+/** Columns are read by position, not by name, so that their data can be salvaged even if a column's name is damaged. */
 export type Row = readonly SQLOutputValue[];
 
 type Check = (value: unknown) => boolean;
@@ -142,8 +133,8 @@ function isStoredPeer(value: unknown): boolean {
 }
 
 /**
- * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the
- * parts without which the node would crash at every start, or sign a malformed batch.
+ * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the parts without which the
+ * node would crash at every start, or sign a malformed batch.
  */
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),
@@ -167,8 +158,8 @@ const SHAPES = {
 } satisfies Readonly<Record<string, Check>>;
 
 /**
- * Reads all tables except journals and pages. If a value is not JSON of the expected shape, calls
- * `onDamaged` with the table's name, and treats the value as missing.
+ * Reads all tables except journals and pages. If a value is not JSON of the expected shape, calls `onDamaged` with the
+ * table's name, and treats the value as missing.
  */
 export function readSmallTables(
 	readRows: (table: string) => readonly Row[],

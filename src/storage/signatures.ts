@@ -1,5 +1,5 @@
-// Hashes and Ed25519 signatures of texts, in base64url. A node in a browser has the same functions
-// in src/web/join/signatures.ts.
+// Hashes and Ed25519 signatures of texts, in base64url. A node in a browser has the same functions in
+// src/web/join/signatures.ts.
 import { createPublicKey, hash, type KeyObject, verify } from "node:crypto";
 import { attempt } from "../common/attempt.ts";
 
@@ -9,8 +9,8 @@ export function hashText(text: string): string {
 }
 
 /**
- * Whether the owner of the key signed the text. Never rejects: malformed input gives false. So does
- * non-canonical base64url, because it would give one key or signature several spellings.
+ * Whether the owner of the key signed the text. Never rejects: malformed input gives false. So does non-canonical
+ * base64url, because it would give one key or signature several spellings.
  */
 export function verifyText(publicKey: string, text: string, sig: string): Promise<boolean> {
 	const key = readKey(publicKey);
@@ -21,7 +21,7 @@ export function verifyText(publicKey: string, text: string, sig: string): Promis
 	});
 }
 
-/** Takes about 5 microseconds, a small part of a verification, so keys are not cached. */
+/** Parses a public key. That takes about 5 microseconds, a small part of a verification, so keys are not cached. */
 function readKey(publicKey: string): KeyObject | undefined {
 	if (Buffer.from(publicKey, "base64url").toString("base64url") !== publicKey) return undefined;
 	return attempt(

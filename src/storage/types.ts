@@ -1,12 +1,12 @@
-// The types of the node's database: what can be written to it, what a node reads from it at its
-// next start, and the errors of this folder. Its main content is journals. A journal is the
-// append-only log in which one key publishes its results, as a chain of signed batches.
+// The types of the node's database: what can be written to it, what a node reads from it at its next start, and the
+// errors of this folder. Its main content is journals. A journal is the append-only log in which one key publishes its
+// results, as a chain of signed batches.
 import type { StoredPeer } from "../protocol/events.ts";
 import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 
 /**
- * One atomic write. Fields that are left out stay as they are. Batches that are already stored are
- * ignored, and so is a second fork of a key.
+ * One atomic write. Fields that are left out stay as they are. Batches that are already stored are ignored, and so is a
+ * second fork of a key.
  */
 export interface Change extends SearchChange {
 	/** Replaces any stored prime with the same exponent. */
@@ -28,24 +28,24 @@ export interface StoredState extends Pick<
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
 	readonly standing: Pick<RestoredSearch, "known" | "wrong" | "isKnownOutdated" | "trustsAllKeys">;
 	/**
-	 * The key that the node had when a database was lost; empty if there was no loss, or the journal
-	 * has been recovered from the peers since.
+	 * The key that the node had when a database was lost; empty if there was no loss, or the journal has been recovered
+	 * from the peers since.
 	 */
 	readonly lostKey: string;
 	/**
-	 * A public key that the node must not use any more, because no peer could tell it where that
-	 * key's journal ends. Otherwise empty.
+	 * A public key that the node must not use any more, because no peer could tell it where that key's journal ends.
+	 * Otherwise empty.
 	 */
 	readonly givenUpKey: string;
 }
 
 export interface StoredPrime {
 	readonly exponent: number;
-	/** The id of the node that is credited with it. */
+	/** The id of the node that is credited with the prime. */
 	readonly finder: number;
-	/** The PRIME message that announced it, or null. */
+	/** The PRIME message that announced the prime, or null. */
 	readonly message: unknown;
-	/** Whether this node tested it itself. */
+	/** Whether this node has tested the prime itself. */
 	readonly isTested: boolean;
 }
 
@@ -58,8 +58,7 @@ export type StorageErrorCode =
 	| "unusable"; // Any other reason, such as a full disk.
 
 /**
- * A problem with the data folder, the database or the key, as opposed to a bug. The message is one
- * line for the user.
+ * A problem with the data folder, the database or the key, as opposed to a bug. The message is one line for the user.
  */
 export class StorageError extends Error {
 	override readonly name = "StorageError";
