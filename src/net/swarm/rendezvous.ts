@@ -11,7 +11,7 @@ import { resolveName } from "../../platform/dns.ts";
 import { reachableAddress } from "../../platform/own-addresses.ts";
 import type { NetworkKey } from "../network-key.ts";
 import { RELAY_TOPIC, type Relay } from "./relay.ts";
-import { TwinCheck } from "./twin-check.ts";
+import { DuplicateKeyDetector } from "./duplicate-key-detector.ts";
 
 /**
  * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for
@@ -59,7 +59,7 @@ export class Rendezvous {
 	#server: DhtServer | undefined;
 	/** Keys of relays. Looked up if this node may need one. */
 	#relays: readonly Buffer[] = [];
-	readonly #twinCheck = new TwinCheck();
+	readonly #duplicateKeyDetector = new DuplicateKeyDetector();
 	readonly #closing = new AbortController();
 
 	constructor(options: RendezvousOptions) {
@@ -117,7 +117,7 @@ export class Rendezvous {
 			this.#server === undefined ? dht.lookup(topic) : dht.announce(topic, keyPair, this.#server.relayAddresses);
 		const keys = await keysFoundBy(query);
 		if (dht.destroyed) return null;
-		if (query.successes > 0) void this.#lookForTwin(dht);
+		if (query.successes > 0) void this.#checkForDuplicateKey(dht);
 		this.#relays = dht.randomized
 			? (await keysFoundBy(dht.lookup(RELAY_TOPIC))).map((key) => Buffer.from(key, "base64url"))
 			: [];
@@ -125,10 +125,10 @@ export class Rendezvous {
 		return query.successes === 0 ? null : keys.filter((key) => key !== keyPair.publicKey.toString("base64url"));
 	}
 
-	async #lookForTwin(dht: HyperDHT): Promise<void> {
+	async #checkForDuplicateKey(dht: HyperDHT): Promise<void> {
 		const { onTwinFound } = this.#options;
 		if (onTwinFound === undefined) return;
-		if ((await this.#twinCheck.hasTwin(dht)) && !this.#closing.signal.aborted) onTwinFound();
+		if ((await this.#duplicateKeyDetector.hasDuplicateKey(dht)) && !this.#closing.signal.aborted) onTwinFound();
 	}
 
 	get canRelay(): boolean {

@@ -14,11 +14,11 @@ const MAX_TOKENS = 64;
 
 type Records = Pick<HyperDHT, "defaultKeyPair" | "mutableGet" | "mutablePut">;
 
-export class TwinCheck {
+export class DuplicateKeyDetector {
 	readonly #token = randomBytes(TOKEN_BYTES);
 
 	/** Whether another running node has this node's key; false if the DHT does not answer. Call this periodically. */
-	async hasTwin(dht: Records): Promise<boolean> {
+	async hasDuplicateKey(dht: Records): Promise<boolean> {
 		const keyPair = dht.defaultKeyPair;
 		const record = await dht.mutableGet(keyPair.publicKey).catch(() => null);
 		const tokens = record?.value ?? Buffer.alloc(0);
