@@ -81,7 +81,7 @@ describe("the page, opened from the disk,", skipFor(noBrowser), () => {
 	test("takes cut links and the originator from its URL; a node that is cut off opens a new link", async () => {
 		// The node is cut off only for seconds, so the page records what it showed then.
 		await page.addInitScript(`new MutationObserver(() => {
-			if (document.querySelector("h1")?.textContent !== "Nelson is cut off") return;
+			if (document.querySelector("h1")?.textContent !== "5009 Nelson is cut off") return;
 			const [caption, originator] = [".caption", "[data-node='5004']"].map((selector) => document.querySelector(selector));
 			globalThis.whileCutOff = { caption: caption.textContent, originator: originator.getAttribute("aria-label") };
 		}).observe(document, { subtree: true, childList: true, characterData: true })`);
