@@ -53,6 +53,6 @@ it("paused work resumes with its proof, and keeps a set-aside line", async () =>
 });
 
 it("msg_id_taken is parsed", () => {
-	const line = new OldFolder(bed, "5b54469b-wire").read("id-taken.jsonl").trim().split("\n").at(-1)!;
+	const line = new OldFolder(bed, "5b54469b-wire").read("id-taken.jsonl").trim().split("\n").at(-1);
 	expect(parseMessage(line)).toEqual({ kind: "message", message: JSON.parse(line) });
 });
