@@ -1,6 +1,6 @@
-// Copies a half-done PRP test from the folder of another node: its save, and the residues for its
-// proof. The other folder is only read, so a kill loses nothing, and its owner can return. The mark
-// (saves/adopted-mark.ts) is written first and the save last, so that no copy is ever trusted.
+// Copies a half-done PRP test from the folder of another node: its save, and the residues for its proof. The other
+// folder is only read, so a kill loses nothing, and its owner can return. The mark (saves/adopted-mark.ts) is written
+// first and the save last, so that no copy is ever trusted.
 import { existsSync } from "node:fs";
 import { link, realpath } from "node:fs/promises";
 import { join } from "node:path";
@@ -21,19 +21,19 @@ import { hasSave, saveName, SaveStore, testsFolder, maxSaveBytes } from "./saves
 
 interface AdoptionRequest {
 	readonly exponent: number;
-	/** The folders of the two nodes. */
+	/** `from` and `to` are the data folders of the two nodes. */
 	readonly from: string;
 	readonly to: string;
 	/** The disk space that the proof may use in `to`. */
 	readonly maxBytes: number;
-	/** How far the save in `to` is. Only a further one replaces it. Default: 0. */
+	/** The completed share of the test in `to`. Only a more advanced save replaces it. Default: 0. */
 	readonly ownShare?: number;
 }
 
 /** The completed share of the test, or why it cannot be continued. */
 export type Adoption = { readonly done: number } | { readonly obstacle: string };
 
-/** The test must not be running in `to`. Rejects with the system's errors, and can then be repeated. */
+/** Copies the test, which must not be running in `to`. May reject with a system error, and is safe to retry. */
 export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: AdoptionRequest): Promise<Adoption> {
 	const [source, target] = [residueFolder(from, exponent), residueFolder(to, exponent)];
 	const save = await readSave(from, exponent);
@@ -53,7 +53,7 @@ export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: 
 	return { done: iteration / exponent };
 }
 
-/** Like savedShares(), and with the tests whose saves are lost, which continue from their last residue. */
+/** Like savedShares(), but includes tests that lost their saves and can resume from their last stored residue. */
 export async function adoptableShares(dataDir: string): Promise<Map<number, number>> {
 	const shares = await savedShares(dataDir);
 	for (const name of await namesIn(testsFolder(dataDir))) {
@@ -77,7 +77,7 @@ async function readSave(dataDir: string, exponent: number): Promise<Save | undef
 	return undefined;
 }
 
-/** From a residue of 0, every error check would fail. A save during an audit is behind its stored residues. */
+/** From a residue of 0, every error check would fail. A save made during an audit lags behind its stored residues. */
 function canContinue({ iterations, state }: Save, exponent: number): boolean {
 	const isThisTest = state.kind === "PRP" && state.exponent === exponent && iterations === exponent;
 	return isThisTest && state.audit === undefined && state.current.iteration > 0 && !isZero(state.verified.residue);
@@ -89,7 +89,9 @@ function explainNoSave(dataDir: string, exponent: number): string {
 	return "its folder has no usable save of a PRP test";
 }
 
-/** The files up to this iteration for the highest power that has them all. Undefined if there is none. */
+/**
+ * The residue files up to `iteration`, for the highest proof power with none missing, or undefined if there is none.
+ */
 function residuesForProof(folder: string, exponent: number, iteration: number, wanted: number): string[] | undefined {
 	for (let power = wanted; power > 0; power--) {
 		const names = proofPoints(exponent, power)
@@ -102,7 +104,7 @@ function residuesForProof(folder: string, exponent: number, iteration: number, w
 	return undefined;
 }
 
-/** A hard link takes neither time nor space, and the residues of a record test have 10 GB. */
+/** Prefers a hard link, which costs no time or space: the residues of a record-size test take 10 GB. */
 async function linkOrCopy(from: string, to: string): Promise<void> {
 	if (existsSync(to)) return;
 	checkFences(to);

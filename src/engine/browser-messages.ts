@@ -1,5 +1,5 @@
-// The messages between a node in a browser (src/web/join) and the web worker that runs its
-// primality tests (browser/worker.ts).
+// The messages between a node in a browser (src/web/join) and the web worker that runs its primality tests
+// (browser/worker.ts).
 import type { WithChecksum } from "./checksums.ts";
 import type { ResidueResult } from "./engine.ts";
 import type { SequenceState } from "./saves/save-file.ts";
@@ -7,14 +7,11 @@ import type { SequenceState } from "./saves/save-file.ts";
 export type { Point, SequenceState } from "./saves/save-file.ts";
 
 export type ToEngine =
-	/**
-	 * The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first
-	 * message.
-	 */
+	/** The WebAssembly code that squares numbers (the kernel wasm-128). This must be the first message. */
 	| { readonly type: "kernel"; readonly bytes: ArrayBuffer }
 	/**
-	 * Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported,
-	 * or null. With `factorFirst`, the answer is "factored" if the number has an easy factor.
+	 * Starts a test. `resume` is the last "state" that an unfinished test of this exponent reported, or null. With
+	 * `factorFirst`, the answer is "factored" if the number has an easy factor.
 	 */
 	| {
 			readonly type: "test";

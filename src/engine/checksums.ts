@@ -1,9 +1,9 @@
-// Checksums for the values that the engine holds in memory, where a bit can flip during the hours
-// that they lie there. A value gets its checksum when it is made, keeps it in saves and messages,
-// and is compared with it after each use. So no copy of a damaged value can pass for a good one.
+// Checksums for the values that the engine holds in memory, where a bit can flip during the hours that they are held. A
+// value gets its checksum when it is made, keeps it in saves and messages, and is compared with it after each use. So
+// no copy of a damaged value can pass for a good one.
 //
-// The function is FNV-1a with 32 bits. It notices every change within one byte, and all but one in
-// 2^32 of other changes. It does not protect against forgery.
+// The function is FNV-1a with 32 bits. It notices every change within one byte, and all but one in 2^32 of other
+// changes. It does not protect against forgery.
 
 const FNV_OFFSET = 0x811c9dc5;
 const FNV_PRIME = 0x01000193;
@@ -38,7 +38,7 @@ export function checksumOf(text: string, bytes?: Uint8Array): number {
 	return sum >>> 0;
 }
 
-/** Four times as fast for large tables: each step takes 32 bits. */
+/** A checksum that consumes 32 bits per step, which is four times as fast for large tables. */
 export function checksumOfTables(tables: readonly Int32Array[]): number {
 	let sum = FNV_OFFSET | 0;
 	for (const table of tables) {
@@ -52,19 +52,19 @@ export function withChecksum({ iteration, shift, residue }: Point): Point {
 	return { iteration, shift, residue, checksum: checksumOf(`${iteration} ${shift} `, residue) };
 }
 
-/** A point from an earlier version has no checksum, and passes. */
+/** Whether the point matches its checksum. Points from earlier versions have none, and always pass. */
 export function isIntact(point: Point): boolean {
 	return point.checksum === undefined || point.checksum === withChecksum(point).checksum;
 }
 
-/** Throws DamagedStateError. `name` says what the point is, for the user. */
+/** Throws DamagedStateError if the checksum does not match. `name` says what the point is, for the user. */
 export function assertIntact(point: Point, name: string): void {
 	if (!isIntact(point)) throw new DamagedStateError(`${name} has changed in memory`);
 }
 
 /**
- * A checksum cannot show an error that happened before it was taken. So a conversion that nothing
- * else checks is done twice. Throws DamagedStateError if the two checksums differ.
+ * A checksum cannot show an error that happened before it was taken. So a conversion that nothing else checks is done
+ * twice. Throws DamagedStateError if the two checksums differ.
  */
 export function computeTwice<T extends { readonly checksum?: number | undefined }>(compute: () => T): T {
 	const { checksum } = compute();
@@ -74,8 +74,8 @@ export function computeTwice<T extends { readonly checksum?: number | undefined 
 }
 
 /**
- * Plain data in which every field has a checksum, whichever fields there are. Reading a field that has
- * changed other than by set() throws DamagedStateError. `name` says what the data is, for the user.
+ * A record that keeps a checksum for each field. Reading a field that has changed other than by set() throws
+ * DamagedStateError. `name` says what the data is, for the user.
  */
 export class CheckedRecord<Fields extends object> {
 	readonly #name: string;
@@ -101,7 +101,7 @@ export class CheckedRecord<Fields extends object> {
 		this.#checksums.set(key, checksumOfData(value));
 	}
 
-	/** Also notices damage to an object that get() has returned earlier. */
+	/** Verifies every field, which also detects damage to an object that get() returned earlier. */
 	assertIntact(): void {
 		for (const key of this.#checksums.keys()) this.get(key);
 	}
@@ -111,7 +111,7 @@ function checksumOfData(value: unknown): number {
 	return checksumOf(JSON.stringify(value ?? null));
 }
 
-/** The fields in which a result of any kind says something about its number. */
+/** The result fields that make a claim about the tested number, across all kinds of result. */
 const CLAIMS = [
 	"exponent",
 	"kind",

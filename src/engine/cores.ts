@@ -1,7 +1,7 @@
-// Implements --cores: divides a number of cores into workers, which each run a test, and threads
-// for each test. Separate tests usually get the most done. But a test on more threads ends sooner,
-// needs less disk, and is less often lost when its owner quits. So long tests get as many threads
-// as cost little speed, which is measured once and stored in cores.json.
+// Implements --cores: divides a number of cores into workers, which each run a test, and threads for each test.
+// Separate tests usually get the most done. But a test on more threads ends sooner, needs less disk, and is less often
+// lost when its owner quits. So long tests get as many threads as cost little speed, which is measured once and stored
+// in cores.json.
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -21,21 +21,18 @@ export interface Division {
 	readonly threads: number;
 }
 
-/** `reason` continues a sentence that names the division. */
+/** A division of the cores and why it was chosen. `reason` is a clause to print after the division. */
 export type CoreChoice = Division & { readonly reason: string };
 
 /** Below this exponent a test ends within about a day on one core. */
 const MIN_LONG_EXPONENT = 20_000_000;
 /** Fewer tests on more threads are preferred if they reach this share of the best throughput. */
 const ACCEPTED_SHARE = 0.9;
-/** More threads would wait for each other too long. */
+/** The thread limit per test. More threads would spend too long waiting for each other. */
 const MAX_THREADS = 16;
 /** Without a measurement, a test gets up to this many threads. */
 const DEFAULT_THREADS = 4;
-/**
- * A compute process needs this much memory, and more for each bit of its number. P-1 has its own
- * limit.
- */
+/** A compute process needs this much memory, and more for each bit of its number. P-1 has its own limit. */
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
 const SHARE_OF_MEMORY = 0.5;
 
@@ -46,12 +43,12 @@ interface Measured extends Division {
 }
 
 interface Request extends Pick<EngineOptions, "kernel"> {
-	/** all: the physical cores. */
+	/** "all" means all physical cores. */
 	readonly cores: number | "all";
 	/** A typical exponent of the work; 0 if the work cannot use threads. */
 	readonly exponent: number;
 	readonly dataDir: string;
-	/** The power that is asked of the proofs (0: none; null: the default), and the disk that each may use. */
+	/** The requested proof power (0: no proof; null: the default), and the disk space that each proof may use. */
 	readonly proof: { readonly power: number | null; readonly diskGib: number };
 	/** Called before a measurement, which takes about ten seconds for each division. */
 	readonly onMeasure: () => void;
@@ -60,8 +57,8 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 }
 
 /**
- * For long tests, later calls with the same folder and similar work get the same answer, so that
- * all tests that have begun continue, unless there is now room for more tests, or too little.
+ * Divides the cores into workers and threads. For long tests, the answer is stable for a given folder and similar work,
+ * so that tests in progress can continue. It changes if the number of tests that fit on the machine changes enough.
  */
 export async function divideCores(request: Request, freeBytesOf = freeDiskBytes): Promise<CoreChoice> {
 	const { exponent, dataDir, proof } = request;
@@ -114,8 +111,8 @@ export async function divideCores(request: Request, freeBytesOf = freeDiskBytes)
 }
 
 /**
- * The ways to use the cores with at most maxWorkers tests, the fewest workers first. Each leaves at
- * most an eighth of them idle, if that is possible.
+ * The ways to use the cores with at most maxWorkers tests, the fewest workers first. Each leaves at most an eighth of
+ * the cores idle, if that is possible.
  */
 export function possibleDivisions(cores: number, maxWorkers: number): Division[] {
 	const all: Division[] = [];
@@ -129,10 +126,7 @@ export function possibleDivisions(cores: number, maxWorkers: number): Division[]
 	return all.filter(({ workers, threads }) => 8 * workers * threads >= 7 * most);
 }
 
-/**
- * Returns the first division that is almost as fast as the fastest, and its share of that one's
- * rate.
- */
+/** Returns the first division that is almost as fast as the fastest, and its rate relative to the fastest. */
 export function preferFewerTests(
 	divisions: readonly Division[],
 	rates: readonly number[],
@@ -143,21 +137,21 @@ export function preferFewerTests(
 }
 
 const WINDOW_SECONDS = 3;
-/** With separate tests, an idle machine gives each more than this share of a core. */
+/** On an idle machine, each single-threaded test gets more than this share of a core. */
 const MIN_CPU_SHARE = 0.85;
-/** Enough squarings for the window, and too few for the engine to tune them first. */
+/** Enough squarings to fill the measurement window, but too few to trigger tuning. */
 const MAX_SQUARINGS = 50_000;
 
 /**
- * Returns the squarings per second of each division, or undefined if other programs disturb the
- * measurement or it fails.
+ * Returns the squarings per second of each division, or undefined if other programs disturb the measurement or it
+ * fails.
  */
 async function measureAll(divisions: readonly Division[], request: Request): Promise<number[] | undefined> {
 	const rates: number[] = [];
 	for (const division of divisions.toReversed()) {
 		const { rate, cpuShare } = await measure(division, request);
-		// Threads sleep while they wait for each other, so only the division with the fewest is judged,
-		// and less strictly if it has several.
+		// Threads sleep while waiting for each other, so the CPU share is checked only for the division with the fewest
+		// threads per test, and less strictly if that is more than one.
 		const hasFewestThreads = rates.length === 0;
 		const minCpuShare = division.threads === 1 ? MIN_CPU_SHARE : MIN_CPU_SHARE ** 2;
 		const isMachineBusy = hasFewestThreads && cpuShare < minCpuShare;
@@ -189,8 +183,8 @@ interface Snapshot {
 }
 
 /**
- * Starts a test in each worker, and times them for at least WINDOW_SECONDS. The timing begins once all
- * have reported progress, so that their start-up does not count. The tests are then aborted.
+ * Starts a test in each worker, and times them for at least WINDOW_SECONDS. The timing begins once all have reported
+ * progress, so that their start-up does not count. The tests are then aborted.
  */
 async function measure(
 	{ workers, threads }: Division,
@@ -223,8 +217,7 @@ async function measure(
 	try {
 		await Promise.all(Array.from({ length: workers }, (_, worker) => run(worker)));
 	} catch (error) {
-		// If the machine cannot run the tests now, the result is that of a busy one. The real work
-		// reports the cause.
+		// If the machine cannot run the tests now, it is treated as busy. The real work reports the cause.
 		if (!signal.aborted && !(error instanceof EngineError)) throw error;
 	} finally {
 		stop.abort();

@@ -1,14 +1,14 @@
-// The limits of what the engine accepts. The commands check their options against them. The engine
-// works on numbers 2^p - 1; for an odd prime p, their factors all have the form 2kp + 1. It squares
-// modulo 2^p - 1 with a fast Fourier transform, for which it cuts a number into "words".
+// The limits of what the engine accepts. The commands check their options against them. The engine works on numbers
+// 2^p - 1; for an odd prime p, their factors all have the form 2kp + 1. It squares modulo 2^p - 1 with a fast Fourier
+// transform, for which it cuts a number into "words".
 import { powerOfTwo } from "./integers/primes.ts";
 
 /** Exponents of tests must be prime. */
 export { isPrime } from "./integers/primes.ts";
 
 /**
- * The kernels (implementations of squaring) that a user can choose. auto: picks a fast one that
- * passes the self-test. native: machine code.
+ * The kernels (implementations of squaring) that a user can choose. auto: picks a fast one that passes the self-test.
+ * native: machine code.
  */
 export const KERNEL_CHOICES = [
 	"auto",
@@ -22,70 +22,66 @@ export const KERNEL_CHOICES = [
 
 export type KernelChoice = (typeof KERNEL_CHOICES)[number];
 
-/**
- * For smaller exponents the words of a transform would be too short to hold a carry, and BigInt is
- * as fast.
- */
+/** For smaller exponents the words of a transform would be too short to hold a carry, and BigInt is as fast. */
 export const MIN_TRANSFORM_EXPONENT = 600;
 /**
- * This includes the numbers of 100 million digits, whose exponents begin at 332,192,807. The product
- * of two residues must stay below V8's limit of 2^30 bits for a BigInt.
+ * The largest testable exponent. The range includes the numbers of 100 million digits, whose exponents begin at
+ * 332,192,807. The product of two residues must stay below V8's limit of 2^30 bits for a BigInt.
  */
 export const MAX_TRANSFORM_EXPONENT = 400_000_000;
 
 /**
- * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the
- * largest with a transform of 16K words. In machine code, eight lanes typically gain 10 to 25 % up
- * to 8K words and almost nothing from 14K words on; in WebAssembly, four lanes gain 10 % up to 32K
- * words.
+ * Exponents up to this one can be tested side by side, one in each SIMD lane. It is about the largest with a transform
+ * of 16K words. In machine code, eight lanes typically gain 10 to 25 % up to 8K words and almost nothing from 14K words
+ * on; in WebAssembly, four lanes gain 10 % up to 32K words.
  */
 export const MAX_LANE_EXPONENT = 339_000;
 
 /** The largest exponent for trial factoring. 2p then fits into 32 bits. */
 export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;
 /**
- * The maximum size of a factor. The kernels hold it in two doubles, and need some of their bits for
- * intermediate results.
+ * The maximum size of a factor. The kernels hold it in two doubles, and need some of their bits for intermediate
+ * results.
  */
 export const MAX_FACTOR_BITS = 85;
 /** k is counted in doubles, which are exact up to 2^53. */
 export const MAX_K_BITS = 53;
 
 /**
- * Whether trial factoring up to 2^bits would need a k above that limit. The search never goes
- * beyond the square root of 2^p - 1.
+ * Whether trial factoring up to 2^bits would need a k above 2^MAX_K_BITS. The search never goes beyond the square root
+ * of 2^p - 1.
  */
 export function needsLargerK(exponent: number, bits: number): boolean {
 	return Math.min(bits, exponent / 2) - Math.log2(2 * exponent) > MAX_K_BITS;
 }
 
 /**
- * The maximum for the bound B1 of Pollard's P-1 method. The product of the largest power of each
- * prime up to it has 144 million bits.
+ * The maximum for the bound B1 of Pollard's P-1 method. The product of the largest power of each prime up to it has 144
+ * million bits.
  */
 export const MAX_B1 = 10 ** 8;
 /** The maximum for B2, the bound of P-1's stage 2. Positions in that range are doubles, exact up to 2^53. */
 export const MAX_B2 = 10 ** 15;
 /**
- * Caps a B2 that is only a rule of thumb or a recommendation, and so ignores the available memory.
- * Changing it would orphan stage 2 saves, whose names include B2.
+ * Caps a B2 that is only a rule of thumb or a recommendation, and so ignores the available memory. Changing it would
+ * orphan stage 2 saves, whose names include B2.
  */
 export const MAX_SUGGESTED_B2 = 10 ** 9;
 /**
- * The minimum B1 if there is a second stage, because that stage skips the primes that divide its
- * step size, which go up to 11.
+ * The minimum B1 if there is a second stage, because that stage skips the primes that divide its step size, which go up
+ * to 11.
  */
 export const MIN_B1_WITH_B2 = 11;
 
 /**
- * When GIMPS's server sends the start value for certifying a proof, it puts the value's MD5 in
- * front, as this many hex digits.
+ * When GIMPS's server sends the start value for certifying a proof, it puts the value's MD5 in front, as this many hex
+ * digits.
  */
 export const MD5_DIGITS = 32;
 
 /**
- * Returns what is wrong with these bounds of P-1, or undefined if they are valid. A B2 up to B1
- * means that there is no second stage.
+ * Returns what is wrong with these bounds of P-1, or undefined if they are valid. A B2 up to B1 means that there is no
+ * second stage.
  */
 export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2: number }): string | undefined {
 	if (!Number.isInteger(b1) || b1 < 2 || b1 > MAX_B1) return `B1 must be a whole number from 2 to ${MAX_B1}`;

@@ -1,7 +1,7 @@
-// Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial
-// factoring. torture() looks for hardware errors by running self-checking squarings with many
-// transform lengths and several kernels. The work runs in child processes
-// (process/measure-main.ts), because it needs V8 flags. Both functions reject if a child dies.
+// Measures the machine for the commands `bench` and `torture`. bench() times squarings and trial factoring. torture()
+// looks for hardware errors by running self-checking squarings with many transform lengths and several kernels. The
+// work runs in child processes (process/measure-main.ts), because it needs V8 flags. Both functions reject if a child
+// dies.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -20,8 +20,8 @@ export const BENCH_EXPONENTS = [
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
 /**
- * Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects
- * if the chosen kernel cannot be used.
+ * Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects if the chosen
+ * kernel cannot be used.
  */
 export async function bench(
 	order: BenchOrder,
@@ -37,10 +37,7 @@ export async function bench(
 	if (reasons.length > 0) throw new Error(reasons.join("; "));
 }
 
-/**
- * Calls onRow after each run of one kernel with one transform length. Aborting discards the runs in
- * progress.
- */
+/** Calls onRow after each run of one kernel with one transform length. Aborting discards the runs in progress. */
 export async function torture(
 	{ signal, ...common }: Omit<TortureOrder, "worker"> & { readonly signal: AbortSignal },
 	onRow: (row: TortureRow) => void,
@@ -53,8 +50,8 @@ export async function torture(
 }
 
 /**
- * Sends an order to a new process, and calls onAnswer with each answer until the process exits.
- * `description` names it in error messages.
+ * Sends an order to a new process, and calls onAnswer with each answer until the process exits. `description` names it
+ * in error messages.
  */
 async function runProcess(
 	order: BenchOrder | TortureOrder,

@@ -1,7 +1,6 @@
-// Imports tests that Prime95 or mprime (the usual GIMPS clients) left unfinished in a work folder.
-// It converts the most advanced save (checkpoint file) of a test, and copies the residues
-// (intermediate results) stored for its proof. Prime95's files are never changed. Work on a
-// Mersenne number that cannot be imported is logged.
+// Imports tests that Prime95 or mprime (the usual GIMPS clients) left unfinished in a work folder. It converts the most
+// advanced save (checkpoint file) of a test, and copies the residues (intermediate results) stored for its proof.
+// Prime95's files are never changed. Work on a Mersenne number that cannot be imported is logged.
 import { hash } from "node:crypto";
 import { readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -16,10 +15,7 @@ import { saveName, saveStoreFor } from "./saves/saves.ts";
 import { shiftAfter } from "./sequence/shifts.ts";
 import { open, readLimitedSync } from "../platform/retrying-files.ts";
 
-/**
- * The first letter of a save's name gives the kind of work. Only "p", a primality test, can be
- * imported.
- */
+/** The first letter of a save's name gives the kind of work. Only "p", a primality test, can be imported. */
 const UNSUPPORTED_WORK: Readonly<Record<string, string>> = {
 	m: "P-1",
 	e: "ECM",
@@ -28,8 +24,8 @@ const UNSUPPORTED_WORK: Readonly<Record<string, string>> = {
 	c: "certificate",
 };
 /**
- * That letter, the exponent (letters may replace the first digits of a large one), and an optional
- * suffix for backups.
+ * A save's name has a letter for the kind of work, the exponent (letters may replace the first digits of a large one),
+ * and an optional suffix for backups.
  */
 const SAVE_FILE_NAME = /^([pmenfc])[0-9A-Z]{3}\d{4,}(\.(bu\d*|write|bad\d+))?$/;
 const MD5_BYTES = 16;
@@ -44,18 +40,15 @@ interface UnfinishedTest {
 	readonly exponent: number;
 	readonly kind: TestKind;
 	/**
-	 * Whether a run with this final shift (the random bit rotation that tells runs apart) has a
-	 * result. A new test must not reuse that run's save.
+	 * Whether a run with this final shift (the random bit rotation that tells runs apart) has a result. A new test must
+	 * not reuse that run's save.
 	 */
 	readonly hasResultWithShift: (shift: number) => boolean;
 	/** Whether the test is refused if it would lose the proof that Prime95 has begun. */
 	readonly needsProof?: boolean | undefined;
 }
 
-/**
- * Logs Prime95's unfinished work on Mersenne numbers that is not a primality test, and so cannot be
- * continued here.
- */
+/** Logs Prime95's unfinished work on Mersenne numbers that is not a primality test, and so cannot be continued here. */
 export function logUnsupportedWork({ folder, log }: ImportOptions): void {
 	for (const { name, file } of savesIn(folder)) {
 		const kind = UNSUPPORTED_WORK[name.charAt(0)];
@@ -92,9 +85,8 @@ export function hasPrime95Save(folder: string, exponent: number): boolean {
 }
 
 /**
- * Converts Prime95's save of this test into our format, unless none is usable or its run has a
- * result. Rejects if reading or writing a save fails, and with EngineError if the test is left to
- * Prime95 for the sake of its proof.
+ * Converts Prime95's save of this test into our format, unless none is usable or its run has a result. Rejects if
+ * reading or writing a save fails, and with EngineError if the test is left to Prime95 for the sake of its proof.
  */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;
@@ -183,7 +175,10 @@ async function* storedResidues(
 	}
 }
 
-/** Other forms of proofs need the residues of other iterations than ours do. */
+/**
+ * The power of Prime95's planned proof, or 0 for a multi-part proof or another proof version, which need residues at
+ * other iterations than ours.
+ */
 function usablePower({ proof }: Prime95Save): number {
 	return proof.parts === 1 && proof.version === PROOF_VERSION ? proof.power : 0;
 }
@@ -193,7 +188,7 @@ function stemOf(name: string): string {
 	return name.split(".")[0]!;
 }
 
-/** Enough for twenty residues of the largest exponent. */
+/** The size limit for a Prime95 save: enough for twenty residues of the largest exponent. */
 const MAX_SAVE_MIB = 1_024;
 
 /** Returns the files whose names and first bytes look like saves of Prime95. */

@@ -1,11 +1,11 @@
-// Chooses the "power" of the proof of a primality test. A proof of power n can be verified in about
-// 1 / 2^n of the test's time, but the test must store 2^n intermediate results (residues) on disk
-// to build it. The defaults follow Prime95, the main program of the GIMPS project.
+// Chooses the "power" of the proof of a primality test. A proof of power n can be verified in about 1 / 2^n of the
+// test's time, but the test must store 2^n intermediate results (residues) on disk to build it. The defaults follow
+// Prime95, the main program of the GIMPS project.
 import { join } from "node:path";
 
 /**
- * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which
- * `gimps-node verify` can check.
+ * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which `gimps-node verify`
+ * can check.
  */
 export const MIN_ACCEPTED_POWER = 5;
 
@@ -14,36 +14,38 @@ const POWER_5_EXPONENT = 105_000;
 /** Above each of these exponents, the power goes up by one more. */
 const POWER_THRESHOLDS = [420_000, 1_700_000, 6_700_000, 26_600_000, 106_500_000, 414_200_000] as const;
 /**
- * The highest power that a user may request. Each step up doubles the disk space and the work of
- * building the proof.
+ * The highest power that a user may request. Each step up doubles the disk space and the work of building the proof.
  */
 export const MAX_PROOF_POWER = 12;
 /** Each residue is stored with its SHA-256. */
 const DIGEST_BYTES = 32;
 /**
- * A worker writes less than 5 GB a day. Saves normally have 3 GB of that and proofs `own`. Proofs
- * may take up to `max`, and what exceeds `own` is taken from the saves.
+ * A worker writes less than 5 GB a day: normally 3 GB for saves and `own` bytes for proofs. Proofs may use up to `max`
+ * bytes; the excess over `own` comes out of the budget for saves.
  */
 const PROOF_BYTES_PER_DAY = { own: 1.8e9, max: 4.3e9 };
 /** Saves keep at least this share of their bytes, even if the user asks for a very high power. */
 const MIN_SHARE_FOR_SAVES = 1 / 20;
-/** Shorter tests have a proof only on request, which the limits per day should not overrule. */
+/**
+ * The daily write limits count a test as at least this long. Shorter tests have a proof only on request, which the
+ * limits should not overrule.
+ */
 const MIN_COUNTED_SECONDS = 60;
 /** Other nodes ignore a proof below this power if its check takes them over a minute. */
 const ALWAYS_CHECKED_POWER = 5;
-/** Well below that minute, because they may be slower. */
+/** Well below the minute that other nodes allow for checking a proof, because they may be slower. */
 const QUICK_CHECK_SECONDS = 20;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
 export function defaultPower(exponent: number): number {
 	if (exponent > POWER_5_EXPONENT) return 5 + POWER_THRESHOLDS.filter((threshold) => exponent > threshold).length;
-	// Continues the pattern downwards: one less for each factor of 4.
+	// Extends POWER_THRESHOLDS downwards: the power drops by one for each factor of 4 in the exponent.
 	return Math.max(0, 5 - Math.ceil(Math.log2(POWER_5_EXPONENT / exponent) / 2));
 }
 
 /**
- * The highest power allowed for this exponent. It leaves an average of at least two squarings for
- * each of the 2^power residues.
+ * The highest power allowed for this exponent. It leaves an average of at least two squarings for each of the 2^power
+ * residues.
  */
 export function maxPower(exponent: number): number {
 	return Math.min(MAX_PROOF_POWER, Math.max(0, Math.floor(Math.log2(exponent)) - 1));
@@ -62,18 +64,13 @@ export function proofFileBytes(exponent: number, power: number): number {
 	return (power + 1) * Math.ceil(exponent / 8);
 }
 
-/**
- * The largest power up to the given one whose residues and proof file fit into diskBytes, or 0 if
- * none does.
- */
+/** The largest power up to the given one whose residues and proof file fit into diskBytes, or 0 if none does. */
 export function powerWithin(exponent: number, power: number, diskBytes: number): number {
 	while (power > 0 && residueDiskBytes(exponent, power) + proofFileBytes(exponent, power) > diskBytes) power--;
 	return power;
 }
 
-/**
- * The default power, or a lower one if tests of this duration would wear the disk too fast.
- */
+/** The default power, or a lower one if tests of this duration would wear the disk too fast. */
 export function powerForSpeed(exponent: number, testSeconds: number): number {
 	let power = defaultPower(exponent);
 	const powerForQuickCheck = Math.max(1, Math.ceil(Math.log2(testSeconds / QUICK_CHECK_SECONDS)));
@@ -83,7 +80,8 @@ export function powerForSpeed(exponent: number, testSeconds: number): number {
 }
 
 /**
- * The bytes per day for the saves (checkpoints) of a test with a proof. Without one, it has `usual`.
+ * The bytes per day for the saves (checkpoints) of a test with a proof. `usual` is the budget of a test without a
+ * proof.
  */
 export function saveBytesBesideProof(usual: number, exponent: number, power: number, testSeconds: number): number {
 	const excess = Math.max(0, proofBytesPerDay(exponent, power, testSeconds) - PROOF_BYTES_PER_DAY.own);
@@ -91,8 +89,8 @@ export function saveBytesBesideProof(usual: number, exponent: number, power: num
 }
 
 /**
- * Each test writes its residues, its proof and a last save of four residues. A node also downloads
- * about one proof for each that it makes.
+ * Each test writes its residues, its proof and a last save of four residues. A node also downloads about one proof for
+ * each that it makes.
  */
 function proofBytesPerDay(exponent: number, power: number, testSeconds: number): number {
 	const bytes = residueDiskBytes(exponent, power) + 2 * proofFileBytes(exponent, power) + 4 * Math.ceil(exponent / 8);

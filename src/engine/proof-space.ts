@@ -1,9 +1,9 @@
-// Divides the disk among the proofs of tests that run at the same time, so that together they never
-// plan with more than there is. It looks only at the disk, so a restart leads to the same plan. What
-// other jobs on the same disk need is set aside first (shared-disk.ts).
+// Divides the disk among the proofs of tests that run at the same time, so that together they never reserve more space
+// than exists. It looks only at the disk, so a restart leads to the same plan. What other jobs on the same disk need is
+// set aside first (shared-disk.ts).
 //
-// A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it
-// can resume, and 2^power for its proof, with which others can verify the result quickly.
+// A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it can resume, and
+// 2^power for its proof, with which others can verify the result quickly.
 import { readdir, stat } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -13,7 +13,7 @@ import { powerWithin, proofFileBytes, residueDiskBytes, residueFolder } from "./
 import { testsFolder } from "./saves/saves.ts";
 import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
 
-/** The rest is left to other programs. */
+/** The share of the disk space that proofs may reserve. The rest is left to other programs. */
 const MAX_SHARE_OF_SPACE = 0.9;
 /** A test has two saves and writes a third, each with three residues. */
 const RESIDUES_IN_SAVES = 9;
@@ -34,8 +34,8 @@ interface PlanRequest extends ProofSpaceRequest {
 }
 
 /**
- * Makes the plan wait while the disk is absent or full. A plan made at such a moment would leave a test
- * of months without its proof.
+ * Makes the plan wait while the disk is absent or full. A plan made at such a moment would leave a test of months
+ * without its proof.
  */
 export interface Patience {
 	readonly signal: AbortSignal | undefined;
@@ -49,8 +49,8 @@ interface ProofPlan {
 }
 
 /**
- * Chooses the highest power up to `wanted` that fits into `maxBytes` and the test's part of the disk,
- * which is `diskBytes`, and tells the other jobs on the disk.
+ * Chooses the highest power up to `wanted` that fits into `maxBytes` and the test's part of the disk, which is
+ * `diskBytes`, and tells the other jobs on the disk.
  */
 export async function planProof(request: PlanRequest, freeBytesOf = freeDiskBytes): Promise<ProofPlan> {
 	const { dataDir, wanted, maxBytes, patience } = request;
@@ -84,7 +84,7 @@ async function isFull({ dataDir, exponent }: ProofSpaceRequest, freeBytes: numbe
 	return MAX_SHARE_OF_SPACE * freeBytes <= (isBegun ? 0 : bytesOfSaves(exponent) + bytesOfProof(exponent, 1));
 }
 
-/** The free bytes that no other job has planned with, and the part of them that this job may use. */
+/** The free bytes that no other job has reserved, and the part of them that this job may use. */
 async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
 	const { plans, newcomers } = await otherJobs(dataDir);
 	let unplanned = await freeBytesOf(dataDir);
@@ -94,7 +94,10 @@ async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
 	return { unplanned, ownPart, isShared: plans.length + newcomers > 0 };
 }
 
-/** Residues are counted and not measured, since a thousand jobs have half a million. */
+/**
+ * The bytes that a plan has yet to write. Residue files are counted rather than sized, since a thousand jobs have half
+ * a million.
+ */
 async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<number> {
 	const residues = (await namesIn(residueFolder(dataDir, exponent))).length;
 	const written = residues * Math.ceil(exponent / 8) + (await measure(programFolder(dataDir, exponent))).bytes;
@@ -102,9 +105,9 @@ async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<
 }
 
 /**
- * The bytes that one test may use for its residues and its proof, including the residues that it
- * has stored already. The aim is equal shares, but no test has to give up what it holds. With two
- * tests that hold 0 and 30 GB, and 10 GB available, the first may use those 10 rather than 20.
+ * The bytes that one test may use for its residues and its proof, including the residues that it has stored already.
+ * The aim is equal shares, but no test has to give up what it holds. With two tests that hold 0 and 30 GB, and 10 GB
+ * available, the first may use those 10 rather than 20.
  */
 export async function proofSpace(
 	{ dataDir, exponent, workers }: ProofSpaceRequest,
@@ -117,7 +120,7 @@ export async function proofSpace(
 	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - reservedForSaves;
 	const folders = await residueFolders(dataDir);
 	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
-	// The other workers have the folders written last. The rest belong to tests that are not running.
+	// The most recently written folders belong to the other workers. The rest belong to tests that are not running.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
 	const heldByOthers = running.reduce((sum, { bytes }) => sum + bytes, 0);
 	const equalShare = (free + own + heldByOthers) / workers;
@@ -127,8 +130,8 @@ export async function proofSpace(
 }
 
 /**
- * How many tests with a proof of this power (0: none) fit on the disk at once. Stored residues count
- * as free, so the answer does not fall while the tests proceed.
+ * How many tests with a proof of this power (0: none) fit on the disk at once. Stored residues count as free, so the
+ * answer does not fall while the tests proceed.
  */
 export async function testsThatFit(
 	dataDir: string,
@@ -159,22 +162,19 @@ export function programFolder(dataDir: string, exponent: number): string {
 	return join(testsFolder(dataDir), `M${exponent}-program`);
 }
 
-/** The exponents that have such a folder. */
+/** The exponents that have a programFolder(). */
 export async function programExponents(dataDir: string): Promise<number[]> {
 	const names = await namesIn(testsFolder(dataDir));
 	return names.flatMap((name) => /^M(\d+)-program$/.exec(name)?.[1] ?? []).map(Number);
 }
 
-/** Includes the folders of other programs. */
+/** The folders with stored residues, including those of external programs. */
 async function residueFolders(dataDir: string): Promise<string[]> {
 	const names = await namesIn(testsFolder(dataDir));
 	return names.filter((name) => /-(residues|program)$/.test(name)).map((name) => join(testsFolder(dataDir), name));
 }
 
-/**
- * The total size of the files in a folder, and when the last one was written. Both are 0 without a
- * folder.
- */
+/** The total size of the files in a folder, and when the last one was written. Both are 0 without a folder. */
 async function measure(folder: string): Promise<{ readonly bytes: number; readonly changedAt: number }> {
 	const names = await namesIn(folder, { recursive: folder.endsWith("-program") });
 	const found = await Promise.all(names.map((name) => stat(join(folder, name)).catch(() => undefined)));

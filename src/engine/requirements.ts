@@ -1,6 +1,6 @@
-// The memory and disk space that long work on 2^p - 1 needs, so that the user hears of a shortage at
-// the start. It is only a warning: the machine may have swap space, and a disk can be cleared while the
-// work runs. The proof (proof-space.ts) and the second stage of P-1 have limits of their own.
+// The memory and disk space that long work on 2^p - 1 needs, so that the user learns of a shortage at the start. It is
+// only a warning: the machine may have swap space, and a disk can be cleared while the work runs. The proof
+// (proof-space.ts) and the second stage of P-1 have limits of their own.
 import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
 import { CostModel } from "./host/cost-model.ts";
 
@@ -16,7 +16,7 @@ interface Place {
 	readonly workers: number;
 }
 
-/** Returns a line for the user, or undefined if this machine has enough. */
+/** Returns a warning about too little memory or disk space, or undefined if this machine has enough. */
 export async function describeShortage(exponent: number, { dataDir, workers }: Place): Promise<string | undefined> {
 	if (exponent < MIN_CHECKED_EXPONENT) return undefined;
 	const problems: string[] = [];

@@ -1,5 +1,5 @@
-// Lists the begun tests in a data folder without starting an engine, so that `status` can describe a
-// folder that is idle, or that another host uses.
+// Lists the tests in progress in a data folder without starting an engine, so that `status` can describe a folder that
+// is idle, or that another host uses.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -16,7 +16,7 @@ export async function savedShares(dataDir: string): Promise<Map<number, number>>
 	return shares;
 }
 
-/** Whether any file of work on this exponent exists, or with "cert" one of a certificate. */
+/** Whether the folder has any work file for this exponent. With "cert", only certificate work counts. */
 export function hasBegun(dataDir: string, exponent: number, work: "cert" | "" = ""): boolean {
 	return attempt(() => readdirSync(testsFolder(dataDir)), []).some((name) => name.startsWith(`M${exponent}-${work}`));
 }

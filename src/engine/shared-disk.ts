@@ -1,8 +1,7 @@
-// Lets the jobs of a hunt share one disk. Their folders lie side by side, as node-1, node-2, ... or
-// work-1, work-2, ... A test takes weeks to write what it has planned, so the free space says little
-// about what is left. Each folder therefore lists its plans in a file, and the others subtract what
-// is still to be written. Jobs that have not planned yet are left an equal part. This needs no lock,
-// and counts jobs that wait in a queue like those that run.
+// Lets the jobs of a search share one disk. Their folders lie side by side, as node-1, node-2, ... or work-1, work-2,
+// ... A test takes weeks to write what it has planned, so the free space says little about what is left. Each folder
+// therefore lists its plans in a file, and the others subtract what is still to be written. Jobs that have not planned
+// yet are left an equal part. This needs no lock, and counts jobs that wait in a queue like those that run.
 import { stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -13,7 +12,7 @@ import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 
 const PLANS_FILE = "disk-plans.json";
-/** A new folder has a plan within this time, and a planned test its first save. */
+/** The time allowed for a new folder to get a plan, and for a planned test to write its first save. */
 const START_MS = 3_600_000;
 
 /** The disk space that the proof of a test needs in the end. */
@@ -23,13 +22,13 @@ export interface Plan {
 }
 
 export interface OtherJobs {
-	/** The plans of their unfinished tests. */
+	/** The plans of the other jobs' unfinished tests. */
 	readonly plans: readonly (Plan & { readonly dataDir: string })[];
 	/** How many jobs are expected to plan their first tests. */
 	readonly newcomers: number;
 }
 
-/** Looks at the folders beside this one that are on the same disk. */
+/** Inspects the sibling folders of `dataDir` that are on the same disk. */
 export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 	const own = await stat(dataDir).catch(() => undefined);
 	const plans: OtherJobs["plans"][number][] = [];
@@ -52,7 +51,7 @@ export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 	return { plans, newcomers: Math.max(justStarted, stillQueued) };
 }
 
-/** A missing or damaged file has none. */
+/** Returns no plans if the file is missing or damaged. */
 export function readPlans(dataDir: string): Plan[] {
 	const stored: unknown = attempt(() => JSON.parse(readTextSync(join(dataDir, PLANS_FILE))), []);
 	const isPlan = (plan: Partial<Plan> | null): plan is Plan =>
@@ -60,7 +59,7 @@ export function readPlans(dataDir: string): Plan[] {
 	return Array.isArray(stored) ? stored.filter(isPlan) : [];
 }
 
-/** Keeps the latest plan of each worker. If that fails, the others only plan with too much. */
+/** Stores the latest plan of each worker. If the write fails, other jobs merely overestimate the free space. */
 export function storePlan(dataDir: string, plan: Plan, workers: number): void {
 	if (numberedFolder(dataDir) === undefined) return;
 	const plans = [...readPlans(dataDir).filter(({ exponent }) => exponent !== plan.exponent), plan];
@@ -72,7 +71,10 @@ function isRecent(timeMs: number): boolean {
 	return Date.now() - timeMs < START_MS;
 }
 
-/** The data folder of `work` lies inside its numbered folder, and that of a node is one itself. */
+/**
+ * The job's numbered folder, such as node-1. For a node it is the data folder itself; for `work` it contains the data
+ * folder.
+ */
 function numberedFolder(dataDir: string): string | undefined {
 	const path = resolve(dataDir);
 	if (/^node-\d+$/.test(basename(path))) return path;

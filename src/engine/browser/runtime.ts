@@ -1,10 +1,10 @@
-// Stand-ins for the engine's Node-specific modules, which src/web/vite.config.ts swaps in when it
-// bundles the engine for browsers. The engine then runs in one thread and without shared memory,
-// because browsers allow shared memory only on cross-origin isolated pages (HTTPS or localhost).
+// Stand-ins for the engine's Node-specific modules, which src/web/vite.config.ts swaps in when it bundles the engine
+// for browsers. The engine then runs in one thread and without shared memory, because browsers allow shared memory only
+// on cross-origin isolated pages (HTTPS or localhost).
 
 /**
- * The end of the import of "memory" in WebAssembly's binary format: its name and kind. The next
- * byte has the flags of its limits.
+ * The end of the import of "memory" in WebAssembly's binary format: its name and kind. The next byte has the flags of
+ * its limits.
  */
 const MEMORY_IMPORT = [...new TextEncoder().encode("memory"), 0x02];
 const SHARED = 0x03;
@@ -13,8 +13,8 @@ const PRIVATE = 0x01;
 let kernel: WebAssembly.Module | undefined;
 
 /**
- * Compiles the kernel (the WebAssembly code that squares). It was built for shared memory, so this
- * patches the flag of its memory import.
+ * Compiles the kernel (the WebAssembly code that squares). It was built for shared memory, so this patches the flag of
+ * its memory import.
  */
 export function setKernel(bytes: ArrayBuffer): void {
 	const code = new Uint8Array(bytes);
@@ -86,8 +86,7 @@ export function runInThread<Args extends unknown[], Result>(
 	return Promise.resolve(calculate(...args));
 }
 
-// Replacement for platform/file-error.ts. A browser writes no files, so there are no file errors to
-// explain.
+// Replacement for platform/file-error.ts. A browser writes no files, so there are no file errors to explain.
 
 export async function explainIfRefused(action: Promise<void> | undefined): Promise<undefined> {
 	await action;

@@ -1,6 +1,6 @@
-// The web worker in which a browser tab looks for easy factors and runs Lucas-Lehmer tests, one after another.
-// It shares its arithmetic with the daemon, but uses one thread, and does not confirm a prime by a
-// second run. The tab's node controls it with the messages of browser-messages.ts.
+// The web worker in which a browser tab looks for easy factors and runs Lucas-Lehmer tests, one after another. It
+// shares its arithmetic with the daemon, but uses one thread, and does not confirm a prime by a second run. The tab's
+// node controls it with the messages of browser-messages.ts.
 import type { FromEngine, ToEngine } from "../browser-messages.ts";
 import { isIntact, type WithChecksum } from "../checksums.ts";
 import type { ResidueResult } from "../engine.ts";
@@ -25,14 +25,10 @@ declare function addEventListener(type: "message", listener: (event: { readonly 
 const KERNEL = "wasm-128";
 /** For smaller exponents BigInt is faster than the transform. */
 const MIN_TRANSFORM_EXPONENT = 2_000;
-/**
- * How often the node is sent a state from which the test can be resumed after the tab was closed.
- */
+/** How often the node is sent a state from which the test can be resumed after the tab was closed. */
 const SAVE_INTERVAL_MS = 10_000;
 
-/**
- * The abort controller of each exponent's most recent test, while that test is queued or running.
- */
+/** The abort controller of each exponent's most recent test, while that test is queued or running. */
 const controllers = new Map<number, AbortController>();
 /** Resolves when all tests requested so far have ended. */
 let queue = Promise.resolve();

@@ -1,7 +1,6 @@
-// Baby steps and giant steps, by which the second stage of P-1 factoring (stage-two.ts) enumerates
-// primes. Each prime is written as m - d or m + d. The giant step m is a multiple of a fixed `step`,
-// and the baby step d is coprime to `step`. For example, step 30 has the baby steps 1, 7, 11 and 13,
-// and the primes 113 and 127 are 120 - 7 and 120 + 7.
+// Baby steps and giant steps, by which the second stage of P-1 factoring (stage-two.ts) enumerates primes. Each prime
+// is written as m - d or m + d. The giant step m is a multiple of a fixed `step`, and the baby step d is coprime to
+// `step`. For example, step 30 has the baby steps 1, 7, 11 and 13, and the primes 113 and 127 are 120 - 7 and 120 + 7.
 
 /** The steps to choose from. The more STEP_PRIMES divide a step, the fewer baby steps it has. */
 export const STEPS = [
@@ -11,8 +10,8 @@ export const STEPS = [
 const STEP_PRIMES = [2, 3, 5, 7, 11];
 
 /**
- * The smallest prime that divides no step. The stage may treat 13 r instead of a prime r, because
- * h^r - 1 divides h^(13 r) - 1. So it can skip the first thirteenth of its range, as mprime does.
+ * The smallest prime that divides no step. The stage may treat 13 r instead of a prime r, because h^r - 1 divides
+ * h^(13 r) - 1. So it can skip the first thirteenth of its range, as mprime does.
  */
 export const RELOCATION_FACTOR = 13;
 

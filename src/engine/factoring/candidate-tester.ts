@@ -1,11 +1,11 @@
-// The interface between the two halves of trial factoring, the search for small factors of 2^p - 1.
-// A sieve (factor-kernel.ts) lists the candidates q that have no small prime factor. A "test", which
-// is a function in a kernel of SIMD code, then checks for all of them whether 2^p = 1 modulo q.
-// double-powers.ts and montgomery-powers.ts implement this interface for the different tests.
+// The interface between the two halves of trial factoring, the search for small factors of 2^p - 1. A sieve
+// (factor-kernel.ts) lists the candidates q that have no small prime factor. A "test", which is a function in a kernel
+// of SIMD code, then checks for all of them whether 2^p = 1 modulo q. double-powers.ts and montgomery-powers.ts
+// implement this interface for the different tests.
 
 /**
- * The candidates first + distance * j, up to `last`. The sieve lists those that remain by their j,
- * each as the double 2^52 + j.
+ * The candidates first + distance * j, up to `last`. The sieve lists those that remain by their j, each as the double
+ * 2^52 + j.
  */
 export interface Candidates {
 	readonly first: bigint;
@@ -14,24 +14,24 @@ export interface Candidates {
 }
 
 /**
- * The driver of one test: it passes the parameters to the kernel and calls it. All testers share
- * the memory of the sieve.
+ * The driver of one test: it passes the parameters to the kernel and calls it. All testers share the memory of the
+ * sieve.
  */
 export interface CandidateTester {
-	/** 0 < exponent < 2^31. */
+	/** Requires 0 < exponent < 2^31. */
 	setExponent(exponent: number): void;
 	setCandidates(candidates: Candidates): void;
 	/**
-	 * Whether one of `count` candidates, listed from the address `list` on, seems to divide
-	 * 2^exponent - 1. It never misses a factor, and very rarely reports a false one. The list is read
-	 * in whole groups of up to 64, so it must be padded.
+	 * Whether one of `count` candidates, listed from the address `list` on, seems to divide 2^exponent - 1. It never
+	 * misses a factor, and very rarely reports a false one. The list is read in whole groups of up to 64, so it must be
+	 * padded.
 	 */
 	mayContainFactor(list: number, count: number): boolean;
 }
 
 /**
- * `words` is the number of doubles or integers that the test uses for a candidate. `memory` is where
- * it gets its parameters. Testers can share that if each sets all parameters before it is used.
+ * `words` is the number of doubles or integers that the test uses for a candidate. `memory` is where the test reads its
+ * parameters. Testers can share the memory if each sets all parameters before it is used.
  */
 export type CreateTester = (test: TestFunction, words: 1 | 2, memory: Float64Array) => CandidateTester;
 

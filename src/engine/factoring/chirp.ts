@@ -1,14 +1,13 @@
-// Computes the "chirp" G[k] = c^(k^2) modulo 2^p - 1 for successive k, with two multiplications each.
-// The second stage of P-1 factoring needs it to evaluate a polynomial (stage-two-polynomials.ts).
+// Computes the "chirp" G[k] = c^(k^2) modulo 2^p - 1 for successive k, with two multiplications each. The second stage
+// of P-1 factoring needs it to evaluate a polynomial (stage-two-polynomials.ts).
 //
-// The squares 1, 4, 9, 16 have the differences 3, 5, 7, which grow by 2. So each G is the previous
-// one times a ratio, and each ratio is the previous one times a constant. To give several threads
-// work, K such chains are interleaved:
+// The squares 1, 4, 9, 16 have the differences 3, 5, 7, which grow by 2. So each G is the previous one times a ratio,
+// and each ratio is the previous one times a constant. To give several threads work, K such chains are interleaved:
 //
 //     G[k + K] = G[k] * ratio[k]        ratio[k + K] = ratio[k] * growth        growth = c^(2 K^2)
 //
-// All these numbers are stored in "slots", numbered memory cells. A Product [to, a, b] sets slot `to`
-// to a * b. The methods yield the cost of each piece of their Work, so that the caller can pause them.
+// All these numbers are stored in "slots", numbered memory cells. A Product [to, a, b] sets slot `to` to a * b. The
+// methods yield the cost of each piece of their Work, so that the caller can pause them.
 import type { Product, Slot } from "../squaring/squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
@@ -36,7 +35,9 @@ export class Chirp {
 		this.#ratios = options.ratios;
 	}
 
-	/** Fills the slots with G[firstK], G[firstK + 1] and so on. At least K must have k >= 0. */
+	/**
+	 * Fills the slots with G[firstK], G[firstK + 1] and so on. At least K of the values (one per chain) must have k >= 0.
+	 */
 	*start(slots: readonly Slot[], firstK: number): Work {
 		this.#storePowerOfC(this.#options.growth, 2n * squareOf(this.#chains));
 		// G[-k] = G[k], so the values for negative k are those from G[1] on, in reverse order.

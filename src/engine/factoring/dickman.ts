@@ -1,7 +1,7 @@
-// Dickman's function rho, which gives the probability that a number has only small prime factors.
-// p-minus-1-bound.ts uses it to predict how likely P-1 factoring is to succeed. See K. Dickman, On
-// the frequency of numbers containing prime factors of a certain relative magnitude (1930), and D.
-// E. Knuth, The Art of Computer Programming, section 4.5.4.
+// Dickman's function rho, which gives the probability that a number has only small prime factors. p-minus-1-bound.ts
+// uses it to predict how likely P-1 factoring is to succeed. See K. Dickman, On the frequency of numbers containing
+// prime factors of a certain relative magnitude (1930), and D. E. Knuth, The Art of Computer Programming, section
+// 4.5.4.
 
 const STEPS_PER_UNIT = 1024;
 /** rho(10) is below 10^-10, which is less than the error of the table. */
@@ -10,8 +10,8 @@ const MAX_U = 10;
 let rhoTable: Float64Array | undefined;
 
 /**
- * Returns rho(u): the share of the numbers near n whose prime factors are all at most n^(1/u). For
- * example, rho(2) = 1 - ln 2 = 0.31.
+ * Returns rho(u): the share of the numbers near n whose prime factors are all at most n^(1/u). For example,
+ * rho(2) = 1 - ln 2 = 0.31.
  */
 export function dickman(u: number): number {
 	if (u <= 0) return 1;
@@ -20,8 +20,8 @@ export function dickman(u: number): number {
 }
 
 /**
- * rho(u) is 1 up to u = 1, and after that follows rho'(u) = -rho(u - 1) / u. This integrates the
- * equation with the trapezoidal rule.
+ * rho(u) is 1 up to u = 1, and after that follows rho'(u) = -rho(u - 1) / u. This integrates the equation with the
+ * trapezoidal rule.
  */
 function dickmanTable(): Float64Array {
 	const rho = new Float64Array(MAX_U * STEPS_PER_UNIT + 1).fill(1);

@@ -1,18 +1,18 @@
-// Calls the SIMD code that does trial factoring with floating-point numbers. A candidate q divides
-// 2^p - 1 if 2^p = 1 modulo q, and that code (kernels/generator/double-powers.ts) computes this
-// power for many q at once. This file writes its parameters and reads its result.
+// Calls the SIMD code that does trial factoring with floating-point numbers. A candidate q divides 2^p - 1 if 2^p = 1
+// modulo q, and that code (kernels/generator/double-powers.ts) computes this power for many q at once. This file writes
+// its parameters and reads its result.
 //
-// The leading bits of p give a start value, and each other bit takes a squaring, followed by a
-// doubling if the bit is 1. For example, p = 405 = 110010101 in binary could go 2^101, 2^202, 2^405.
+// The leading bits of p give a start value, and each other bit takes a squaring, followed by a doubling if the bit
+// is 1. For example, p = 405 = 110010101 in binary could go 2^101, 2^202, 2^405.
 //
-// That code reduces a number y to y - n q, where n is the quotient y / q, rounded. A q or n that is too
-// long for one double is split into two: an upper part, a multiple of a power of 2, and the rest. The
-// power is W, except for the first quotient, start / q, which can be longer and is split at V. With q
-// of 70 bits, W = 2^20. The start may then be 2^157, which gives a quotient of 88 bits and V = 2^38.
+// That code reduces a number y to y - n q, where n is the quotient y / q, rounded. A q or n that is too long for one
+// double is split into two: an upper part, a multiple of a power of 2, and the rest. The power is W, except for the
+// first quotient, start / q, which can be longer and is split at V. With q of 70 bits, W = 2^20. The start may then be
+// 2^157, which gives a quotient of 88 bits and V = 2^38.
 //
-// The upper part of n is (n + roundBelowW) - roundToW. Both constants are near ROUNDING * W, where
-// successive doubles are W apart, so the addition rounds n to a multiple of W. The proof in
-// barrett-steps.ts shows that the limits below keep the remainders exact.
+// The upper part of n is (n + roundBelowW) - roundToW. Both constants are near ROUNDING * W, where successive doubles
+// are W apart, so the addition rounds n to a multiple of W. The proof in barrett-steps.ts shows that the limits below
+// keep the remainders exact.
 import { DOUBLE_PARAMETERS, ROUNDING } from "../kernel/factor-parameters.ts";
 import type { Candidates, CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";

@@ -1,6 +1,5 @@
-// The greatest common divisor with 2^p - 1, and the inverse modulo it, for P-1 factoring. At record
-// size each takes longer than a short job on a cluster, so it runs in a thread, in steps between which
-// it can be saved.
+// The greatest common divisor with 2^p - 1, and the inverse modulo it, for P-1 factoring. At record size each takes
+// longer than a short job on a cluster, so it runs in a thread, in steps between which it can be saved.
 import { join } from "node:path";
 import { runInThread } from "../host/thread-task.ts";
 import { type EuclidState, euclidStep, gcd, HALF_GCD_MODULE, inverse, inverseFrom } from "../integers/half-gcd.ts";
@@ -39,13 +38,13 @@ export class Euclid {
 		return a + b;
 	}
 
-	/** The value must be coprime to 2^p - 1. */
+	/** Returns the inverse modulo 2^p - 1. The value must be coprime to the modulus. */
 	async inverse(value: bigint): Promise<bigint> {
 		if (this.#exponent <= MAX_QUICK_EXPONENT) return inverse(value, this.modulus);
 		return inverseFrom(await this.#run("inverse", [value, this.modulus, 1n, 0n]), this.modulus);
 	}
 
-	/** Until this is called, a later process finds the results in the saves. */
+	/** Deletes the saves from which a later process could otherwise reuse the results. */
 	async removeSaves(): Promise<void> {
 		for (const save of this.#saves) await save.remove();
 	}

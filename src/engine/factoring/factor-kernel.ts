@@ -1,12 +1,11 @@
-// The fast inner part of trial factoring, which trial-factoring.ts drives. Every factor of 2^p - 1
-// has the form q = 2kp + 1, and q is a factor if 2^p = 1 modulo q. A kernel (WebAssembly or machine
-// code) handles a run of evenly spaced k in two steps. A sieve first drops the candidates that are
-// divisible by a small prime, and lists the rest in the kernel's memory. A "test" then computes 2^p
-// modulo the listed candidates with SIMD. Each kernel has several tests, for candidates of
-// different sizes.
+// The fast inner part of trial factoring, which trial-factoring.ts drives. Every factor of 2^p - 1 has the form
+// q = 2kp + 1, and q is a factor if 2^p = 1 modulo q. A kernel (WebAssembly or machine code) handles a run of evenly
+// spaced k in two steps. A sieve first drops the candidates that are divisible by a small prime, and lists the rest in
+// the kernel's memory. A "test" then computes 2^p modulo the listed candidates with SIMD. Each kernel has several
+// tests, for candidates of different sizes.
 //
-// A test can give false positives, so each hit is verified with BigInt. Before a kernel is used,
-// each of its tests must find known factors.
+// A test can give false positives, so each hit is verified with BigInt. Before a kernel is used, each of its tests must
+// find known factors.
 import { EngineError } from "../engine.ts";
 import { compileKernel } from "../host/flags.ts";
 import { powerOfTwo } from "../integers/primes.ts";
@@ -23,9 +22,8 @@ export interface FactorTest extends TestProperties {
 }
 
 /**
- * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast
- * test, more would take longer than the tests that they save. Before a slower one it uses all that
- * it has.
+ * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast test, more would take
+ * longer than the tests that they save. Before a slower test, the sieve uses all its primes.
  */
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;
@@ -48,8 +46,8 @@ export function candidateFor(k: bigint, exponent: number): bigint {
 }
 
 /**
- * Searches one "segment" of a residue class: k = kClass + modulus * (first + j) for 0 <= j < length.
- * Returns the k of a factor, or undefined.
+ * Searches one "segment" of a residue class: k = kClass + modulus * (first + j) for 0 <= j < length. Returns the k of a
+ * factor, or undefined.
  */
 export type Finder = (kClass: number, first: number) => bigint | undefined;
 
@@ -63,8 +61,7 @@ export class FactorKernel {
 	/** Throws EngineError if the kernel was not built or does not work on this machine. */
 	constructor(name: FactorKernelName) {
 		this.name = name;
-		// The machine code contains only the tests. Its candidates come from the sieve of a WebAssembly
-		// kernel.
+		// The machine code contains only the tests. Its candidates come from the sieve of a WebAssembly kernel.
 		this.#wasm = instantiate(isNative(name) ? "factor-fma-256" : name);
 		const { memory } = this.#wasm;
 		// Growing the memory invalidates existing views, so it is grown before they are created.
@@ -93,18 +90,18 @@ export class FactorKernel {
 	}
 
 	/**
-	 * Returns the fastest test for candidates below 2^bits, if any. A test that has a lower limit,
-	 * `minBits`, also needs the largest candidate of a call to be less than twice the smallest.
+	 * Returns the fastest test for candidates below 2^bits, if any. A test that has a lower limit, `minBits`, also needs
+	 * the largest candidate of a call to be less than twice the smallest.
 	 */
 	testFor(bits: number, spansFactorOfTwo = false): FactorTest | undefined {
-		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for
-		// one test are large enough for the next.
+		// minBits needs no check: the ranges of the tests overlap, so candidates that are too large for one test are large
+		// enough for the next.
 		return this.tests.find((test) => bits <= test.bits && !(spansFactorOfTwo && test.minBits !== undefined));
 	}
 
 	/**
-	 * Prepares the search for one exponent and segment length. The returned function is valid until
-	 * the next call of this method.
+	 * Prepares the search for one exponent and segment length. The returned function is valid until the next call of this
+	 * method.
 	 */
 	createFinder(
 		{ exponent, modulus, length }: { exponent: number; modulus: number; length: number },
@@ -139,8 +136,8 @@ export class FactorKernel {
 	}
 
 	/**
-	 * For self-tests: whether the test reports a hit in a group that has the known factor at this
-	 * index, which may also lie outside the group.
+	 * For self-tests: whether the test reports a hit in a group that has the known factor at this index, which may also
+	 * lie outside the group.
 	 */
 	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number, distance = 2n): boolean {
 		for (let j = 0; j < GROUP_SIZE; j++) this.#list[j] = LIST_OFFSET + j;
@@ -167,10 +164,7 @@ interface KnownFactor {
 	readonly exponent: number;
 }
 
-/**
- * Factors of 2^n - 1 for n = 101, 71, 79 and 109. They also divide 2^m - 1 for every multiple m of
- * n.
- */
+/** Factors of 2^n - 1 for n = 101, 71, 79 and 109. They also divide 2^m - 1 for every multiple m of n. */
 const KNOWN_FACTORS: readonly KnownFactor[] = [
 	{ factor: 7_432_339_208_719n, exponent: 101 * 21_000_011 },
 	{ factor: 48_544_121n * 212_885_833n, exponent: 71 * 30_000_001 },
@@ -187,9 +181,9 @@ function instantiate(name: FactorKernelName): KernelExports {
 }
 
 /**
- * Returns the fastest kernel that works here, optionally without fused multiply-add. If the user
- * chose a squaring kernel, it uses machine code only if that does, and with vectors no wider.
- * Throws EngineError if there is none.
+ * Returns the fastest kernel that works here, optionally without fused multiply-add. If the user chose a squaring
+ * kernel, the factoring kernel is native only if the chosen one is, and has no wider vectors. Throws EngineError if no
+ * kernel works.
  */
 export function loadFactorKernel({
 	choice = "auto",

@@ -1,7 +1,7 @@
-// Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the
-// request's defaults and runs one of two methods. Trial factoring ("TF") tries the candidates
-// 2kp + 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by
-// the bounds B1 and B2. A search that was stopped resumes from its save.
+// Handles a request to search for a factor of 2^p - 1 in a compute process. It fills in the request's defaults and runs
+// one of two methods. Trial factoring ("TF") tries the candidates
+// 2kp + 1 in a range of sizes, given in bits. Pollard's "P-1" finds larger factors, with an effort set by the bounds B1
+// and B2. A search that was stopped resumes from its save.
 import { EngineError, type FactorProgress, type FactorResult, type FactorSearch, type TrialSearch } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { MAX_K_BITS, MAX_SUGGESTED_B2, MIN_B1_WITH_B2 } from "../limits.ts";
@@ -16,8 +16,8 @@ import { bitsForK, kForBits } from "./trial-factoring.ts";
 type PMinusOneSearch = Exclude<FactorSearch, TrialSearch>;
 
 /**
- * With this ratio of B2 to B1, the second stage of P-1 typically takes 0.1 to 5 times as long as
- * the first, depending on B1 and the memory.
+ * With this ratio of B2 to B1, the second stage of P-1 typically takes 0.1 to 5 times as long as the first, depending
+ * on B1 and the memory.
  */
 const BALANCED_B2_RATIO = 30;
 
@@ -32,8 +32,7 @@ export interface FactoringContext extends Omit<WorkContext, "onProgress"> {
 }
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError if this machine
- * cannot do the search.
+ * Rejects with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the search.
  */
 export async function searchFactor(
 	{ exponent, search }: FactorOrder,
@@ -62,18 +61,14 @@ async function runTrialFactoring(
 		return search.from === undefined ? worthwhileBits : Math.floor(worthwhileBits);
 	};
 	const bits = Math.max(from, search.bits ?? defaultBits());
-	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as
-	// at 99 bits.
+	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
 	// The search ends at the square root of 2^p - 1 at the latest.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
-	/**
-	 * The speed is measured from the end of the first segment, because a resumed search does not
-	 * begin at fromK.
-	 */
+	/** The speed is measured from the end of the first segment, because a resumed search does not begin at fromK. */
 	let first: { readonly k: number; readonly at: number } | undefined;
 	const onTried = (k: number): void => {
 		first ??= { k, at: now() };
@@ -94,8 +89,8 @@ async function runTrialFactoring(
 
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
-	// Stage 1 needs no extra memory and may be continued on a larger machine, so B1 follows the requested
-	// amount. B2 follows what is available here, and is chosen again until stage 2 starts.
+	// Stage 1 needs no extra memory and may be continued on a larger machine, so B1 follows the requested amount. B2
+	// follows what is available here, and is chosen again until stage 2 starts.
 	const { b1 } = boundsFor(exponent, search, context.squarers.slotsFor(exponent, Infinity));
 	const chosen = { ...boundsFor(exponent, search, slots), b1 };
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;
@@ -105,8 +100,8 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 }
 
 /**
- * The best bounds depend on the memory, and may have changed since the search began. Its saved work
- * is kept unless it is still in stage 1 with a B1 that is far too small.
+ * The best bounds depend on the memory, and may have changed since the search began. Its saved work is kept unless it
+ * is still in stage 1 with a B1 that is far too small.
  * `slots` is the memory, in numbers of p bits.
  */
 function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bounds, slots: number): Bounds {

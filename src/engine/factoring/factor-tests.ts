@@ -1,6 +1,6 @@
-// The table of what each kernel (a module of SIMD code) for trial factoring can do. A kernel has
-// several "tests": functions that check whether candidates q divide 2^p - 1. Those for small q are
-// faster. docs/design/arithmetic.md, "Trial factoring", names their methods.
+// The table of what each kernel (a module of SIMD code) for trial factoring can do. A kernel has several "tests":
+// functions that check whether candidates q divide 2^p - 1. Those for small q are faster. docs/design/arithmetic.md,
+// "Trial factoring", names their methods.
 import { MONTGOMERY_WORD_BITS } from "../kernel/factor-parameters.ts";
 import type { FactorKernelName } from "../kernel/variants.ts";
 import { MAX_FACTOR_BITS } from "../limits.ts";
@@ -13,23 +13,20 @@ export interface TestProperties {
 	readonly name: "testOneWord" | "testTwoWords" | "testOneDouble" | "testTwoDoubles" | "testLongDoubles";
 	/** The number of integers or doubles for a candidate. */
 	readonly words: 1 | 2;
-	/** It accepts only q < 2^bits. */
+	/** The test accepts only q < 2^bits. */
 	readonly bits: number;
-	/**
-	 * If this is set, it accepts only q > 2^minBits, and the largest q of a call must be less than
-	 * twice the smallest.
-	 */
+	/** If set, the test accepts only q > 2^minBits, and the largest q of a call must be less than twice the smallest. */
 	readonly minBits?: number;
 	/**
-	 * Nanoseconds on a typical machine for one modular squaring, averaged over all candidates,
-	 * including those that the sieve drops before the test.
+	 * Nanoseconds on a typical machine for one modular squaring, averaged over all candidates, including those that the
+	 * sieve drops before the test.
 	 */
 	readonly squaringNs: number;
 }
 
 interface KernelTests {
 	readonly createTester: CreateTester;
-	/** The fastest first. */
+	/** Ordered from fastest to slowest. */
 	readonly tests: readonly TestProperties[];
 }
 
@@ -48,8 +45,7 @@ export const KERNEL_TESTS: Readonly<Record<FactorKernelName, KernelTests>> = {
 	"factor-128": {
 		createTester: createDekkerTester,
 		tests: [
-			// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below
-			// 2q if q < W / 8.
+			// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
 			{ name: "testOneWord", words: 1, bits: MONTGOMERY_WORD_BITS.oneDouble - 3, squaringNs: 0.12 },
 			{ name: "testTwoWords", words: 2, bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 		],

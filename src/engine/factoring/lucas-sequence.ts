@@ -3,10 +3,9 @@
 //
 //     V[a + b] = V[a] V[b] - V[a - b]
 //
-// They are stored in "slots", numbered memory cells. In this file, the slot `unit` holds V[u] for
-// some u, and the functions compute V at multiples of u. They return `Work`, a generator that
-// the caller can pause. arithmetic.sum() computes to := plus - minus + products, where a product
-// [a, b, c] is a (b + c), and NO_SLOT is zero.
+// They are stored in "slots", numbered memory cells. In this file, the slot `unit` holds V[u] for some u, and the
+// functions compute V at multiples of u. They return `Work`, a generator that the caller can pause. arithmetic.sum()
+// computes to := plus - minus + products, where a product [a, b, c] is a (b + c), and NO_SLOT is zero.
 import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS } from "./stage-two-method.ts";
@@ -18,8 +17,8 @@ export type Neighbours = readonly [lower: Slot, upper: Slot];
 const TWO = [INPUT_SLOTS.one, INPUT_SLOTS.one];
 
 /**
- * to := V[a + b], given V[a], V[b] and V[a - b]. The last must not be V[0] = 2, because a sum with a
- * product must not contain a small number (see Squarer.sumProducts).
+ * to := V[a + b], given V[a], V[b] and V[a - b]. The last must not be V[0] = 2, because a sum with a product must not
+ * contain a small number (see Squarer.sumProducts).
  */
 export function lucasAdd(arithmetic: SlotArithmetic, to: Slot, a: Slot, b: Slot, difference: Slot): Work {
 	return arithmetic.sum({ to, minus: [difference], products: [[a, b, NO_SLOT]] });

@@ -1,8 +1,7 @@
-// Chooses the bounds B1 and B2 for P-1 factoring of 2^p - 1. That method finds a factor q = 2kp + 1
-// if k is "smooth": all its prime powers are at most B1, except for one prime that may be as large
-// as B2. Larger bounds find more factors but cost more. A factor saves a primality test of p
-// squarings, so this file searches a grid of bounds for the largest expected gain: probability of a
-// factor * squarings saved - cost.
+// Chooses the bounds B1 and B2 for P-1 factoring of 2^p - 1. That method finds a factor q = 2kp + 1 if k is "smooth":
+// all its prime powers are at most B1, except for one prime that may be as large as B2. Larger bounds find more factors
+// but cost more. A factor saves a primality test of p squarings, so this file searches a grid of bounds for the largest
+// expected gain: probability of a factor * squarings saved - cost.
 import { MAX_B2 } from "../limits.ts";
 import { dickman } from "./dickman.ts";
 import { chooseStageTwo } from "./stage-two-plan.ts";
@@ -24,21 +23,18 @@ interface BoundsOptions {
 	readonly slots: number;
 }
 
-/**
- * The first stage does about B1 / ln 2 squarings. Half of them also multiply by 3, which takes 4 %
- * longer.
- */
+/** The first stage does about B1 / ln 2 squarings. Half of them also multiply by 3, which takes 4 % longer. */
 const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
 /**
- * The greatest common divisor takes 2,300 squarings at 130,000 bits and 3,600 at a million. The
- * rest is for starting stages and saving.
+ * The greatest common divisor takes 2,300 squarings at 130,000 bits and 3,600 at a million. The rest is for starting
+ * stages and saving.
  */
 const FIXED_SQUARINGS = 7_000;
 /**
- * The k of a factor is more likely to be smooth than a random number: as likely as one that is this
- * many bits shorter. An odd prime r cannot divide q, so it divides k with probability 1 / (r - 1)
- * instead of 1 / r. That adds log2(r) / (r - 1)^2 bits of small factors, about 0.75 over all r. And
- * because q is 1 or 7 modulo 8, k is odd or a multiple of 4, which adds 0.5.
+ * The k of a factor is more likely to be smooth than a random number: as likely as one that is this many bits shorter.
+ * An odd prime r cannot divide q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That adds
+ * log2(r) / (r - 1)^2 bits of small factors, about 0.75 over all r. And because q is 1 or 7 modulo 8, k is odd or a
+ * multiple of 4, which adds 0.5.
  */
 const SMOOTHER_BITS = 1.25;
 const MIN_B1 = 100;
@@ -50,8 +46,7 @@ const MAX_B1_OVERSHOOT = 4;
 /** B1 is searched only up to this share of the exponent. */
 const MAX_B1_SHARE = 1 / 8;
 /**
- * An optimistic probability of a factor. If even this does not repay the fixed cost, the exponent
- * is too small for P-1.
+ * An optimistic probability of a factor. If even this does not repay the fixed cost, the exponent is too small for P-1.
  */
 const MAX_PROBABILITY = 0.06;
 const INTEGRATION_STEP_BITS = 0.5;
@@ -61,8 +56,8 @@ const INTEGRATED_BITS = 60;
 const INTEGRATION_STEPS = 8;
 
 /**
- * Returns the bounds with the largest expected gain, rounded to two significant digits. Both are 0
- * if no bounds save more than they cost.
+ * Returns the bounds with the largest expected gain, rounded to two significant digits. Both are 0 if no bounds save
+ * more than they cost.
  */
 export function bestBounds(options: BoundsOptions): Bounds {
 	const { exponent, testsSaved = 1 } = options;
@@ -89,10 +84,7 @@ export function bestBounds(options: BoundsOptions): Bounds {
 	return { b1: best.b1, b2: best.b2 };
 }
 
-/**
- * The cost of P-1 in squarings of the test. It is infinite if the memory is too small for the
- * second stage.
- */
+/** The cost of P-1 in squarings of the test. It is infinite if the memory is too small for the second stage. */
 export function costInSquarings(slots: number, { b1, b2 }: Bounds): number {
 	const first = b1 === 0 ? 0 : SQUARINGS_PER_B1 * b1 + FIXED_SQUARINGS;
 	if (b2 <= b1) return first;
@@ -100,9 +92,9 @@ export function costInSquarings(slots: number, { b1, b2 }: Bounds): number {
 }
 
 /**
- * The probability that P-1 finds a factor above 2^factoredBits. It integrates over the size of the
- * factor: on average, there are dx / x factors between 2^x and 2^(x + dx). If m factors with a smooth
- * k are expected in total, the probability of at least one is 1 - e^-m.
+ * The probability that P-1 finds a factor above 2^factoredBits. It integrates over the size of the factor: on average,
+ * there are dx / x factors between 2^x and 2^(x + dx). If m factors with a smooth k are expected in total, the
+ * probability of at least one is 1 - e^-m.
  */
 export function factorProbability({ exponent, factoredBits, b1, b2 }: Omit<BoundsOptions, "slots"> & Bounds): number {
 	const end = Math.min(factoredBits + INTEGRATED_BITS, exponent / 2);
@@ -116,9 +108,8 @@ export function factorProbability({ exponent, factoredBits, b1, b2 }: Omit<Bound
 }
 
 /**
- * The share of the numbers near B1^u that are smooth, where B2 = B1^maxV. With Dickman's function
- * rho, the share rho(u) has no prime factor above B1, and a further share rho(u - v) dv / v has
- * exactly one, near B1^v.
+ * The share of the numbers near B1^u that are smooth, where B2 = B1^maxV. With Dickman's function rho, the share rho(u)
+ * has no prime factor above B1, and a further share rho(u - v) dv / v has exactly one, near B1^v.
  */
 function smoothShare(u: number, maxV: number): number {
 	const dv = (Math.min(maxV, Math.max(1, u)) - 1) / INTEGRATION_STEPS;

@@ -1,14 +1,12 @@
-// Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on
-// factorization and primality testing, 1974).
+// Pollard's P-1 method for finding a factor q of N = 2^p - 1 (J. M. Pollard, Theorems on factorization and primality
+// testing, 1974).
 //
-// By Fermat's little theorem, a prime q > 3 divides 3^E - 1 whenever E is a multiple of q - 1. Here
-// q - 1 is always 2kp for some k. The first stage takes for E 2p times the largest power of each
-// prime up to a bound B1, and computes h = 3^E modulo N. If all prime powers in k are at most B1,
-// gcd(h - 1, N) reveals q. The second stage also allows k to have one larger prime factor, up to
-// B2.
+// By Fermat's little theorem, a prime q > 3 divides 3^E - 1 whenever E is a multiple of q - 1. Here q - 1 is always 2kp
+// for some k. The first stage takes for E 2p times the largest power of each prime up to a bound B1, and computes
+// h = 3^E modulo N. If all prime powers in k are at most B1, gcd(h - 1, N) reveals q. The second stage also allows k to
+// have one larger prime factor, up to B2.
 //
-// For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and
-// B2 = 2677 find it.
+// For example, 2^67 - 1 has the factor 193707721, whose k is 2^2 * 3^3 * 5 * 2677. So B1 = 27 and B2 = 2677 find it.
 import { assertIntact, DamagedStateError } from "../checksums.ts";
 import { EngineError } from "../engine.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
@@ -25,18 +23,15 @@ import { coveredUpTo, StageTwo } from "./stage-two.ts";
 import { chooseStageTwo, stageTwoStart } from "./stage-two-plan.ts";
 
 interface PMinusOneOutcome {
-	/**
-	 * A proper factor, which may be the product of several factors found at once, or undefined if
-	 * none was found.
-	 */
+	/** A proper factor, which may be the product of several factors found at once, or undefined if none was found. */
 	readonly factor: bigint | undefined;
 	/** The length of the Fourier transform that the first stage squared with. */
 	readonly transformLength: number;
 }
 
 /**
- * Resumes from a save (checkpoint), if there is one. When aborted, it saves and rejects with the
- * signal's reason.
+ * Runs P-1, resuming from a save (checkpoint), if there is one. When aborted, it saves and rejects with the signal's
+ * reason.
  */
 export function searchPMinusOne(exponent: number, bounds: Bounds, context: WorkContext): Promise<PMinusOneOutcome> {
 	return restartAfterDamage(exponent, context, () => runStages(exponent, bounds, context));
@@ -48,7 +43,7 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	const { modulus } = euclid;
 	const firstStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}`, context.onWarning);
 	const secondStore = saveStoreFor(context.dataDir, `M${exponent}-p-1-${b1}-${b2}`, context.onWarning);
-	// The first stage can take days, and the user should not learn this only afterwards.
+	// Check stage 2's requirements up front, because stage 1 can take days.
 	const isStageTwoAhead = b2 > b1 && secondStore?.exists !== true;
 	if (isStageTwoAhead && chooseStageTwo(b1, b2, context.squarers.slotsFor(exponent)) === undefined) {
 		throw lackOfMemory(exponent);
@@ -58,8 +53,8 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	const product =
 		b2 > b1 ? await runStageTwo(exponent, bounds, h, { ...context, store: secondStore, euclid }) : valueOf(h) - 1n;
 	let divisor = await euclid.gcd(product);
-	// A divisor of N itself is useless: all factors were found at once. The first stage alone may
-	// have found only some of them.
+	// A divisor of N itself is useless: all factors were found at once. The first stage alone may have found only some of
+	// them.
 	if (divisor === modulus) divisor = await euclid.gcd(valueOf(h) - 1n);
 	await euclid.removeSaves();
 	if (modulus % divisor !== 0n) {
@@ -67,8 +62,8 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	}
 	await firstStore?.remove();
 	await secondStore?.remove();
-	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving
-	// finds no such B1, no factor is reported.
+	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving finds no such B1, no
+	// factor is reported.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
@@ -97,8 +92,7 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
 	const run = await runSequence(stage, { ...context, history: saved?.history });
-	// Saves the result if something slow follows: the second stage, or the gcd of large numbers,
-	// which can take minutes.
+	// Saves the result if something slow follows: the second stage, or the gcd of large numbers, which can take minutes.
 	if (b2 > b1 || exponent > MAX_QUICK_EXPONENT) await run.save();
 	return { last: run.last, transformLength: run.transformLength };
 }
@@ -118,7 +112,7 @@ async function runStageTwo(
 	const from = stageTwoStart(covered, b2);
 	const productSoFar = saved?.state.current.residue ?? toBytes(valueOf(h) - 1n);
 	if (from >= b2) return bytesToBigInt(productSoFar);
-	// One method goes through the range several times. This is its saved progress beyond `covered`.
+	// The recurrence method goes through the range several times. `sweep` is its saved progress beyond `covered`.
 	const { sweep, maxSlots } = saved?.state ?? {};
 	const plan = chooseStageTwo(covered, b2, Math.min(squarers.slotsFor(exponent), maxSlots ?? Infinity), sweep);
 	if (plan === undefined) throw lackOfMemory(exponent);
@@ -138,7 +132,7 @@ async function runStageTwo(
 		costSoFar: saved?.state.current.iteration,
 		maxSlots,
 	});
-	// The stage has taken its own checksums, but only now.
+	// The stage has only just checksummed its inputs, so verify that they were not damaged before that.
 	for (const input of [h, saved?.state.current ?? h]) assertIntact(input, "the start of the second stage of P-1");
 	const { last, save } = await runSequence(stage, { ...context, history: saved?.history });
 	if (exponent > MAX_QUICK_EXPONENT) await save();

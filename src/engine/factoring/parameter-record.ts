@@ -1,5 +1,5 @@
-// Access by name to the record in memory through which the SIMD code for trial factoring gets its
-// parameters and returns its result. ../kernel/factor-parameters.ts defines the layouts.
+// Access by name to the record in memory through which the SIMD code for trial factoring gets its parameters and
+// returns its result. ../kernel/factor-parameters.ts defines the layouts.
 
 const FIELD_BYTES = 8;
 /** A vector has at most this many numbers. */

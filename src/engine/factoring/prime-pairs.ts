@@ -1,10 +1,10 @@
-// Forms pairs of primes for the second stage of P-1 factoring (stage-two-pairs.ts), where one
-// multiplication, a "term", covers both m - d and m + d. The "giant step" m is a multiple of `step`,
-// and d comes from a list of "baby steps". The more primes have a partner, the fewer terms are needed.
+// Forms pairs of primes for the second stage of P-1 factoring (stage-two-pairs.ts), where one multiplication, a "term",
+// covers both m - d and m + d. The "giant step" m is a multiple of `step`, and d comes from a list of "baby steps". The
+// more primes have a partner, the fewer terms are needed.
 //
-// With step 30, the primes 113 and 127 are 120 - 7 and 120 + 7. The prime 107 has no partner around
-// 120, because 133 is composite. But if the baby steps go up to 43, it pairs with 193 around 150
-// (P. L. Montgomery, Speeding the Pollard and elliptic curve methods of factorization, 1987).
+// With step 30, the primes 113 and 127 are 120 - 7 and 120 + 7. The prime 107 has no partner around 120, because 133 is
+// composite. But if the baby steps go up to 43, it pairs with 193 around 150 (P. L. Montgomery, Speeding the Pollard
+// and elliptic curve methods of factorization, 1987).
 
 export interface PairingOptions {
 	/** The distance between giant steps. */
@@ -20,13 +20,13 @@ export interface PairingOptions {
 export interface GiantStepTerms {
 	/** The indices of the baby steps. */
 	readonly terms: readonly number[];
-	/** With these and all earlier terms, the wanted numbers up to this one are covered. */
+	/** This giant step's terms and all earlier ones cover the wanted numbers up to this bound. */
 	readonly coveredUpTo: number;
 }
 
 /**
- * Yields the terms for each giant step, from the one nearest to `from` to the one nearest to `to`.
- * In ascending order, each number takes the smallest partner that is still free.
+ * Yields the terms for each giant step, from the one nearest to `from` to the one nearest to `to`. In ascending order,
+ * each number takes the smallest partner that is still free.
  */
 export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions): Generator<GiantStepTerms, void> {
 	const maxBabyStep = babySteps.at(-1) ?? 0;

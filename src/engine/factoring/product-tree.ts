@@ -2,8 +2,8 @@
 //
 //     F(X) = the product of (h^d X + 1)(X + h^d) for n small numbers d, the "baby steps"
 //
-// Here h and all coefficients are large numbers modulo 2^p - 1, each stored in a "slot", a numbered
-// memory cell. A polynomial is the list of its coefficients' slots, starting with that of X^0.
+// Here h and all coefficients are large numbers modulo 2^p - 1, each stored in a "slot", a numbered memory cell. A
+// polynomial is the list of its coefficients' slots, starting with that of X^0.
 import { polynomialLength } from "../kernel/points.ts";
 import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
@@ -12,8 +12,8 @@ import { INPUT_SLOTS } from "./stage-two-method.ts";
 type Polynomial = readonly Slot[];
 
 /**
- * Stores the coefficients of X^n to X^(2 n) in the n + 1 slots of `result`. F is symmetric, so the
- * lower ones are the same in reverse order. Up to n `scratch` slots are overwritten.
+ * Stores the coefficients of X^n to X^(2 n) in the n + 1 slots of `result`. F is symmetric, so the lower ones are the
+ * same in reverse order. Up to n `scratch` slots are overwritten.
  */
 export function* buildPolynomial(
 	arithmetic: SlotArithmetic,
@@ -25,13 +25,13 @@ export function* buildPolynomial(
 	yield* storePowersOfH(arithmetic, babySteps, powers, scratch);
 	const linearFactors = powers.map((power): Polynomial => [INPUT_SLOTS.one, power]);
 	const half = yield* productOfAll(arithmetic, linearFactors);
-	// The product of all (X + h^d) has the coefficients of that of all (h^d X + 1) in reverse order.
+	// The product of all (X + h^d) is the product of all (h^d X + 1) with its coefficients reversed.
 	yield* arithmetic.multiplyPolynomials(half, half.toReversed(), resultFrom(babySteps.length, result));
 }
 
 /**
- * Returns the `result` for multiplyPolynomials() that stores the coefficients from X^firstPower on
- * in the slots, and drops the others. It is padded to a length that the squarer supports.
+ * Returns the `result` for multiplyPolynomials() that stores the coefficients from X^firstPower on in the slots, and
+ * drops the others. It is padded to a length that the squarer supports.
  */
 export function resultFrom(firstPower: number, slots: readonly Slot[]): Slot[] {
 	const length = polynomialLength(firstPower + slots.length);
@@ -68,7 +68,9 @@ function* productOfAll(arithmetic: SlotArithmetic, factors: readonly Polynomial[
 	return yield* productOfAll(arithmetic, products);
 }
 
-/** Both factors begin with 1, and so does the product. Its other coefficients replace theirs. */
+/**
+ * Both factors have the constant term 1, as does their product, whose other coefficients overwrite the factors' slots.
+ */
 function* multiplyInPlace(arithmetic: SlotArithmetic, a: Polynomial, b: Polynomial): Work<Polynomial> {
 	const higherCoefficients = [...a.slice(1), ...b.slice(1)];
 	yield* arithmetic.multiplyPolynomials(a, b, resultFrom(1, higherCoefficients));

@@ -1,7 +1,6 @@
-// Records how far the search for factors of 2^p - 1 has got, in a file such as
-// M1000003-factoring.json. The file is one line of JSON that ends with a checksum. A file with a
-// wrong checksum is rejected, because it could make the search skip candidates that were never
-// tried.
+// Records how far the search for factors of 2^p - 1 has got, in a file such as M1000003-factoring.json. The file is one
+// line of JSON that ends with a checksum. A file with a wrong checksum is rejected, because it could make the search
+// skip candidates that were never tried.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -66,9 +65,7 @@ function decode(text: string, exponent: number): FactoringProgress | undefined {
 	return isIntact && content.exponent === exponent ? content : undefined;
 }
 
-/**
- * Files of the first versions have no checksum, so only the types of their fields can be checked.
- */
+/** Files of the first versions have no checksum, so only the types of their fields can be checked. */
 function isValidOldFile({ exponent, tried, b1 = 0, b2 = 0, b1Done = false, ...others }: Content): boolean {
 	return (
 		[exponent, tried, b1, b2].every(Number.isSafeInteger) &&

@@ -1,12 +1,12 @@
-// Arithmetic modulo 2^p - 1 on the "slots" of a Squarer, the numbered cells in which it stores large
-// numbers. The second stage of P-1 factoring uses these wrappers, most of which report their cost.
-// A squarer also has a "current value", which load() sets and keep() copies to a slot.
+// Arithmetic modulo 2^p - 1 on the "slots" of a Squarer, the numbered cells in which it stores large numbers. The
+// second stage of P-1 factoring uses these wrappers, most of which report their cost. A squarer also has a "current
+// value", which load() sets and keep() copies to a slot.
 import { NO_SLOT, type Product, type Slot, type Squarer, type Sum } from "../squaring/squarer.ts";
 import { convolutionCost, COST, sumCost } from "./stage-two-costs.ts";
 
 /**
- * A long computation that can be paused. After each short piece it yields the cost of that piece,
- * in squarings, so that the caller can report progress, save or stop.
+ * A long computation that can be paused. After each short piece it yields the cost of that piece, in squarings, so that
+ * the caller can report progress, save or stop.
  */
 export type Work<Result = void> = Generator<number, Result>;
 
@@ -47,8 +47,8 @@ export class SlotArithmetic {
 	*sum(...sums: readonly Sum[]): Work {
 		this.#squarer.sumProducts(sums);
 		const productsPerSum = sums[0]!.products?.length ?? 0;
-		// The cost assumes the typical calls. The products of a single sum have no c. Several sums have
-		// equally many products, and read nearly the same slots, so those count once.
+		// The cost assumes the typical calls. The products of a single sum have no c. Several sums have equally many
+		// products, and read nearly the same slots, so those count once.
 		const slotsPerProduct = sums.length > 1 ? 3 : 2;
 		const slotsRead = slotsPerProduct * productsPerSum + sums.length;
 		const productCount = productsPerSum * sums.length;

@@ -1,14 +1,12 @@
-// Converts the saves (checkpoints) that earlier versions wrote in the first stage of P-1 factoring.
-// That stage computes 3^E for a huge E, with one squaring for each bit of E. The current version
-// multiplies by 3 at every 1 bit. Earlier versions used sliding windows: they collected up to 16
-// bits and multiplied once, at the end of the window. So a save from the middle of a window lacks
-// the multiplication for that window's bits so far.
+// Converts the saves (checkpoints) that earlier versions wrote in the first stage of P-1 factoring. That stage computes
+// 3^E for a huge E, with one squaring for each bit of E. The current version multiplies by 3 at every 1 bit. Earlier
+// versions used sliding windows: they collected up to 16 bits and multiplied once, at the end of the window. So a save
+// from the middle of a window lacks the multiplication for that window's bits so far.
 import type { Save } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 
 /**
- * The number of bits in the longest window. The constants are those of the earlier versions, and
- * must stay as they are.
+ * The number of bits in the longest window. The constants are those of the earlier versions, and must stay as they are.
  */
 function windowFor(exponent: number): number {
 	if (exponent < 29) return 1;
@@ -16,17 +14,17 @@ function windowFor(exponent: number): number {
 }
 
 /**
- * Returns the save as the current version would have written it. `exponentBits` is E in binary. For
- * example, take E = 1101101 and windows of 3 bits. Earlier versions started with 3^110 (binary).
- * After one squaring they had 3^1100, because the window 11 had not ended. The current version has
- * 3^1101 at that point, so the saved value is multiplied by 3^1.
+ * Returns the save as the current version would have written it. `exponentBits` is E in binary. For example, take
+ * E = 1101101 and windows of 3 bits. Earlier versions started with 3^110 (binary). After one squaring they had 3^1100,
+ * because the window 11 had not ended. The current version has 3^1101 at that point, so the saved value is multiplied
+ * by 3^1.
  */
 export function convertOldSave(save: Save, exponentBits: string, squarer: Squarer): Save {
 	const { exponent, current } = save.state;
 	const window = windowFor(exponent);
 	const firstBits = Math.min(window, exponentBits.length);
-	// A save of an earlier version is recognized by its length: it started with a whole window, and
-	// so needed fewer squarings.
+	// A save of an earlier version is recognized by its length: it started with a whole window, and so needed fewer
+	// squarings.
 	if (save.iterations !== exponentBits.length - firstBits) return save;
 	const bitsDone = current.iteration + firstBits;
 	squarer.load(current.residue);
@@ -36,8 +34,8 @@ export function convertOldSave(save: Save, exponentBits: string, squarer: Square
 }
 
 /**
- * Returns the value of the bits between the start of the unfinished window and bitsDone, or 0 if no
- * window is unfinished there.
+ * Returns the value of the bits between the start of the unfinished window and bitsDone, or 0 if no window is
+ * unfinished there.
  */
 function unfinishedWindow(exponentBits: string, window: number, bitsDone: number): number {
 	let start = exponentBits.indexOf("1", window);

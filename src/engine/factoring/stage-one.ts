@@ -1,12 +1,10 @@
-// The first stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). It computes h = 3^E
-// modulo 2^p - 1, where E is 2p times the largest power of each prime up to the bound B1. For
-// example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By Fermat's little theorem, a prime factor q then
-// divides h - 1 if q - 1 divides E.
+// The first stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). It computes h = 3^E modulo 2^p - 1, where E
+// is 2p times the largest power of each prime up to the bound B1. For example, B1 = 10 gives E = 2p * 8 * 9 * 5 * 7. By
+// Fermat's little theorem, a prime factor q then divides h - 1 if q - 1 divides E.
 //
 // The Gerbicz error check (sequence/gerbicz.ts) covers it, in a form for any exponent. A
-// block squares L times and multiplies by 3^c, where c is the number formed by its L bits of E. So
-// the right side of the equation gets the further factor 3^S, where S is the sum of the c of all
-// blocks.
+// block squares L times and multiplies by 3^c, where c is the number formed by its L bits of E. So the right side of
+// the equation gets the further factor 3^S, where S is the sum of the c of all blocks.
 import { checksumOf, DamagedStateError, withChecksum } from "../checksums.ts";
 import { primesUpTo } from "../integers/primes.ts";
 import type { SequenceState } from "../saves/save-file.ts";
@@ -21,8 +19,8 @@ interface StageOneOptions {
 }
 
 /**
- * Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can
- * multiply by it at almost no cost.
+ * Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can multiply by it at
+ * almost no cost.
  */
 export class StageOne extends GerbiczSequence {
 	readonly kind = "P-1";
@@ -37,7 +35,7 @@ export class StageOne extends GerbiczSequence {
 	}
 
 	override check(pause: () => Promise<void>): Promise<boolean> {
-		// Both sides of the equation would use a wrong bit.
+		// The Gerbicz check cannot detect a flipped bit of E, because both sides of its equation would use it.
 		if (checksumOf("", this.#bits) !== this.#checksumOfBits) {
 			throw new DamagedStateError("the exponent of P-1 has changed in memory");
 		}
@@ -60,7 +58,7 @@ export class StageOne extends GerbiczSequence {
 		return (done, count) => this.squarer.raise(bits.subarray(done, done + count));
 	}
 
-	/** The bits of S, at least L of them. */
+	/** The bits of S (see the file header), padded to at least the block length L. */
 	#sumOfBlocks(): Uint8Array {
 		let sum = 0n;
 		for (let start = this.verified.iteration; start < this.iteration; start += this.blockLength) {
@@ -96,8 +94,7 @@ export function stageOneExponent(exponent: number, b1: number): string {
 }
 
 /**
- * Returns the product of the largest power of each prime up to the bound. It has about 1.44 bits
- * per unit of the bound.
+ * Returns the product of the largest power of each prime up to the bound. It has about 1.44 bits per unit of the bound.
  */
 function productUpTo(bound: number): bigint {
 	let factors: bigint[] = [];
@@ -106,8 +103,7 @@ function productUpTo(bound: number): bigint {
 		while (power * prime <= bound) power *= prime;
 		factors.push(BigInt(power));
 	}
-	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating
-	// one product.
+	// A product tree: multiplying numbers of similar length in pairs is much faster than accumulating one product.
 	while (factors.length > 1) {
 		factors = Array.from(
 			{ length: Math.ceil(factors.length / 2) },

@@ -1,6 +1,6 @@
-// The measured costs of the operations in the second stage of P-1 factoring, in units of one
-// squaring modulo 2^p - 1. They serve to choose the cheapest method (stage-two-plan.ts) and to report
-// progress, and affect no result. A "slot" is a memory cell for one number of p bits.
+// The measured costs of the operations in the second stage of P-1 factoring, in units of one squaring modulo 2^p - 1.
+// They serve to choose the cheapest method (stage-two-plan.ts) and to report progress, and affect no result. A "slot"
+// is a memory cell for one number of p bits.
 
 export const COST = {
 	/** Multiplying two slots. */
@@ -9,7 +9,7 @@ export const COST = {
 	carry: 1.2,
 	/** Multiplying the stage's running product by a slot. */
 	term: 1.2,
-	/** Multiplying it by the difference of two slots. */
+	/** Multiplying the running product by the difference of two slots. */
 	pair: 1.25,
 	/** Raising a slot to a small power. */
 	power: 25,
@@ -17,9 +17,9 @@ export const COST = {
 	slot: 8,
 	/** Propagating the carries in a sum of products. */
 	sum: 1.3,
-	/** Reading a slot for such a sum. */
+	/** Reading a slot for a sum of products. */
 	read: 0.07,
-	/** Adding one product to it. */
+	/** Adding one product to a sum of products. */
 	summand: 0.18,
 	/** A modular inverse. */
 	inverse: 4_500,

@@ -1,11 +1,11 @@
 // What the second stage of P-1 factoring (stage-two.ts) requires of its three methods.
 //
-// The first stage has computed a number h. The second builds one product, modulo 2^p - 1, that is a
-// multiple of h^r - 1 for every prime r in a range. We say that the product "covers" r. A method is
-// one way to build it: stage-two-pairs.ts, stage-two-recurrence.ts or stage-two-polynomials.ts.
+// The first stage has computed a number h. The second builds one product, modulo 2^p - 1, that is a multiple of h^r - 1
+// for every prime r in a range. We say that the product "covers" r. A method is one way to build it:
+// stage-two-pairs.ts, stage-two-recurrence.ts or stage-two-polynomials.ts.
 //
-// A method computes with a Squarer. The product is the squarer's current value, and all other
-// numbers are in its "slots", which are numbered like the registers of a calculator.
+// A method computes with a Squarer. The product is the squarer's current value, and all other numbers are in its
+// "slots", which are numbered like the registers of a calculator.
 import type { CheckedRecord } from "../checksums.ts";
 import type { Sweep } from "../saves/save-file.ts";
 import type { Slot } from "../squaring/squarer.ts";
@@ -36,8 +36,8 @@ export interface Position {
 }
 
 /**
- * All that the stage and its method remember, apart from residues and their slots. Each field is
- * protected against flipped bits, so a new one belongs here and not into a class.
+ * All state of the stage and its method, except residues and slots. Each field has a checksum against bit flips, so add
+ * new state here rather than to a class.
  */
 export type StageTwoState = CheckedRecord<StageTwoFields>;
 
@@ -46,16 +46,16 @@ export interface StageTwoFields {
 	/** The stage as a whole covers the primes r with b1 < r <= b2. */
 	readonly b1: number;
 	readonly b2: number;
-	/** That of the current product. A new method begins here. */
+	/** The position of the current product, where a newly created method starts. */
 	readonly position: Position;
-	/** That of the last check, for a rollback. */
+	/** The position at the last check, to which a rollback returns. */
 	readonly verifiedPosition: Position;
 	/** Where and when this process began. */
 	readonly start: { readonly position: Position; readonly at: number };
 	/** During the preparation, the squarer holds intermediate values instead of the product. */
 	readonly isPreparing: boolean;
-	/** In squarings. */
+	/** The work done so far, in squarings. */
 	readonly costSoFar: number;
-	/** The limit that an earlier process has saved, because it could not set up larger tables in time. */
+	/** A slot limit saved by an earlier process that could not set up larger tables in time. */
 	readonly maxSlots: number | undefined;
 }

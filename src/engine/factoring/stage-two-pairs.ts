@@ -1,10 +1,10 @@
-// The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs
-// a product that is a multiple of h^r - 1 for every prime r in a range, where h is the result of the
-// first stage. Each r is m - d or m + d, for a "giant step" m and a small "baby step" d.
+// The low-memory method for the second stage of P-1 factoring (see stage-two.ts). That stage needs a product that is a
+// multiple of h^r - 1 for every prime r in a range, where h is the result of the first stage. Each r is m - d or m + d,
+// for a "giant step" m and a small "baby step" d.
 //
-// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) serves both numbers: with
-// m = 120 and d = 7, it is a multiple of h^113 - 1 and of h^127 - 1. So this method stores h^(d^2)
-// for many baby steps, and needs one multiplication for each pair that prime-pairs.ts chooses.
+// Since m^2 - d^2 = (m - d)(m + d), the single term h^(m^2) - h^(d^2) serves both numbers: with m = 120 and d = 7, it
+// is a multiple of h^113 - 1 and of h^127 - 1. So this method stores h^(d^2) for many baby steps, and needs one
+// multiplication for each pair that prime-pairs.ts chooses.
 import { isPrime } from "../integers/primes.ts";
 import type { Slot, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, nearestGiantIndex, RELOCATION_FACTOR } from "./baby-steps.ts";
@@ -82,8 +82,8 @@ export class PairMethod implements StageTwoMethod {
 }
 
 /**
- * Whether the number is a prime r above the bound, or 13 r, 13^2 r and so on. The range may start
- * above r, because h^(13 r) - 1 is a multiple of h^r - 1 and so covers r too.
+ * Whether the number is a prime r above the bound, or 13 r, 13^2 r and so on. The range may start above r, because
+ * h^(13 r) - 1 is a multiple of h^r - 1 and so covers r too.
  */
 function standsForPrimeAbove(bound: number, number: number): boolean {
 	let rest = number;

@@ -1,9 +1,9 @@
-// Plans the second stage of P-1 factoring (stage-two.ts): estimates the cost of each method with each
-// step size, and picks the cheapest that fits into memory. A poor estimate only costs time. Costs are
-// in squarings, and memory is in "slots", each of which holds one number modulo 2^p - 1.
+// Plans the second stage of P-1 factoring (stage-two.ts): estimates the cost of each method with each step size, and
+// picks the cheapest that fits into memory. A poor estimate only costs time. Costs are in squarings, and memory is in
+// "slots", each of which holds one number modulo 2^p - 1.
 //
-// The stage multiplies a product by a term for each prime up to a bound B2. It writes each prime as
-// a "giant step", a multiple of `step`, plus or minus a small "baby step". The methods are:
+// The stage multiplies a product by a term for each prime up to a bound B2. It writes each prime as a "giant step", a
+// multiple of `step`, plus or minus a small "baby step". The methods are:
 //
 //   pairs         one multiplication for each prime or pair of primes; needs the least memory
 //   recurrence    one sum of products for each giant step, which treats many baby steps at once
@@ -38,8 +38,8 @@ interface Task {
 }
 
 /**
- * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the
- * slots. `sweep` is work that the recurrence has done already.
+ * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the slots. `sweep` is
+ * work that the recurrence has done already.
  */
 export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep?: Sweep): StageTwoPlan | undefined {
 	const primes = Math.max(1, estimatePrimeCount(b2) - estimatePrimeCount(from));
@@ -57,8 +57,8 @@ export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep
 }
 
 /**
- * Returns the number after which the stage begins, if the primes up to `from` are done. Small primes r
- * can be skipped, because the term for RELOCATION_FACTOR * r also covers r.
+ * Returns the number after which the stage begins, if the primes up to `from` are done. Small primes r can be skipped,
+ * because the term for RELOCATION_FACTOR * r also covers r.
  */
 export function stageTwoStart(from: number, b2: number): number {
 	return Math.max(from, Math.floor(b2 / RELOCATION_FACTOR));
@@ -72,8 +72,8 @@ function estimatePrimeCount(x: number): number {
 // Pairs (stage-two-pairs.ts)
 
 /**
- * With k times the necessary baby steps, each prime has k numbers to form a pair with. These values
- * of k are tried; larger ones hardly give more pairs.
+ * With k times the necessary baby steps, each prime has k numbers to form a pair with. These values of k are tried;
+ * larger ones hardly give more pairs.
  */
 const PARTNER_COUNTS = [1, 2, 4, 8] as const;
 /** Setting up the giant steps costs as much as this many small powers. */
@@ -101,8 +101,8 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 	});
 }
 
-// The recurrence (stage-two-recurrence.ts). It goes through the giant steps in several "sweeps". A
-// sweep of width n treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
+// The recurrence (stage-two-recurrence.ts). It goes through the giant steps in several "sweeps". A sweep of width n
+// treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
 
 /** With memory for wider sweeps, polynomials are faster. */
 const MAX_SWEEP_WIDTH = 64;
@@ -127,17 +127,17 @@ function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
 }
 
 function sweepCost({ step, giantSteps }: Task, width: number): number {
-	// Each of the first 2 n + 1 values takes n products, and the coefficients take n^2 / 2 in total.
-	// About 8 n more operations step through Lucas sequences and adjust signs.
+	// Each of the first 2 n + 1 values takes n products, and the coefficients take n^2 / 2 in total. About 8 n more
+	// operations step through Lucas sequences and adjust signs.
 	const productsForTables = 2.5 * width * width + 8 * width;
 	// A sweep counts up to its last baby step, which is on average halfway to step / 2.
 	const productsForBabySteps = step / 4;
 	// A Montgomery ladder takes two products per bit.
 	const productsForFirstGiantStep = 2 * Math.log2(giantSteps);
-	// Each of these has the form a b - c: three slots read and one product.
+	// Each setup operation has the form a b - c: three slots read and one product.
 	const setupCost = sumCost(3, 1) * (productsForTables + productsForBabySteps + productsForFirstGiantStep);
-	// A block reads the 3 n table slots once. Each value takes n products, plus one product and two
-	// reads per earlier value in its block, of which there are block / 2 on average.
+	// A block reads the 3 n table slots once. Each value takes n products, plus one product and two reads per earlier
+	// value in its block, of which there are block / 2 on average.
 	const block = blockLength(width);
 	const costPerValue = sumCost((3 * width) / block + block, width + block / 2);
 	const valuesAfterSetup = Math.max(0, giantSteps - (2 * width + 1));
@@ -149,10 +149,10 @@ export function blockLength(width: number): number {
 	return Math.min(MAX_SUMS, width, Math.round(Math.sqrt(3 * width)));
 }
 
-// Polynomials (stage-two-polynomials.ts). The baby steps give a polynomial. Each "pass" multiplies it
-// by a "window" of powers, and so treats as many giant steps as the window exceeds its degree.
+// Polynomials (stage-two-polynomials.ts). The baby steps give a polynomial. Each "pass" multiplies it by a "window" of
+// powers, and so treats as many giant steps as the window exceeds its degree.
 
-/** The numbers of coefficients that are tried for that product. */
+/** The candidate lengths of the polynomial product, in coefficients. */
 const LENGTHS = [
 	48, 64, 80, 96, 112, 128, 144, 160, 192, 256, 320, 384, 448, 512, 576, 640, 768, 1024, 1280, 1536, 1792, 2048, 2304,
 	2560, 3072, 4096,
@@ -195,8 +195,8 @@ function buildCost(babySteps: number): number {
 	const known = buildCostCache.get(babySteps);
 	if (known !== undefined) return known;
 	const costOfProduct = (degree: number): number => convolutionCost(polynomialLength(2 * degree + 1));
-	// Each baby step takes about four products: one for its power of h, and three to scale a coefficient.
-	// The last product of polynomials makes the result symmetric (product-tree.ts).
+	// Each baby step takes about four products: one for its power of h, and three to scale a coefficient. The last
+	// product of polynomials makes the result symmetric (product-tree.ts).
 	let cost = babySteps * (4 * COST.product + COST.carry) + costOfProduct(babySteps);
 	// Each level of a product tree multiplies babySteps / degree polynomials in pairs.
 	for (let degree = 1; degree < babySteps; degree *= 2) {

@@ -1,30 +1,30 @@
-// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after
-// P. L. Montgomery and A. Kruppa, Improved stage 2 to P±1 factoring algorithms (2008).
+// The fast, memory-hungry method for the second stage of P-1 factoring (see stage-two.ts), after P. L. Montgomery and
+// A. Kruppa, Improved stage 2 to P±1 factoring algorithms (2008).
 //
-// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and
-// h^(m - d) - 1, for all "giant steps" m = i * step in a range, and for n small "baby steps" d. Its
-// sign does not matter, and neither do extra powers of h.
+// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and h^(m - d) - 1, for all
+// "giant steps" m = i * step in a range, and for n small "baby steps" d. Its sign does not matter, and neither do extra
+// powers of h.
 //
-// The idea: let F(X) be the product of (h^d X + 1)(X + h^d) over all d. Then F(-h^m) has all factors
-// for one m. These X form a geometric progression, so Bluestein's algorithm can evaluate F at many
-// of them with one multiplication of polynomials. It uses:
+// The idea: let F(X) be the product of (h^d X + 1)(X + h^d) over all d. Then F(-h^m) has all factors for one m. These X
+// form a geometric progression, so Bluestein's algorithm can evaluate F at many of them with one multiplication of
+// polynomials. It uses:
 //
 //     c = h^(step / 2)               so that giant step i has X = -c^(2 i)
 //     F[t]                           the coefficient of X^(n + t), which is also that of X^(n - t)
 //     A[t] = F[t] (-c)^(n^2 - t^2)   the scaled coefficients
 //     G[k] = c^(k^2)                 the "chirp"
 //
-// As 2 i t = (i + t)^2 - i^2 - t^2, the value for giant step i is the sum of A[|t|] G[i + t] for t
-// from -n to n. Such sums are the coefficients of A times a "window" of successive G[k].
+// As 2 i t = (i + t)^2 - i^2 - t^2, the value for giant step i is the sum of A[|t|] G[i + t] for t from -n to n. Such
+// sums are the coefficients of A times a "window" of successive G[k].
 //
 // Example: step 6 has only the baby step 1. The window G[19] to G[22] gives two values:
 //
 //     A[1] G[19] + A[0] G[20] + A[1] G[21]   for m = 120, with the factors h^119 - 1 and h^121 - 1
 //     A[1] G[20] + A[0] G[21] + A[1] G[22]   for m = 126, with the factors h^125 - 1 and h^127 - 1
 //
-// The next window is G[21] to G[24]. All numbers are stored in "slots", the squarer's memory cells.
-// The product is the squarer's current value, which multiplyByKept() multiplies by a slot. The methods
-// yield the cost of each piece of `Work`, so that the caller can pause them.
+// The next window is G[21] to G[24]. All numbers are stored in "slots", the squarer's memory cells. The product is the
+// squarer's current value, which multiplyByKept() multiplies by a slot. The methods yield the cost of each piece of
+// `Work`, so that the caller can pause them.
 import type { Product, Slot, Squarer } from "../squaring/squarer.ts";
 import { babyStepsOf, endOfGiantStep, nearestGiantIndex } from "./baby-steps.ts";
 import { Chirp } from "./chirp.ts";

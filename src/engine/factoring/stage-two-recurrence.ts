@@ -1,28 +1,27 @@
-// The method for the second stage of P-1 factoring (see stage-two.ts) when some dozens of numbers of
-// p bits fit into memory, as is usual for the largest exponents.
+// The method for the second stage of P-1 factoring (see stage-two.ts) when some dozens of numbers of p bits fit into
+// memory, as is usual for the largest exponents.
 //
-// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and
-// h^(m - d) - 1, for all "giant steps" m = i * step in a range, and for n small "baby steps" d. With
-// the Lucas sequence V[k] = h^k + h^-k, both divide V[m] - V[d]. So giant step i needs the value
+// The problem: given h, compute a product modulo 2^p - 1 that has the factors h^(m + d) - 1 and h^(m - d) - 1, for all
+// "giant steps" m = i * step in a range, and for n small "baby steps" d. With the Lucas sequence V[k] = h^k + h^-k,
+// both divide V[m] - V[d]. So giant step i needs the value
 //
 //     y[i] = (-1)^i times the product of V[i step] - V[d] over all d.
 //
-// The idea: like the Fibonacci numbers, y satisfies a linear recurrence. So each value is a sum of
-// products of earlier ones, and such a sum needs no more Fourier transforms than a single product.
-// With N = 2 n + 1:
+// The idea: like the Fibonacci numbers, y satisfies a linear recurrence. So each value is a sum of products of earlier
+// ones, and such a sum needs no more Fourier transforms than a single product. With N = 2 n + 1:
 //
 //     y[i] = -y[i - N] + the sum of e[j] (y[i - j] + y[i - N + j]) for j from 1 to n
 //
-// The reason: multiplied out, y is a sum of geometric sequences with the ratios -h^(t step), for t
-// from -n to n. The polynomial with these roots gives the coefficients e:
+// The reason: multiplied out, y is a sum of geometric sequences with the ratios -h^(t step), for t from -n to n. The
+// polynomial with these roots gives the coefficients e:
 //
 //     (z + 1)(z^2 + V[step] z + 1) ... (z^2 + V[n step] z + 1) = z^N - e[1] z^(N - 1) - ... - e[1] z + 1
 //
 // For example, one baby step gives y[i] = -y[i - 3] - (V[step] + 1)(y[i - 1] + y[i - 2]).
 //
-// The coefficients and the last N values take 3 n + 1 "slots", the squarer's memory cells. If there
-// are too few, the baby steps are divided among several "sweeps" through the giant steps. Step 30 has
-// the baby steps 1, 7, 11 and 13; with room for n = 2, one sweep takes 1 and 7, and another 11 and 13.
+// The coefficients and the last N values take 3 n + 1 "slots", the squarer's memory cells. If there are too few, the
+// baby steps are divided among several "sweeps" through the giant steps. Step 30 has the baby steps 1, 7, 11 and 13;
+// with room for n = 2, one sweep takes 1 and 7, and another 11 and 13.
 //
 // The code computes with slots, and yields the cost of each operation so that the caller can pause:
 //
@@ -85,8 +84,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 	}
 
 	/**
-	 * Multiplies the product by y for the baby steps from `start` to before `end`, at all giant steps
-	 * from `upTo` on. Only the last sweep covers more primes than those up to `coveredUpTo`.
+	 * Multiplies the product by y for the baby steps from `start` to before `end`, at all giant steps from `upTo` on.
+	 * Only the last sweep covers more primes than those up to `coveredUpTo`.
 	 */
 	*#runSweep(sweep: Sweep, coveredUpTo: number): Work {
 		this.#state.set("position", { coveredUpTo, sweep });
@@ -118,8 +117,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 }
 
 /**
- * Returns the sums that replace y[index - N] by y[index]. To read the memory less often, the values
- * are computed in blocks. With n = 2, the first block is y[5] and y[6]:
+ * Returns the sums that replace y[index - N] by y[index]. To read the memory less often, the values are computed in
+ * blocks. With n = 2, the first block is y[5] and y[6]:
  *
  *     index 5:   y[5] := -y[0] + e[1] (y[1] + y[4]) + e[2] (y[2] + y[3])
  *                y[6] := -y[1] + e[1]  y[2]         + e[2] (y[3] + y[4])
@@ -194,13 +193,13 @@ function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]):
 	yield* lucasLadder(arithmetic, 1, SLOT.vStep, neighbours);
 	for (let t = 1; t <= slots.length; t++) {
 		const [v] = neighbours;
-		// e[j] := e[j] + v e[j - 1] + e[j - 2]. The polynomial so far is symmetric and has the degree
-		// 2 t - 1, so its e[t] is the same as e[t - 1].
+		// e[j] := e[j] + v e[j - 1] + e[j - 2]. The polynomial so far is symmetric and has the degree 2 t - 1, so its e[t]
+		// is the same as e[t - 1].
 		const old = (j: number): Slot => e(Math.min(j, t - 1));
 		for (let j = t; j > 2; j--) {
 			yield* arithmetic.sum({ to: e(j), plus: [old(j), old(j - 2)], products: [[v, old(j - 1), NO_SLOT]] });
 		}
-		// The same for j = 2 and j = 1, which need e[0] = -1.
+		// j = 2 and j = 1 are updated separately, because they need e[0] = -1.
 		if (t === 1) {
 			yield* arithmetic.sum({ to: e(1), minus: [SLOT.one, v] });
 		} else {

@@ -1,19 +1,18 @@
-// The second stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). The first stage has
-// computed a number h. If it missed a factor only because one prime r between the bounds B1 and B2
-// was not covered, that factor divides h^r - 1. So this stage builds one product, modulo 2^p - 1,
-// that contains h^r - 1 for all those primes. A gcd with 2^p - 1 then reveals the factor.
+// The second stage of Pollard's P-1 factoring of 2^p - 1 (see p-minus-1.ts). The first stage has computed a number h.
+// If it missed a factor only because one prime r between the bounds B1 and B2 was not covered, that factor divides
+// h^r - 1. So this stage builds one product, modulo 2^p - 1, that contains h^r - 1 for all those primes. A gcd with
+// 2^p - 1 then reveals the factor.
 //
-// Three methods can build the product. From the least memory to the most, they are
-// stage-two-pairs.ts, stage-two-recurrence.ts and stage-two-polynomials.ts. This file runs the chosen
-// one in short pieces, as a Sequence: a computation that can be saved, resumed, and rolled back to
-// its last check after an error. Only the product and the position are kept for that; the method
-// computes its tables again.
+// Three methods can build the product. From the least memory to the most, they are stage-two-pairs.ts,
+// stage-two-recurrence.ts and stage-two-polynomials.ts. This file runs the chosen one in short pieces, as a Sequence: a
+// computation that can be saved, resumed, and rolled back to its last check after an error. Only the product and the
+// position are kept for that; the method computes its tables again.
 //
-// The position is `coveredUpTo`: the product contains all primes up to that number. The recurrence may
-// go through the range several times, each time for some of the primes, so it also records its `sweep`.
+// The position is `coveredUpTo`: the product contains all primes up to that number. The recurrence may go through the
+// range several times, each time for some of the primes, so it also records its `sweep`.
 //
-// No equation checks this arithmetic. An error that the round-off does not reveal can make the stage
-// miss a factor, but never report a false one. The stage's own state has checksums (StageTwoState).
+// No equation checks this arithmetic. An error that the round-off does not reveal can make the stage miss a factor, but
+// never report a false one. The stage's own state has checksums (StageTwoState).
 import { assertIntact, CheckedRecord, withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { primesUpTo } from "../integers/primes.ts";
@@ -34,8 +33,8 @@ const METHODS = { pairs: PairMethod, recurrence: RecurrenceMethod, polynomials: 
 /** Squarings between two checks. A check takes as long as about 100 squarings. */
 const CHECK_INTERVAL = 25_000;
 /**
- * Every process must set up the tables again, which with much memory can take longer than a job on a
- * cluster lasts. If one has worked this long without getting further, the next uses half the slots.
+ * Every process must set up the tables again, which with much memory can take longer than a job on a cluster lasts. If
+ * a process has worked this long without getting further, the next uses half the slots.
  */
 const LONG_SET_UP_MS = 120_000;
 const MIN_HALVED_SLOTS = 16;
@@ -53,7 +52,7 @@ interface StageTwoOptions {
 	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
 	readonly start: Uint8Array;
 	readonly costSoFar?: number | undefined;
-	/** From the save. */
+	/** The slot limit from the save, if any. */
 	readonly maxSlots?: number | undefined;
 }
 
@@ -109,11 +108,11 @@ export class StageTwo extends Sequence {
 		return this.iteration - startIteration;
 	}
 
-	/** Its main purpose is to record a product and its position to roll back to. */
+	/** The main purpose of this check is to record a product and its position to roll back to. */
 	check(): Promise<boolean> {
 		const point = this.point();
-		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic
-		// (no transform), it means that all factors were found at once.
+		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic (no transform),
+		// it means that all factors were found at once.
 		if (isZero(point.residue) && this.squarer.transformLength !== 0) return Promise.resolve(false);
 		// Continues from exactly the bytes that are checked.
 		this.load(point);
@@ -187,8 +186,8 @@ export function coveredUpTo({ iterations, state }: Save, b1: number, b2: number)
 }
 
 /**
- * Returns a safe position for a save that only counted its multiplications. Each covered one prime or a
- * pair. The primes ascended from `pairing.from`, except that those of a pair were up to 2 * reach apart.
+ * Returns a safe position for a save that only counted its multiplications. Each covered one prime or a pair. The
+ * primes ascended from `pairing.from`, except that those of a pair were up to 2 * reach apart.
  */
 function coveredByOldPairing(pairing: { from: number; reach: number }, multiplications: number, b2: number): number {
 	let primesLeft = multiplications;

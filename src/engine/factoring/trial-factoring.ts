@@ -1,12 +1,10 @@
-// Trial factoring of 2^p - 1, and the estimate of how far it is worthwhile. Every factor has the
-// form q = 2kp + 1, so the search runs through k = 1, 2, 3 and so on. For example, k = 1 finds the
-// factor 23 of 2^11 - 1.
+// Trial factoring of 2^p - 1, and the estimate of how far it is worthwhile. Every factor has the form q = 2kp + 1, so
+// the search runs through k = 1, 2, 3 and so on. For example, k = 1 finds the factor 23 of 2^11 - 1.
 //
-// Most k can be skipped in advance, because q must be 1 or 7 modulo 8 and not divisible by 3, 5, 7
-// or 11. Those conditions depend only on the "class" of k, its remainder modulo 4620. So the search
-// goes through the range of k in segments, and passes the possible classes of each segment, one at
-// a time, to the SIMD code (the "kernel", factor-kernel.ts). No factor in the range is missed, but
-// within a segment the smallest may not be found first.
+// Most k can be skipped in advance, because q must be 1 or 7 modulo 8 and not divisible by 3, 5, 7 or 11. Those
+// conditions depend only on the "class" of k, its remainder modulo 4620. So the search goes through the range of k in
+// segments, and passes the possible classes of each segment, one at a time, to the SIMD code (the "kernel",
+// factor-kernel.ts). No factor in the range is missed, but within a segment the smallest may not be found first.
 import { EngineError } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -24,8 +22,8 @@ export function kForBits(bits: number, exponent: number): number {
 }
 
 /**
- * The moduli for the classes. 4620 rules out the most k in advance. Short ranges use a smaller one,
- * so that each class still has enough k.
+ * The moduli for the classes. 4620 rules out the most k in advance. Short ranges use a smaller one, so that each class
+ * still has enough k.
  */
 const MODULI = [4620, 420, 60] as const;
 /** A call of the kernel should cover at least this many k. */
@@ -44,8 +42,8 @@ interface TrialFactoring {
 }
 
 /**
- * Returns a proper factor, or undefined if there is none in this range. The range is rounded
- * outwards, so a factor may lie slightly outside it.
+ * Returns a proper factor, or undefined if there is none in this range. The range is rounded outwards, so a factor may
+ * lie slightly outside it.
  */
 export async function findFactor(search: TrialFactoring): Promise<bigint | undefined> {
 	const { exponent, fromK, toK, kernel, onTried, pause } = search;
@@ -88,7 +86,7 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 	let first = Math.floor(fromK / modulus);
 	while (first * modulus < toK) {
 		let length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
-		// Above 2^48, a kernel may need a segment whose candidates differ by less than a factor of two.
+		// Above 2^48, a kernel may require a segment whose candidates differ by less than a factor of two.
 		while (length > first && testFor(first, length) === undefined) length = Math.max(first, Math.floor(length / 2));
 		const test = testFor(first, length);
 		if (test === undefined) {
@@ -102,8 +100,8 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 const MEASURED_RUNS = 20;
 
 /**
- * Measures the nanoseconds per k for candidates slightly below 2^bits, counting skipped classes
- * too. It takes the fastest of several runs.
+ * Measures the nanoseconds per k for candidates slightly below 2^bits, counting skipped classes too. It takes the
+ * fastest of several runs.
  */
 export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: number): number {
 	const [modulus] = MODULI;
@@ -114,8 +112,8 @@ export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: numb
 	const last = Math.floor(kForBits(bits, exponent) / modulus);
 	const times = Array.from({ length: MEASURED_RUNS }, (_, run) => {
 		const started = now();
-		// Starting at MAX_SEGMENT_LENGTH or later keeps the largest candidate below twice the smallest,
-		// as the fastest tests require.
+		// Starting at MAX_SEGMENT_LENGTH or later keeps the largest candidate below twice the smallest, as the fastest
+		// tests require.
 		find(classes[0]!, Math.max(MAX_SEGMENT_LENGTH, last - (run + 1) * MAX_SEGMENT_LENGTH));
 		return now() - started;
 	});
@@ -123,8 +121,7 @@ export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: numb
 }
 
 /**
- * Returns the classes of k that can contain a factor: q is 1 or 7 modulo 8 and has no common factor
- * with the modulus.
+ * Returns the classes of k that can contain a factor: q is 1 or 7 modulo 8 and has no common factor with the modulus.
  */
 function possibleClasses(exponent: number, modulus: number): number[] {
 	const primes = [3, 5, 7, 11].filter((prime) => modulus % prime === 0);
@@ -136,15 +133,12 @@ function possibleClasses(exponent: number, modulus: number): number[] {
 
 /** The time per k of the kernel's sieve, which drops candidates with other small factors. */
 const SIEVE_NS = 0.13;
-/**
- * Computing 2^p takes one squaring per bit of p, except for the leading bits, which give the start
- * value.
- */
+/** Computing 2^p takes one squaring per bit of p, except for the leading bits, which give the start value. */
 const SKIPPED_SQUARINGS = 6;
 
 /**
- * The time per k on a typical machine, for candidates below 2^bits. It is infinite if the kernel
- * cannot handle that size.
+ * The time per k on a typical machine, for candidates below 2^bits. It is infinite if the kernel cannot handle that
+ * size.
  */
 function nsPerK(kernel: FactorKernel, exponent: number, bits: number): number {
 	const { squaringNs } = kernel.testFor(bits) ?? { squaringNs: Number.POSITIVE_INFINITY };
@@ -154,17 +148,14 @@ function nsPerK(kernel: FactorKernel, exponent: number, bits: number): number {
 /** Factors of this size are tried to measure the speed of this machine. */
 const MEASURED_BITS = 64;
 
-/**
- * Measures the time of trial factoring on this machine, as a multiple of that on a typical one.
- * This takes up to about a second.
- */
+/** Measures how many times slower trial factoring is here than on a typical machine. Takes up to about a second. */
 export function measureSlowness(kernel: FactorKernel, exponent: number): number {
 	return measureNsPerK(kernel, exponent, MEASURED_BITS) / nsPerK(kernel, exponent, MEASURED_BITS);
 }
 
 /**
- * Estimates a typical machine's seconds for all k below toK. It uses the time of the largest k for
- * all, since half of them are within one bit of it.
+ * Estimates a typical machine's seconds for all k below toK. It uses the time of the largest k for all, since half of
+ * them are within one bit of it.
  */
 export function secondsToTry(kernel: FactorKernel, exponent: number, toK: number): number {
 	return (toK * nsPerK(kernel, exponent, bitsForK(toK, exponent))) / 1e9;
@@ -176,10 +167,10 @@ const START_SECONDS = 1.5e-4;
 const STEP_BITS = 1 / 16;
 
 /**
- * Returns the first k that is not worth trying before a primality test that takes testSeconds. A
- * factor makes the test unnecessary, and a given k yields one with a probability of about
- * 1 / (k ln q). So k is worthwhile while testSeconds / (k ln q) exceeds the time to try it. The search
- * ends at the square root of 2^p - 1 at the latest. slownessPerK multiplies the time of each k.
+ * Returns the first k that is not worth trying before a primality test that takes testSeconds. A factor makes the test
+ * unnecessary, and a given k yields one with a probability of about
+ * 1 / (k ln q). So k is worthwhile while testSeconds / (k ln q) exceeds the time to try it. The search ends at the
+ * square root of 2^p - 1 at the latest. slownessPerK multiplies the time of each k.
  */
 export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds: number, slownessPerK = 1): number {
 	const minBits = bitsForK(1, exponent);

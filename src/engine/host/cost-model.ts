@@ -1,19 +1,15 @@
-// Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this
-// machine. It starts from the speed of a typical machine, and learns from the progress reports and
-// results of real tests.
+// Estimates how long a primality test of 2^p - 1, which is about p squarings, takes on this machine. It starts from the
+// speed of a typical machine, and learns from the progress reports and results of real tests.
 import type { Certificate, FactorProgress, FactorResult, ProofVerdict, TestResult } from "../engine.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 
-/**
- * Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has
- * been measured.
- */
+/** Milliseconds per squaring for p = 1,000,000 on one typical core. This is used until something has been measured. */
 const DEFAULT_MS_AT_A_MILLION = 0.1;
 /** Tests of smaller exponents are too short to justify a measurement in advance. */
 const MIN_MEASURED_EXPONENT = 500_000;
 /**
- * A smaller test takes a millisecond at most, so its time is that of loading code and of waiting for a
- * processor. Extrapolated, half a second at p = 5 would make minutes of 2^41 - 1.
+ * A test of a smaller exponent takes at most a millisecond, so its measured time is mostly code loading and scheduling.
+ * Extrapolating half a second at p = 5 would predict minutes for p = 41.
  */
 const MIN_LEARNED_EXPONENT = 4_096;
 /** The weight of the old value in the moving average. */
@@ -25,17 +21,14 @@ export class CostModel {
 	readonly #measure: ((exponent: number) => number) | undefined;
 
 	/**
-	 * `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents
-	 * that are far from all known measurements.
+	 * `measure` times one squaring, in milliseconds. If it is given, it is called for large exponents that are far from
+	 * all known measurements.
 	 */
 	constructor(measure?: (exponent: number) => number) {
 		this.#measure = measure;
 	}
 
-	/**
-	 * Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are
-	 * not squarings.
-	 */
+	/** Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are not squarings. */
 	recordProgress(progress: FactorProgress): void {
 		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2") {
 			this.#learn(progress.exponent, progress.msPerIteration);
@@ -43,8 +36,8 @@ export class CostModel {
 	}
 
 	/**
-	 * Learns from the total time of a test. Primes are skipped, because their time may include a
-	 * second run. `busyShare` is the part of that time that counts, without the pauses of a throttle.
+	 * Learns from the total time of a test. Primes are skipped, because their time may include a second run. `busyShare`
+	 * is the part of that time that counts, without the pauses of a throttle.
 	 */
 	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
 		// Only the results of tests that have squared have a `kind`.
@@ -54,8 +47,7 @@ export class CostModel {
 	}
 
 	/**
-	 * Extrapolates from the nearest measured octave. This also works for exponents that can only be
-	 * factored, not tested.
+	 * Extrapolates from the nearest measured octave. This also works for exponents that can only be factored, not tested.
 	 */
 	msPerIteration(exponent: number): number {
 		const distance = (octave: number): number => Math.abs(octave + 0.5 - Math.log2(exponent));

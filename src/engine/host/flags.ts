@@ -1,6 +1,6 @@
-// The experimental features of Node and V8 that make the engine's arithmetic code (its kernels)
-// fast: which flags a compute process is started with, how a WebAssembly kernel is compiled, and
-// explicit garbage collection. In browsers, browser/runtime.ts replaces this module.
+// The experimental features of Node and V8 that make the engine's arithmetic code (its kernels) fast: which flags a
+// compute process is started with, how a WebAssembly kernel is compiled, and explicit garbage collection. In browsers,
+// browser/runtime.ts replaces this module.
 import { spawnSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { isBuiltin } from "node:module";
@@ -11,8 +11,8 @@ import { EngineError } from "../engine.ts";
 import { KERNELS_FOLDER } from "../kernel/variants.ts";
 
 /**
- * V8's flag that joins pairs of 128-bit WebAssembly instructions into 256-bit ones. The kernel
- * wasm-fma-256 needs it to be fast.
+ * V8's flag that joins pairs of 128-bit WebAssembly instructions into 256-bit ones. The kernel wasm-fma-256 needs it to
+ * be fast.
  */
 export const REVECTORIZE_FLAG = revectorizeFlag(
 	process.versions.v8,
@@ -25,8 +25,8 @@ const FFI_FLAG = "--experimental-ffi";
 export const HAS_SHARED_MEMORY = true;
 
 /**
- * V8 has dropped "experimental" from the name after version 14.6 (Node 26). Asking it takes a
- * process, so only later versions are asked.
+ * V8 dropped "experimental" from the flag's name after version 14.6 (Node 26). Listing V8's options spawns a process,
+ * so it is done only for later versions.
  */
 export function revectorizeFlag(v8Version: string, listOptions: () => string): string {
 	const [major = 0, minor = 0] = v8Version.split(".").map(Number);
@@ -41,9 +41,9 @@ export function isRevectorizing(): boolean {
 }
 
 /**
- * Compiles a WebAssembly kernel. A compute process gets REVECTORIZE_FLAG as an argument of its
- * script, and it takes effect here. As an option of Node it would slow down every start, because
- * the code cache of Node's own modules is valid only with the default flags.
+ * Compiles a WebAssembly kernel. A compute process gets REVECTORIZE_FLAG as an argument of its script, and it takes
+ * effect here. As an option of Node it would slow down every start, because the code cache of Node's own modules is
+ * valid only with the default flags.
  */
 export function compileKernel(name: string): WebAssembly.Module {
 	if (process.argv.includes(REVECTORIZE_FLAG)) setFlagsFromString(REVECTORIZE_FLAG);
@@ -55,14 +55,14 @@ export function compileKernel(name: string): WebAssembly.Module {
 }
 
 /**
- * Each feature is disabled once this many compute processes have crashed. Without the transform,
- * only BigInt arithmetic is left.
+ * Each feature is disabled once this many compute processes have crashed. Without the transform, only BigInt arithmetic
+ * is left.
  */
 export const CRASH_LIMITS = { machineCode: 1, revectorize: 2, fusedMultiplyAdd: 3, transform: 4 } as const;
 
 /**
- * The flags for a new process. Only flags that this Node supports are included, because an unknown
- * one would make it exit at once.
+ * The flags for a new process. Only flags that this Node supports are included, because an unknown one would make it
+ * exit at once.
  */
 export function flagsFor(crashCount: number): string[] {
 	const needsFfiFlag = !isBuiltin("node:ffi") && process.allowedNodeEnvironmentFlags.has(FFI_FLAG);
@@ -73,8 +73,8 @@ export function flagsFor(crashCount: number): string[] {
 }
 
 /**
- * Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks
- * at the build configuration.
+ * Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks at the build
+ * configuration.
  */
 function canRevectorize(): boolean {
 	const variables = Object.entries(process.config.variables);
@@ -85,7 +85,7 @@ function canRevectorize(): boolean {
 export function collectGarbage(): void {
 	if (globalThis.gc === undefined) {
 		setFlagsFromString("--expose-gc");
-		// The function exists only in contexts that are created after the flag was set.
+		// gc() exists only in contexts that are created after the flag was set.
 		globalThis.gc = runInNewContext("gc");
 	}
 	globalThis.gc?.();

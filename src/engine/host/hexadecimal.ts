@@ -1,6 +1,6 @@
-// Converts between bytes and hexadecimal digits with Node's Buffer, which is ten times as fast as
-// plain JavaScript. That matters because the engine's numbers have millions of digits. In browsers,
-// browser/runtime.ts replaces this module.
+// Converts between bytes and hexadecimal digits with Node's Buffer, which is ten times as fast as plain JavaScript.
+// That matters because the engine's numbers have millions of digits. In browsers, browser/runtime.ts replaces this
+// module.
 
 export function toHex(bytes: Uint8Array): string {
 	return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length).toString("hex");

@@ -1,5 +1,5 @@
-// The main module of a worker thread that calls one function of a module, posts the result and ends
-// (see thread-task.ts).
+// The main module of a worker thread that calls one function of a module, posts the result and ends (see
+// thread-task.ts).
 import { parentPort, workerData } from "node:worker_threads";
 
 const { module, name, args }: { readonly module: string; readonly name: string; readonly args: readonly unknown[] } =

@@ -1,5 +1,5 @@
-// Two ways for a process to keep handling messages during a long calculation: run the calculation
-// in a worker thread, or pause it regularly.
+// Two ways for a process to keep handling messages during a long calculation: run the calculation in a worker thread,
+// or pause it regularly.
 import { once } from "node:events";
 import { extname } from "node:path";
 import { setImmediate, setTimeout as sleep } from "node:timers/promises";
@@ -11,9 +11,9 @@ const POLL_INTERVAL_MS = 50;
 const MAIN = new URL(`./thread-main${extname(import.meta.url)}`, import.meta.url);
 
 /**
- * Calls a function in a new worker thread. `module` is the URL of the module that exports it. While
- * waiting, this calls pause() regularly; if that rejects, the thread is terminated. If no more
- * threads can be started, the function runs in this thread and blocks it.
+ * Calls a function in a new worker thread. `module` is the URL of the module that exports it. While waiting, this calls
+ * pause() regularly; if that rejects, the thread is terminated. If no more threads can be started, the function runs in
+ * this thread and blocks it.
  */
 export async function runInThread<Args extends unknown[], Result>(
 	module: string,
@@ -28,8 +28,8 @@ export async function runInThread<Args extends unknown[], Result>(
 		for (;;) {
 			const messages = await Promise.race([answer, sleep(POLL_INTERVAL_MS)]);
 			if (messages !== undefined) return messages[0];
-			// now() treats a long gap between two calls as a suspension of the process, so it is also
-			// called while this thread only waits.
+			// now() treats a long gap between two calls as a suspension of the process, so it is also called while this
+			// thread only waits.
 			now();
 			await pause();
 		}
@@ -43,8 +43,8 @@ export function yieldToEventLoop(): Promise<void> {
 }
 
 /**
- * Called between the steps of a long calculation. It lets the process handle messages, and rejects
- * once the calculation is aborted.
+ * Called between the steps of a long calculation. It lets the process handle messages, and rejects once the calculation
+ * is aborted.
  */
 export type Pause = () => Promise<void>;
 

@@ -1,17 +1,16 @@
-// The greatest common divisor (gcd), the modular inverse and the Jacobi symbol of numbers with
-// millions of bits. P-1 factoring needs the first two. The third is a sign that the Lucas-Lehmer
-// test uses as an error check; it can be tracked along the steps of a gcd computation.
+// The greatest common divisor (gcd), the modular inverse and the Jacobi symbol of numbers with millions of bits. P-1
+// factoring needs the first two. The third is a sign that the Lucas-Lehmer test uses as an error check; it can be
+// tracked along the steps of a gcd computation.
 //
-// Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is
-// zero, which takes quadratic time. But the multiples depend almost only on the leading bits. So
-// the half-gcd algorithm runs recursively on the upper halves of the numbers, records the steps in
-// a 2x2 matrix, and applies that to the whole numbers with a few fast multiplications. In decimal:
-// 87 and 38 lead to 87 - 2 * 38 = 11, and the same step is right for 8765 and 3821.
+// Euclid's algorithm subtracts a multiple of the smaller number from the larger one until one is zero, which takes
+// quadratic time. But the multiples depend almost only on the leading bits. So the half-gcd algorithm runs recursively
+// on the upper halves of the numbers, records the steps in a 2x2 matrix, and applies that to the whole numbers with a
+// few fast multiplications. In decimal: 87 and 38 lead to 87 - 2 * 38 = 11, and the same step is right for 8765 and
+// 3821.
 //
-// N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the
-// rule for stopping before a step could be wrong for the whole numbers. R. P. Brent and P.
-// Zimmermann, An O(M(n) log n) algorithm for the Jacobi symbol (2010), describe a related, binary
-// method for the symbol.
+// N. Möller, On Schönhage's algorithm and subquadratic integer gcd computation (2008), gives the rule for stopping
+// before a step could be wrong for the whole numbers. R. P. Brent and P. Zimmermann, An O(M(n) log n) algorithm for the
+// Jacobi symbol (2010), describe a related, binary method for the symbol.
 import { collectGarbage } from "../host/flags.ts";
 import { A, B, JacobiSign } from "./jacobi-sign.ts";
 import { bytesToBigInt } from "./residue-bytes.ts";
@@ -22,19 +21,16 @@ export const HALF_GCD_MODULE: string = import.meta.url;
 /** Numbers of at most this many bits are reduced in doubles. */
 const DOUBLE_BITS = 50;
 /**
- * For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer
- * numbers are split into halves.
+ * For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer numbers are split
+ * into halves.
  */
 const SHORT_BITS = 1000;
-/** Longer numbers are reduced by this many leading bits at a time, which limits the memory. */
+/** The Jacobi symbol reduces long numbers by this many leading bits at a time, which limits the memory. */
 const JACOBI_STEP_BITS = 2 ** 25;
 /** V8 needs several times a product's size to compute it, so longer numbers are multiplied in pieces. */
 const PIECE_BITS = 2 ** 25;
 
-/**
- * The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value
- * is not negative.
- */
+/** The Jacobi symbol (value | modulus): -1, 0 or 1. The modulus is odd and positive, and the value is not negative. */
 export function jacobi(value: bigint, modulus: bigint, stepBits = JACOBI_STEP_BITS): number {
 	return jacobiInPlace([value % modulus, modulus], stepBits);
 }
@@ -72,19 +68,21 @@ export function inverse(value: bigint, modulus: bigint): bigint {
 	return inverseFrom(euclidStep([value, modulus, 1n, 0n], Number.POSITIVE_INFINITY), modulus);
 }
 
-/** The inverse, from the state in which the algorithm has ended. */
+/** Extracts the modular inverse from the final state of Euclid's algorithm. */
 export function inverseFrom([a, , u, v]: EuclidState, modulus: bigint): bigint {
 	return (a === 0n ? modulus - v : u) % modulus;
 }
 
 /**
- * Euclid's algorithm on a value and a modulus has reached a and b, with a = u * value and
- * b = -v * value modulo the modulus. It starts with u = 1 and v = 0, or with two zeros if they are
- * not needed, and ends when a or b is zero.
+ * Euclid's algorithm on a value and a modulus has reached a and b, with a = u * value and b = -v * value modulo the
+ * modulus. It starts with u = 1 and v = 0, or with two zeros if they are not needed, and ends when a or b is zero.
  */
 export type EuclidState = readonly [a: bigint, b: bigint, u: bigint, v: bigint];
 
-/** Continues as far as this many leading bits allow, or to the end if the numbers have no more. */
+/**
+ * Advances Euclid's algorithm as far as `leadingBits` leading bits allow, or to the end if the numbers are no longer
+ * than that.
+ */
 export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number, symbol?: JacobiSign): EuclidState {
 	const droppedBits = bitLength(a > b ? a : b) - leadingBits;
 	for (;;) {
@@ -101,13 +99,13 @@ export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number, symbo
 }
 
 /**
- * Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries
- * are not negative, and its determinant is 1.
+ * Records steps of Euclid's algorithm: (a, b) before them = matrix * (a, b) after them. Its entries are not negative,
+ * and its determinant is 1.
  */
 type Matrix = readonly [m00: bigint, m01: bigint, m10: bigint, m11: bigint];
 const IDENTITY: Matrix = [1n, 0n, 0n, 1n];
 
-/** Some steps, and the two numbers after them. */
+/** A matrix of Euclidean steps, and the two numbers that result from them. */
 interface Reduced {
 	readonly matrix: Matrix;
 	readonly a: bigint;
@@ -115,8 +113,8 @@ interface Reduced {
 }
 
 /**
- * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both
- * stay at least 2^s, with s = floor(n / 2) + 1. The entries of the matrix are then at most
+ * Runs Euclid's algorithm on two numbers of at most n bits until they have about half as many: both stay at least 2^s,
+ * with s = floor(n / 2) + 1. The entries of the matrix are then at most
  * 2^(n - s), so the same steps are valid for any longer numbers that begin with a and b.
  */
 function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced {
@@ -129,8 +127,8 @@ function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced 
 	let matrix = IDENTITY;
 	for (;;) {
 		const largerBits = bitLength(a > b ? a : b);
-		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves
-		// the whole numbers at least 2^s.
+		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves the whole numbers at
+		// least 2^s.
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
 		const next = reduceByUpperBits(a, b, droppedBits, n > SHORT_BITS, symbol) ?? reduceByOneStep(a, b, min, symbol);
 		if (next === undefined) return { matrix, a, b };
@@ -177,8 +175,8 @@ function applyInPieces(upper: Reduced, a: bigint, b: bigint, lowerBits: number):
 }
 
 /**
- * One step: subtracts the smaller number from the larger as often as possible while leaving at
- * least `min`. Returns undefined if it cannot at all.
+ * One step: subtracts the smaller number from the larger as often as possible while leaving at least `min`. Returns
+ * undefined if it cannot at all.
  */
 function reduceByOneStep(a: bigint, b: bigint, min: bigint, symbol: JacobiSign | undefined): Reduced | undefined {
 	if (a < min || b < min) return undefined;

@@ -1,5 +1,5 @@
-// Tracks the Jacobi symbol (a | b), a sign from number theory, while Euclid's algorithm reduces a and
-// b (half-gcd.ts). That needs only their values modulo 8, and three rules for an odd "denominator" d:
+// Tracks the Jacobi symbol (a | b), a sign from number theory, while Euclid's algorithm reduces a and b (half-gcd.ts).
+// That needs only their values modulo 8, and three rules for an odd "denominator" d:
 //
 //     (n - k d | d) = (n | d)
 //     (n | d) = (d | n) for odd n, negated if both are 3 modulo 4 (quadratic reciprocity)
@@ -31,12 +31,12 @@ export class JacobiSign {
 		this.#modulo8[position] = after;
 		if (position !== this.#denominator) return;
 		if (other % 2 === 1) {
-			// The numbers swap roles by the second rule, and then the first one applies.
+			// The numbers swap roles by quadratic reciprocity, after which the subtraction leaves the symbol unchanged.
 			this.sign *= reciprocity(before, other);
 			this.#denominator = otherPosition;
 		} else if (other % 4 === 2) {
-			// An even number cannot be the denominator, but its odd half can. So this removes the 2, swaps,
-			// subtracts, swaps back and restores the 2. For a multiple of 4, these signs would cancel.
+			// An even number cannot be the denominator, but its odd half can. So this removes the 2, swaps, subtracts, swaps
+			// back and restores the 2. For a multiple of 4, these signs would cancel.
 			const half = other / 2;
 			this.sign *= symbolOfTwo(before) * reciprocity(before, half) * reciprocity(after, half) * symbolOfTwo(after);
 		}

@@ -1,5 +1,4 @@
-// Elementary number theory for small numbers: a primality test, a prime sieve, and modular powers
-// of 2.
+// Elementary number theory for small numbers: a primality test, a prime sieve, and modular powers of 2.
 
 /** Tests by trial division whether n is prime. */
 export function isPrime(n: number): boolean {
@@ -12,8 +11,8 @@ export function isPrime(n: number): boolean {
 const SEGMENT_LENGTH = 2 ** 18;
 
 /**
- * Yields the primes up to the bound in ascending order, by a segmented sieve of Eratosthenes that
- * runs only as far as the caller reads.
+ * Yields the primes up to the bound in ascending order, by a segmented sieve of Eratosthenes that runs only as far as
+ * the caller reads.
  */
 export function* primesUpTo(bound: number): Generator<number, void> {
 	if (bound < 2) return;

@@ -1,5 +1,5 @@
-// Helpers for residues, which are numbers modulo 2^p - 1 (p is the "exponent"), held as ceil(p / 8)
-// little-endian bytes.
+// Helpers for residues, which are numbers modulo 2^p - 1 (p is the "exponent"), held as ceil(p / 8) little-endian
+// bytes.
 import { toHex, writeHex } from "../host/hexadecimal.ts";
 
 /** Returns the residue of a value below 256. */
@@ -13,9 +13,7 @@ export function isZero(residue: Uint8Array): boolean {
 	return residue.every((byte) => byte === 0);
 }
 
-/**
- * Whether the bytes, of which there must be ceil(exponent / 8), are a number below 2^exponent - 1.
- */
+/** Whether the bytes, of which there must be ceil(exponent / 8), are a number below 2^exponent - 1. */
 export function isResidue(bytes: Uint8Array, exponent: number): boolean {
 	const excessBits = (bytes.at(-1) ?? 0) >> bitsInLastByte(bytes, exponent);
 	return excessBits === 0 && !isAllOnes(bytes, exponent);
@@ -32,10 +30,9 @@ function bitsInLastByte(bytes: Uint8Array, exponent: number): number {
 }
 
 /**
- * Returns residue / 9 modulo 2^p - 1, for odd p. A probable-prime test computes 3^(2^p), but GIMPS
- * reports 3^(2^p - 2), which is a ninth of it. For exactly one k from 0 to 8, residue + k (2^p - 1)
- * is divisible by 9. So this tries each k: it divides residue + k 2^p by 9, by long division, until
- * the remainder is k.
+ * Returns residue / 9 modulo 2^p - 1, for odd p. A probable-prime test computes 3^(2^p), but GIMPS reports 3^(2^p - 2),
+ * which is a ninth of it. For exactly one k from 0 to 8, residue + k (2^p - 1) is divisible by 9. So this tries each k:
+ * it divides residue + k 2^p by 9, by long division, until the remainder is k.
  */
 export function divideByNine(residue: Uint8Array, exponent: number): Uint8Array {
 	const quotient = new Uint8Array(residue.length);
@@ -69,8 +66,8 @@ export function bytesToBigInt(bytes: Uint8Array): bigint {
 }
 
 /**
- * Returns a copy with its `exponent` bits rotated left by `bits`, where 0 <= bits < exponent. That
- * multiplies the residue by 2^bits.
+ * Returns a copy with its `exponent` bits rotated left by `bits`, where 0 <= bits < exponent. That multiplies the
+ * residue by 2^bits.
  */
 export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): Uint8Array<ArrayBuffer> {
 	const rotated = new Uint8Array(bytes.length);
@@ -83,12 +80,12 @@ export function rotateBytes(bytes: Uint8Array, bits: number, exponent: number): 
 }
 
 /**
- * ORs the source's bits from position `from` on into the target from position `to` on, until one of
- * them ends. `from` or `to` must be 0.
+ * ORs the source's bits from position `from` on into the target from position `to` on, until one of them ends. `from`
+ * or `to` must be 0.
  */
 function copyBits(source: Uint8Array, from: number, target: Uint8Array, to: number): void {
-	// The position in the source of the lowest bit of the target's current byte. It may be before the
-	// start or after the end.
+	// The position in the source of the lowest bit of the target's current byte. It may be before the start or after the
+	// end.
 	let position = from - (to & 7);
 	for (let i = to >> 3; i < target.length; i++, position += 8) {
 		const index = position >> 3;

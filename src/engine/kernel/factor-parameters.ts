@@ -1,15 +1,15 @@
-// The interface between the SIMD code for trial factoring (generator/*-powers.ts) and its callers
-// (../factoring/). That code tests for many candidates q whether they divide 2^p - 1, by computing a
-// power of 2 modulo q. Each of its functions has the form
+// The interface between the SIMD code for trial factoring (generator/*-powers.ts) and its callers (../factoring/). That
+// code tests for many candidates q whether they divide 2^p - 1, by computing a power of 2 modulo q. Each of its
+// functions has the form
 //
 //     test(parameters, list, count)
 //
-// `parameters` is the address of one of the records below, whose values are offsets in bytes. A
-// vector takes 64 of them, and starts at a multiple of 64.
+// `parameters` is the address of one of the records below, whose values are offsets in bytes. A vector takes 64 of
+// them, and starts at a multiple of 64.
 // `list` is the address of `count` numbers j, which select the candidates q = first + distance * j.
 //
-// The power begins as `start`. It is then squared `steps` times, and doubled after some of the
-// squarings: 2^5, 2^11, 2^23. Each of the two methods of reducing it modulo q has its own record.
+// The power begins as `start`. It is then squared `steps` times, and doubled after some of the squarings: 2^5, 2^11,
+// 2^23. Each of the two methods of reducing it modulo q has its own record.
 
 /** The list holds the doubles LIST_OFFSET + j. Read as integers, their lower 52 bits are j. */
 export const LIST_OFFSET = 2 ** 52;
@@ -32,8 +32,8 @@ export const MONTGOMERY_PARAMETERS = {
 	/** A vector that contains a value near 0 if there is a factor. */
 	result: 64,
 	/**
-	 * An array that says for each squaring whether its result is doubled. An integer has all bits set
-	 * or none. A double is 2 or 1, divided by Montgomery's R: 2^51 for one word, and 2^96 for two.
+	 * An array that says for each squaring whether its result is doubled. An integer has all bits set or none. A double
+	 * is 2 or 1, divided by Montgomery's R: 2^51 for one word, and 2^96 for two.
 	 */
 	doublings: 128,
 } as const;
@@ -42,8 +42,8 @@ export const MONTGOMERY_PARAMETERS = {
 export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 48 } as const;
 
 /**
- * For Barrett's reduction (generator/barrett-steps.ts). All are doubles, except `steps` and `exponent`.
- * It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
+ * For Barrett's reduction (generator/barrett-steps.ts). All are doubles, except `steps` and `exponent`. It splits a
+ * long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
  */
 export const DOUBLE_PARAMETERS = {
 	/** A vector that contains 0 if there is a factor. */
@@ -58,9 +58,9 @@ export const DOUBLE_PARAMETERS = {
 	exponent: 104,
 	/** ROUNDING * W. Adding and subtracting it rounds a quotient to a multiple of W. */
 	roundToW: 112,
-	/** 5 W less. Adding this instead makes the quotient too small, and so its remainder positive. */
+	/** roundToW - 5 W. Adding this instead of roundToW makes the quotient too small, and so its remainder positive. */
 	roundBelowW: 120,
-	/** The same for the first quotient, start / q. It can be longer, and needs a power of 2, V >= W. */
+	/** Like roundToW, but for the first quotient, start / q, which can be longer, and needs a power of 2, V >= W. */
 	roundToV: 128,
 	roundBelowV: 136,
 	/** The rest is working memory. */

@@ -1,33 +1,32 @@
-// The radices with which the FFT can begin, and the order in which these stages leave their results.
-// The generated code and the tables of twiddle factors must agree on both.
+// The radices with which the FFT can begin, and the order in which these stages leave their results. The generated code
+// and the tables of twiddle factors must agree on both.
 //
-// The first stage has the radix T: it is a DFT of T points. One or two stages of odd radix may follow,
-// whose product is F, or else F = 1. These stages treat the data as T F equal blocks, the "chunks",
-// and are together a DFT of length T F over the chunks. Radix-4 stages then work within each chunk.
-// There are two cases:
+// The first stage has the radix T: it is a DFT of T points. One or two stages of odd radix may follow, whose product is
+// F, or else F = 1. These stages treat the data as T F equal blocks, the "chunks", and are together a DFT of length T F
+// over the chunks. Radix-4 stages then work within each chunk. There are two cases:
 //
 //   F is coprime to T   the prime-factor algorithm: no twiddle factors, but the input is permuted
 //   F divides T         Cooley-Tukey: twiddle factors between the two stages
 //
-// In both, the outputs ("bins") are permuted. For T = 4 and F = 3, chunk 3 begins with part 3 of the
-// number, and ends with bin 6:
+// In both, the outputs ("bins") are permuted. For T = 4 and F = 3, chunk 3 begins with part 3 of the number, and ends
+// with bin 6:
 //
 //   chunk in memory              0  1  2   3  4   5    6  7   8   9  10  11
 //   input, chunkPositions()      0  4  8   3  7   11   6  10  2   9  1   5
 //   output, chunkOrder()         0  4  8   6  10  2    9  1   5   3  7   11
 
-/** The values of T that all squaring kernels support. */
+/** The first-stage radices (T) that all squaring kernels support. */
 export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 
 /**
- * Further values of T, for the kernel that squares a single residue with AVX-512, which has 32
- * vector registers.
+ * Further first-stage radices, for the kernel that squares a single residue with AVX-512, which has 32 vector
+ * registers.
  */
 export const WIDE_POINT_COUNTS = [9, 21] as const;
 
 /**
- * The values of F that can be coprime to T, each with the radices of its stages. These are coprime
- * to each other, too, so they need no twiddles (chunkPositions()).
+ * The odd radices (F) that can be coprime to the first-stage radix, each with the radices of its stages. These are
+ * coprime to each other, too, so they need no twiddles (chunkPositions()).
  */
 export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
 	[3, [3]],
@@ -46,10 +45,10 @@ export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
 	[105, [7, 15]],
 ]);
 
-/** The largest F of the kernels that square several residues at once. */
+/** The largest odd radix (F) of the kernels that square several residues at once. */
 export const MAX_ODD_RADIX_OF_LANES = 7;
 
-/** The values of F that may divide T. They are then a single stage with twiddles. */
+/** The odd radices (F) that may divide the first-stage radix. They are then a single stage with twiddles. */
 export const TWIDDLED_RADICES: readonly number[] = [3, 5];
 
 /** Whether this is the Cooley-Tukey case. Here and below, `firstRadix` is T and `oddRadix` is F. */
@@ -58,8 +57,8 @@ export function hasOddTwiddles(firstRadix: number, oddRadix: number): boolean {
 }
 
 /**
- * The order in which one stage leaves its bins. For the radices 4 and 8 it is bit-reversed. Otherwise
- * each bin q is next to its conjugate, radix - q: for 6, the order is 0, 3, 1, 5, 2, 4.
+ * The order in which one stage leaves its bins. For the radices 4 and 8 it is bit-reversed. Otherwise each bin q is
+ * next to its conjugate, radix - q: for 6, the order is 0, 3, 1, 5, 2, 4.
  */
 export function binOrder(radix: number): number[] {
 	if (radix === 4) return [0, 2, 1, 3];
@@ -70,15 +69,15 @@ export function binOrder(radix: number): number[] {
 }
 
 /**
- * In the Cooley-Tukey case, the odd stage splits a bin of the first stage with the twiddles w, w^2 ...
- * Returns the k of w = exp(2 pi i k / (T F)). Any k that equals `bin` modulo T would do, and would only
- * reorder the outputs. It is `bin` itself, except that bin T / 2 gets w = -1: k = 9 for T = 6, F = 3.
+ * In the Cooley-Tukey case, the odd stage splits a bin of the first stage with the twiddles w, w^2 ... Returns the k of
+ * w = exp(2 pi i k / (T F)). Any k that equals `bin` modulo T would do, and would only reorder the outputs. It is `bin`
+ * itself, except that bin T / 2 gets w = -1: k = 9 for T = 6, F = 3.
  */
 export function oddRoot(bin: number, firstRadix: number, oddRadix: number): number {
 	return 2 * bin === firstRadix ? (firstRadix * oddRadix) / 2 : bin;
 }
 
-/** Returns which bin of the DFT of length T F each chunk holds after these stages. */
+/** Returns which bin of the DFT of length T F each chunk holds after the first stage and the odd stages. */
 export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
 	const chunks = firstRadix * oddRadix;
 	if (hasOddTwiddles(firstRadix, oddRadix)) {
@@ -86,8 +85,8 @@ export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
 			binOrder(oddRadix).map((child) => (oddRoot(bin, firstRadix, oddRadix) + firstRadix * child) % chunks),
 		);
 	}
-	// Each stage sorts the final bins k by k mod radix. In the example, the first makes the groups
-	// 0 4 8, 2 6 10, 1 5 9 and 3 7 11, and the second sorts each group by k mod 3.
+	// Each stage sorts the final bins k by k mod radix. In the example, the first makes the groups 0 4 8, 2 6 10, 1 5 9
+	// and 3 7 11, and the second sorts each group by k mod 3.
 	let groups = [Array.from({ length: chunks }, (_, k) => k)];
 	for (const radix of coprimeRadices(firstRadix, oddRadix)) {
 		groups = groups.flatMap((group) => binOrder(radix).map((bin) => group.filter((k) => k % radix === bin)));
@@ -96,9 +95,9 @@ export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
 }
 
 /**
- * Returns which of the T F successive parts of the number each chunk holds before the transform.
- * For coprime radices this is the order of the prime-factor algorithm (I. J. Good 1958), with which
- * the stages need no twiddles. Any order costs the same, because each row has its own carries.
+ * Returns which of the T F successive parts of the number each chunk holds before the transform. For coprime radices
+ * this is the order of the prime-factor algorithm (I. J. Good 1958), with which the stages need no twiddles. Any order
+ * costs the same, because each row has its own carries.
  */
 export function chunkPositions(firstRadix: number, oddRadix: number): number[] {
 	const chunks = firstRadix * oddRadix;
@@ -118,8 +117,8 @@ function coprimeRadices(firstRadix: number, oddRadix: number): number[] {
 }
 
 /**
- * P-1 factoring multiplies polynomials by a separate FFT, over their coefficients. That one may begin
- * with one of these radices; the rest is radix 4. The first that fits is used, and 8 saves a pass over 2.
+ * P-1 factoring multiplies polynomials by a separate FFT, over their coefficients. That one may begin with one of these
+ * radices; the rest is radix 4. The first that fits is used, and 8 saves a pass over 2.
  */
 export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 9, 8, 2, 6, 10];
 

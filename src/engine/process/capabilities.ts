@@ -1,6 +1,6 @@
-// Sets up what a compute process needs for its work on this machine: the kernels (implementations
-// of squaring) that it may use, the stored speed measurements, and the objects that square, factor
-// and estimate times. The more processes have crashed before, the fewer features it uses.
+// Sets up what a compute process needs for its work on this machine: the kernels (implementations of squaring) that it
+// may use, the stored speed measurements, and the objects that square, factor and estimate times. The more processes
+// have crashed before, the fewer features it uses.
 import type { KernelReport, OnWarning } from "../engine.ts";
 import { Factoring } from "../factoring/factoring.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
@@ -24,8 +24,7 @@ export async function findCapabilities(settings: ComputeSettings, onLog: OnWarni
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;
 	const allowsFused = crashCount < CRASH_LIMITS.fusedMultiplyAdd;
 	const kernels = trustedKernels(settings);
-	// Measurements of a kernel that the user chose are not stored, because they say nothing about the
-	// other kernels.
+	// Measurements of a kernel that the user chose are not stored, because they say nothing about the other kernels.
 	const isNamed = choice !== "auto";
 	const plans = new PlanFile({ dataDir: isNamed ? null : dataDir, workers, kernel: kernels.first });
 	await plans.read();
@@ -58,10 +57,7 @@ function laneSupport(kernel: LaneKernelName, kernels: TrustedKernels) {
 	};
 }
 
-/**
- * Returns the kernels that this process may use. After a crash, the user's choice of kernel is
- * ignored.
- */
+/** Returns the kernels that this process may use. After a crash, the user's choice of kernel is ignored. */
 function trustedKernels({ kernel: choice, crashCount }: ComputeSettings): TrustedKernels {
 	if (crashCount >= CRASH_LIMITS.fusedMultiplyAdd) {
 		return new TrustedKernels(crashCount >= CRASH_LIMITS.transform ? [] : ["wasm-128"]);

@@ -1,5 +1,5 @@
-// The last check of a result, in the parent process: it must be the one that the compute process has
-// derived, and answer the order that was sent.
+// The parent process's final check of a result: it must match the compute process's checksum and answer the order that
+// was sent.
 import { checksumOfResult } from "../checksums.ts";
 import { powerOfTwo } from "../integers/primes.ts";
 import { fullTestIterations } from "../limits.ts";

@@ -1,7 +1,7 @@
-// The entry point of a compute process, a child process that tests and factors numbers for the
-// engine's pool (create-engine.ts). It receives orders over IPC and runs them at a low priority.
-// When the channel to its parent closes, it saves its work and exits. Only an EngineError is
-// reported as a failed order; any other error is a bug and crashes the process.
+// The entry point of a compute process, a child process that tests and factors numbers for the engine's pool
+// (create-engine.ts). It receives orders over IPC and runs them at a low priority. When the channel to its parent
+// closes, it saves its work and exits. Only an EngineError is reported as a failed order; any other error is a bug and
+// crashes the process.
 import { NORMAL_PRIORITY, suspendWithParent, trySetPriority } from "../../platform/priority.ts";
 import { addFence } from "../../platform/write-fence.ts";
 import { EngineError } from "../engine.ts";
@@ -25,15 +25,15 @@ let isClosing = false;
 suspendWithParent();
 process.on("message", onOrder);
 process.on("disconnect", close);
-// A terminal sends these signals to the whole process group. The parent decides how to react; if it
-// ends, the channel closes.
+// A terminal sends these signals to the whole process group. The parent decides how to react; if it ends, the channel
+// closes.
 process.on("SIGINT", () => {});
 process.on("SIGHUP", () => {});
 // Without a listener, Node starts its debugger on this signal.
 if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 process.on("SIGTERM", close);
-// An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8
-// may still be compiling code that calls them.
+// An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8 may still be
+// compiling code that calls them.
 process.once("beforeExit", () => process.exit());
 // If the parent ended while this file was loading, the event is lost, but its orders still arrive.
 if (!process.connected) close();
@@ -59,8 +59,8 @@ function onOrder(order: Order): void {
 }
 
 /**
- * Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds
- * when many nodes start at once.
+ * Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds when many nodes start
+ * at once.
  */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));
@@ -72,8 +72,8 @@ async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 }
 
 /**
- * Implements the option `throttle`: blocks this thread for a part of the time to keep the processor
- * cool. Messages wait meanwhile.
+ * Implements the option `throttle`: blocks this thread for a part of the time to keep the processor cool. Messages wait
+ * meanwhile.
  */
 function startThrottling({ throttle, threads }: ComputeSettings): void {
 	const neverNotified = new Int32Array(new SharedArrayBuffer(4));
@@ -99,8 +99,8 @@ async function runOrders(): Promise<void> {
 }
 
 /**
- * Start-up failed, for example because the chosen kernel cannot be used here. Fails every waiting
- * order with that error.
+ * Start-up failed, for example because the chosen kernel cannot be used here. Fails every waiting order with that
+ * error.
  */
 function failOrders(error: unknown): undefined {
 	if (!(error instanceof EngineError)) throw error;
@@ -117,12 +117,12 @@ function send(report: Report): void {
 }
 
 /**
- * Aborts the running work, which saves its state first. The process exits once the work has stopped
- * and the channel is closed.
+ * Aborts the running work, which saves its state first. The process exits once the work has stopped and the channel is
+ * closed.
  */
 function close(): void {
 	isClosing = true;
-	// The parent does this too, unless it has been killed.
+	// The parent normally restores the priority for the save, but it may have been killed.
 	trySetPriority(NORMAL_PRIORITY);
 	tasks.close();
 	if (running === undefined) disconnect();

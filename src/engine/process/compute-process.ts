@@ -1,6 +1,6 @@
-// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends
-// orders to the child, and passes the child's reports and its exit to a listener. The death of the
-// child never causes an exception in the parent.
+// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child,
+// and passes the child's reports and its exit to a listener. The death of the child never causes an exception in the
+// parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -15,9 +15,9 @@ import { childEnvironment } from "./environment.ts";
 import type { ComputeSettings, Order, Report } from "./messages.ts";
 
 /**
- * A process that has not saved its work this long after being asked to is considered hung, and is
- * killed. A save takes only 0.2 s of processor time, but at the lowest priority, next to ten busy
- * processes, one took seven minutes. On Linux, raising the priority again normally needs root.
+ * A process that has not saved its work this long after being asked to is considered hung, and is killed. A save takes
+ * only 0.2 s of processor time, but at the lowest priority, next to ten busy processes, one took seven minutes. On
+ * Linux, raising the priority again normally needs root.
  */
 const GRACE_SECONDS = 1_800;
 /** Signals that users and Linux's out-of-memory killer send. A crash causes other signals. */
@@ -26,8 +26,8 @@ const EXTERNAL_SIGNALS: readonly (NodeJS.Signals | null)[] = ["SIGKILL", "SIGTER
 /** How a process ended. */
 export interface ProcessEnd {
 	/**
-	 * "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or
-	 * was ended from outside.
+	 * "not-started": it never ran our code. "crashed": it failed on its own. "stopped": it exited or was ended from
+	 * outside.
 	 */
 	readonly cause: "not-started" | "crashed" | "stopped";
 	/** The exit code, the signal or why the fork failed, for messages. */
@@ -66,7 +66,7 @@ export class ComputeProcess {
 		});
 		void promise.then(cancelKill);
 		let hasStarted = false;
-		/** What a process prints before it has started. Its first error tells why it could not. */
+		/** The child's output before it reports "started". If start-up fails, the first error here gives the reason. */
 		const earlyLines: string[] = [];
 		const log = (line: string): void =>
 			hasStarted ? listener.onReport({ type: "log", line }) : void earlyLines.push(line);
@@ -78,8 +78,7 @@ export class ComputeProcess {
 		});
 		// If the fork failed for lack of file descriptors, stderr is undefined, despite its type.
 		if (child.stderr) createInterface({ input: child.stderr }).on("line", log);
-		// Without this listener, a failed fork or a message to a dead process would throw an exception
-		// in the parent.
+		// Without this listener, a failed fork or a message to a dead process would throw an exception in the parent.
 		child.on("error", (error) => {
 			if (child.pid === undefined) resolve({ cause: "not-started", reason: error.message });
 		});
@@ -112,9 +111,9 @@ export class ComputeProcess {
 	}
 
 	/**
-	 * For a process that was asked to stop, until the returned function is called. After a second it
-	 * gets normal priority, since on a busy machine it might not even read the request for minutes.
-	 * After GRACE_SECONDS it is killed. Timer ticks are counted, so a suspension does not count.
+	 * Speeds up a process that was asked to stop, until the returned function is called. After a second it gets normal
+	 * priority, since on a busy machine it might not even read the request for minutes. After GRACE_SECONDS it is killed.
+	 * Timer ticks are counted, so a suspension does not count.
 	 */
 	hurry(): () => void {
 		let seconds = 0;
@@ -144,14 +143,14 @@ export class ComputeProcess {
 }
 
 /**
- * Makes glibc return freed blocks of 1 MiB or more to the system at once. By default, it would keep
- * about 40 MB at p = 100 million.
+ * Makes glibc return freed blocks of 1 MiB or more to the system at once. By default, it would keep about 40 MB at
+ * p = 100 million.
  */
 const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
 
 /**
- * On Windows the child is detached, so that it can save its work when the console is closed.
- * Otherwise it would be killed at once with its parent.
+ * On Windows the child is detached, so that it can save its work when the console is closed. Otherwise it would be
+ * killed together with its parent.
  */
 function start(flags: readonly string[], nice: number): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);

@@ -1,6 +1,6 @@
-// Groups tests of small exponents so that they can run side by side, one in each SIMD lane (see
-// side-by-side.ts). All tests in a group must be of the same kind. They all use the longest Fourier
-// transform that any of them needs, so their transform lengths should be similar.
+// Groups tests of small exponents so that they can run side by side, one in each SIMD lane (see side-by-side.ts). All
+// tests in a group must be of the same kind. They all use the longest Fourier transform that any of them needs, so
+// their transform lengths should be similar.
 import type { TestKind } from "../engine.ts";
 import { MAX_LANE_EXPONENT, MIN_TRANSFORM_EXPONENT } from "../limits.ts";
 import type { WorkOrder } from "./messages.ts";
@@ -29,26 +29,22 @@ export function fitsLanes(task: Task): task is TestTask {
 const MIN_UTILIZATION = 0.85;
 
 /**
- * Returns the tests to run next: the oldest one together with those of the most similar transform
- * lengths, or the oldest alone if the group would waste too much work. If `moreAreComing`, it
- * returns none until tests with the oldest one's transform length fill all lanes.
+ * Returns the tests to run next: the oldest one together with those of the most similar transform lengths, or the
+ * oldest alone if the group would waste too much work. If `moreAreComing`, it returns none until tests with the oldest
+ * one's transform length fill all lanes.
  */
 export function chooseGroup(tests: readonly TestTask[], lanes: number, moreAreComing: boolean): readonly TestTask[] {
 	const [first] = tests;
 	if (first === undefined) return [];
-	/**
-	 * 0 if the test has the same transform length as the first one, 1 if its length is half or
-	 * double.
-	 */
+	/** 0 if the test has the same transform length as the first one, 1 if its length is half or double. */
 	const distance = ({ transformLength }: TestTask): number =>
 		Math.abs(Math.log2(transformLength / first.transformLength));
-	// In a transform that is much too long for an exponent, the words are too short to hold a carry.
-	// A factor of 2 is harmless.
+	// In a transform that is much too long for an exponent, the words are too short to hold a carry. A factor of 2 is
+	// harmless.
 	const similar = tests.filter((test) => kindOf(test) === kindOf(first) && distance(test) <= 1);
 	const group = similar.toSorted((one, other) => distance(one) - distance(other)).slice(0, lanes);
 	const lengths = group.map(({ transformLength }) => transformLength);
-	// All lanes use the longest transform. Unused lanes and longer transforms than necessary waste
-	// work.
+	// All lanes use the longest transform. Unused lanes and longer transforms than necessary waste work.
 	const utilization = lengths.reduce((sum, length) => sum + length, 0) / (lanes * Math.max(...lengths));
 	if (moreAreComing && utilization < 1) return [];
 	return utilization >= MIN_UTILIZATION ? group : [first];

@@ -1,5 +1,5 @@
-// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one
-// order, sends back rows of results, and exits.
+// The entry point of the child processes of bench() and torture() (see measure.ts). It receives one order, sends back
+// rows of results, and exits.
 import { setImmediate } from "node:timers/promises";
 import { type BenchRow, EngineError, type KernelReport, type TortureRow } from "../engine.ts";
 import { loadFactorKernel } from "../factoring/factor-kernel.ts";
@@ -28,8 +28,7 @@ async function answer(order: BenchOrder | TortureOrder): Promise<void> {
 	{
 		process.send?.(row, undefined, undefined, (error) => error !== null && process.exit());
 	}
-	// The parent disconnects when it has read this null. Disconnecting here would discard unread
-	// messages on Windows.
+	// The parent disconnects when it has read this null. Disconnecting here would discard unread messages on Windows.
 	process.send?.(null, undefined, undefined, () => {});
 }
 
@@ -42,17 +41,14 @@ function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<K
 	const factorKernel = loadFactorKernel({ choice });
 	for (const exponent of report.kernels.length === 0 ? [] : exponents) {
 		const { length, kernel, msPerIteration } = tune(exponent, { threads, kernels: report.kernels });
-		// The candidates are 2kp + 1, so that range contains 2^64 / p values of k.
+		// The candidates are 2kp + 1, so the range from 2^65 to 2^66 contains 2^64 / p values of k.
 		const factoringSeconds =
 			(measureNsPerK(factorKernel, exponent, FACTOR_BITS) * 2 ** (FACTOR_BITS - 2)) / exponent / 1e9;
 		yield { exponent, length, kernel, threads, msPerIteration, factoringSeconds };
 	}
 }
 
-/**
- * Returns the kernels to measure. If the named kernel cannot be used, there are none, and `refused`
- * has the reason.
- */
+/** Returns the kernels to measure. If the named kernel cannot be used, there are none, and `refused` has the reason. */
 function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: readonly KernelName[] } {
 	try {
 		const trusted = chosenFirst(choice, findKernels({ native: true }));
@@ -65,8 +61,8 @@ function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: re
 }
 
 /**
- * The transform lengths that torture() tests: from one that fits into the first-level cache to the
- * one for the largest known prime.
+ * The transform lengths that torture() tests: from one that fits into the first-level cache to the one for the largest
+ * known prime.
  */
 const MIN_LENGTH = 1_024;
 const MAX_LENGTH = 7.5 * 2 ** 20;
@@ -74,13 +70,13 @@ const MAX_LENGTH = 7.5 * 2 ** 20;
 const ROW_NS = 1e9;
 const NS_PER_WORD = 3;
 /**
- * The exponent is slightly below the maximum for the length. With this margin, a large rounding
- * error points to a hardware error.
+ * The exponent is slightly below the maximum for the length. With this margin, a large rounding error points to a
+ * hardware error.
  */
 const EXPONENT_SHARE = 0.995;
 /**
- * Rows are visited in steps of this size. It is coprime to their number, so a long run covers every
- * row, and a short one a mix of sizes.
+ * Rows are visited in steps of this size. It is coprime to their number, so a long run covers every row, and a short
+ * one a mix of sizes.
  */
 const STRIDE = 61;
 
@@ -110,8 +106,7 @@ async function testRow({
 	const create = (): Squarer =>
 		new TransformSquarer({ exponent, shape: defaultShape(length, kernel), kernel, threads: 1 });
 	const sequence = new ProbablePrime({ squarer: create(), iterations: squarings });
-	// After an error, retry with fresh tables but the same kernel and length, since those are what
-	// this row tests.
+	// After an error, retry with fresh tables but the same kernel and length, since those are what this row tests.
 	const { history } = await runSequence(sequence, { squarers: { safer: create } });
 	return { kernel, length, exponent, squarings, roundOff: history.roundOff, errors: history.errors };
 }

@@ -1,6 +1,6 @@
-// The main loop of a compute process. It runs the queued tasks one after another, except that tests
-// of small exponents are collected and run side by side, one in each SIMD lane. A task ends with
-// one report to the parent: result, aborted or failed. Its states are:
+// The main loop of a compute process. It runs the queued tasks one after another, except that tests of small exponents
+// are collected and run side by side, one in each SIMD lane. A task ends with one report to the parent: result, aborted
+// or failed. Its states are:
 //
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
@@ -19,9 +19,7 @@ import type { ComputeSettings, Report, WorkOrder, WorkResult } from "./messages.
 import { testGroup } from "./side-by-side.ts";
 import type { Task, Tasks } from "./tasks.ts";
 
-/**
- * Runs tasks until none is left. It rejects only on an unexpected error, which ends the process.
- */
+/** Runs tasks until none is left. It rejects only on an unexpected error, which ends the process. */
 export type OrderRunner = () => Promise<void>;
 
 export function createOrderRunner(
@@ -46,10 +44,7 @@ export function createOrderRunner(
 		}
 	}
 
-	/**
-	 * Searches for a factor. If there is none, the test waits for a group, unless it has a save from
-	 * which to resume.
-	 */
+	/** Searches for a factor. If there is none, the test waits for a group, unless it has a save from which to resume. */
 	async function prepareSmallTest(task: TestTask): Promise<void> {
 		const isFinished = await runStep(task, (context) => new ExponentTest(task.order, context).findFactor());
 		if (isFinished) return;
@@ -58,10 +53,7 @@ export function createOrderRunner(
 		task.state = "grouping";
 	}
 
-	/**
-	 * Runs the tests side by side if possible. Tests that are still unfinished after that are run
-	 * alone.
-	 */
+	/** Runs the tests side by side if possible. Tests that are still unfinished after that are run alone. */
 	async function testTogether(group: readonly TestTask[]): Promise<void> {
 		for (const task of group) task.state = "running";
 		const length = Math.max(...group.map((task) => task.transformLength));
@@ -77,8 +69,8 @@ export function createOrderRunner(
 	}
 
 	/**
-	 * Runs one step of a task. Returns true if that finished the task, because the step had a result,
-	 * failed or was aborted.
+	 * Runs one step of a task. Returns true if that finished the task, because the step had a result, failed or was
+	 * aborted.
 	 */
 	async function runStep(
 		task: Task,
@@ -103,8 +95,8 @@ export function createOrderRunner(
 	}
 
 	/**
-	 * Work must not start while its saves are out of reach, so this throws then. The exception is a
-	 * short test, which can do without them.
+	 * Returns the folder for the task's saves. Throws if it is unreachable, except for a short test, which can run
+	 * without saves.
 	 */
 	function folderFor({ order }: Task): string | null {
 		if (dataDir === null || !isOutOfReach(dataDir)) return dataDir;
@@ -146,7 +138,7 @@ export function createOrderRunner(
 	function finish(task: Task, report: Report): void {
 		if (report.type === "result") costs.recordResult(report.result, throttle / 100);
 		tasks.remove(task);
-		// A residue's result has had its checksum since it was derived. Any other gets one now.
+		// A result with a residue was checksummed when it was derived. Other results get their checksum here.
 		sendWithUsage(
 			report.type === "result"
 				? { ...report, result: { checksum: checksumOfResult(report.result), ...report.result } }
@@ -157,8 +149,8 @@ export function createOrderRunner(
 	}
 
 	/**
-	 * Sends the resources used since the last report first, so that a node's metrics stay current
-	 * during work that takes hours.
+	 * Sends the resources used since the last report first, so that a node's metrics stay current during work that takes
+	 * hours.
 	 */
 	function sendWithUsage(report: Report): void {
 		const totalCpuSeconds = cpuSeconds();

@@ -1,5 +1,4 @@
-// The orders that a compute process has received from its parent and not finished yet. Each can be
-// aborted separately.
+// The orders that a compute process has received from its parent and not finished yet. Each can be aborted separately.
 import type { WorkOrder } from "./messages.ts";
 
 export interface Task<Order extends WorkOrder = WorkOrder> {
@@ -7,14 +6,11 @@ export interface Task<Order extends WorkOrder = WorkOrder> {
 	readonly order: Order;
 	readonly abort: AbortController;
 	/**
-	 * "grouping": factoring found nothing, and this small test now waits for others to run side by
-	 * side with it (see lane-groups.ts).
+	 * "grouping": factoring found nothing, and this small test now waits for others to run side by side with it (see
+	 * lane-groups.ts).
 	 */
 	state: "waiting" | "grouping" | "running";
-	/**
-	 * The length of the Fourier transform that the test needs. It is set on entering the state
-	 * "grouping".
-	 */
+	/** The length of the Fourier transform that the test needs. It is set on entering the state "grouping". */
 	transformLength: number;
 }
 
@@ -26,9 +22,7 @@ export class Tasks {
 		this.#tasks.set(id, { id, order, abort: new AbortController(), state: "waiting", transformLength: 0 });
 	}
 
-	/**
-	 * Returns the tasks in this state, in the order of their arrival. After close() there are none.
-	 */
+	/** Returns the tasks in this state, in the order of their arrival. After close() there are none. */
 	inState(state: Task["state"]): readonly Task[] {
 		return this.#closed ? [] : [...this.#tasks.values()].filter((task) => task.state === state);
 	}
@@ -38,8 +32,8 @@ export class Tasks {
 	}
 
 	/**
-	 * Returns "dropped" if the task was not running, "aborting" if it will end soon, and undefined if
-	 * it has already ended.
+	 * Returns "dropped" if the task was not running, "aborting" if it will end soon, and undefined if it has already
+	 * ended.
 	 */
 	abort(id: number): "dropped" | "aborting" | undefined {
 		const task = this.#tasks.get(id);

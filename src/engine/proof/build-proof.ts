@@ -1,17 +1,16 @@
-// Builds the proof that a probable-prime test did its squarings correctly, by Pietrzak's method (K.
-// Pietrzak, Simple verifiable delay functions, 2018), in version 2 of GIMPS's file format.
+// Builds the proof that a probable-prime test did its squarings correctly, by Pietrzak's method (K. Pietrzak, Simple
+// verifiable delay functions, 2018), in version 2 of GIMPS's file format.
 //
-// The claim is that T squarings lead from A to B. The prover supplies the "middle" M, the value
-// after T / 2 squarings. With a pseudo-random "challenge" h, the two halves merge into one claim of
-// half the length: T / 2 squarings lead from A^h M to M^h B. This is repeated `power` times. The
-// later middles need no new squarings, because they are products of values ("residues") that the
-// test stored. With x[f] for the residue after the fraction f of the test:
+// The claim is that T squarings lead from A to B. The prover supplies the "middle" M, the value after T / 2 squarings.
+// With a pseudo-random "challenge" h, the two halves merge into one claim of half the length: T / 2 squarings lead from
+// A^h M to M^h B. This is repeated `power` times. The later middles need no new squarings, because they are products of
+// values ("residues") that the test stored. With x[f] for the residue after the fraction f of the test:
 //     M(0) = x[1/2]
 //     M(1) = x[1/4]^h(0) * x[3/4]
 //     M(2) = (x[1/8]^h(1) * x[3/8])^h(0) * (x[5/8]^h(1) * x[7/8])
 //
-// At record size this takes half an hour or more, so it can be stopped and resumed. The file itself
-// keeps the finished middles, and a save beside it the brackets of the one in the making.
+// At record size this takes half an hour or more, so it can be stopped and resumed. The file itself keeps the finished
+// middles, and a save beside it holds the partial products of the current middle.
 import { constants } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -28,20 +27,17 @@ interface ProofSource {
 	readonly power: number;
 	/** The proof of a cofactor differs only in its header. */
 	readonly knownFactors?: readonly string[] | undefined;
-	/**
-	 * Returns the residue after point / 2^power of the test, for the points 1 to 2^power,
-	 * little-endian.
-	 */
+	/** Returns the residue after point / 2^power of the test, for the points 1 to 2^power, little-endian. */
 	readonly residue: (point: number) => Promise<Uint8Array>;
-	/** It must have POWER_SLOTS slots. */
+	/** The squarer must have POWER_SLOTS slots. */
 	readonly squarer: Squarer;
 	/** Called with the share of the residues that have been used. Each costs about the same time. */
 	readonly onProgress?: (done: number) => void;
 }
 
 /**
- * Writes or completes the proof file: the header, the final residue B, and the middle residues.
- * Rejects with the signal's reason when aborted and saved.
+ * Writes or completes the proof file: the header, the final residue B, and the middle residues. Rejects with the
+ * signal's reason when aborted and saved.
  */
 export async function buildProof(path: string, source: ProofSource, context: StageContext): Promise<void> {
 	const { power, residue, squarer } = source;
@@ -82,8 +78,8 @@ function savePathOf(path: string): string {
 }
 
 /**
- * Evaluates a formula above from left to right, with a stack of its brackets. A single residue has
- * the depth 0, and two brackets of one depth merge into one of the next: left^h * right.
+ * Evaluates a middle's formula (see the file header) from left to right, with a stack of its brackets. A single residue
+ * has the depth 0, and two brackets of one depth merge into one of the next: left^h * right.
  */
 async function computeMiddle(
 	{ power, residue, squarer, onProgress }: ProofSource,
@@ -126,7 +122,7 @@ async function readAt(file: FileHandle, offset: number, length: number): Promise
 	return (await file.read(Buffer.alloc(length), 0, length, offset)).buffer;
 }
 
-/** A nearly full disk may take only a part, and reports its error at the next write. */
+/** Writes in a loop: a nearly full disk may accept a partial write, and report its error only on the next one. */
 async function writeAt(file: FileHandle, offset: number, bytes: Uint8Array): Promise<void> {
 	for (let done = 0; done < bytes.length;) {
 		done += (await file.write(bytes, done, bytes.length - done, offset + done)).bytesWritten;

@@ -1,7 +1,6 @@
-// Certificate work for GIMPS, the Great Internet Mersenne Prime Search. To verify someone's proof
-// of a primality test, its server reduces the proof to a short run of squarings modulo 2^p - 1 and
-// hands that out with a randomized start value. This module does the squarings and returns the hash
-// of the result.
+// Certificate work for GIMPS, the Great Internet Mersenne Prime Search. To verify someone's proof of a primality test,
+// its server reduces the proof to a short run of squarings modulo 2^p - 1 and hands that out with a randomized start
+// value. This module does the squarings and returns the hash of the result.
 import { hash } from "node:crypto";
 import { assertIntact, computeTwice, resultWithChecksum, withChecksum } from "../checksums.ts";
 import { type Certificate, type CertificateRequest, EngineError } from "../engine.ts";
@@ -16,8 +15,8 @@ import { open } from "../../platform/retrying-files.ts";
 import { squareChecked } from "./checked-squarings.ts";
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError for a bad start
- * value or an unreliable machine.
+ * Rejects with the signal's reason when aborted and saved, and with EngineError for a bad start value or an unreliable
+ * machine.
  */
 export async function certify(
 	{ exponent, squarings, file }: CertificateRequest,
@@ -46,10 +45,7 @@ function sha3Of(residue: Uint8Array): string {
 		.toUpperCase();
 }
 
-/**
- * Reads the start value, which may be preceded by the 32 hex digits of its MD5, as the server sends
- * it.
- */
+/** Reads the start value, which may be preceded by the 32 hex digits of its MD5, as the server sends it. */
 async function readStart(path: string, exponent: number): Promise<Unshifted> {
 	const length = Math.ceil(exponent / 8);
 	try {

@@ -1,5 +1,5 @@
-// Squares a given value modulo 2^p - 1 many times. It reuses the probable-prime test's sequence, so
-// it has the same error check, and can be stopped and resumed.
+// Squares a given value modulo 2^p - 1 many times. It reuses the probable-prime test's sequence, so it has the same
+// error check, and can be stopped and resumed.
 import type { TestProgress } from "../engine.ts";
 import { pauseUnlessAborted } from "../host/thread-task.ts";
 import type { SaveStore } from "../saves/saves.ts";
@@ -10,19 +10,16 @@ import type { Unshifted } from "../sequence/shifts.ts";
 
 interface Squarings {
 	readonly exponent: number;
-	/** Called again if the run has to restart. */
+	/** Returns the start value. Called again if the run has to restart. */
 	readonly start: () => Promise<Unshifted>;
 	readonly squarings: number;
-	/** Its name must depend on the start value. Its saves are removed at the end. */
+	/** The store's name must depend on the start value. Its saves are removed at the end. */
 	readonly store: SaveStore | undefined;
 	/** What progress reports call the work. */
 	readonly kind: "cert" | "verify";
 }
 
-/**
- * Rejects with the signal's reason when aborted and saved, and with EngineError on an unreliable
- * machine.
- */
+/** Rejects with the signal's reason when aborted and saved, and with EngineError on an unreliable machine. */
 export function squareChecked(
 	{ exponent, start, squarings: iterations, store, kind }: Squarings,
 	context: WorkContext,

@@ -1,10 +1,9 @@
-// Derives from the final value of a probable-prime test whether the number is a probable prime.
-// The caller has checked that value; this file interprets it.
+// Derives from the final value of a probable-prime test whether the number is a probable prime. The caller has checked
+// that value; this file interprets it.
 //
-// The number is N = k * 2^n + c, and its test ends with final = base^(N - c) modulo N. If N is prime,
-// Fermat's little theorem gives final * base^c = base. For N = 2^p - 1 and base 3, that means
-// final = 9. If factors of N are known, with the product f, the number under test is N' = N / f, and
-// the equation is final * base^c = base^f modulo N'.
+// The number is N = k * 2^n + c, and its test ends with final = base^(N - c) modulo N. If N is prime, Fermat's little
+// theorem gives final * base^c = base. For N = 2^p - 1 and base 3, that means final = 9. If factors of N are known,
+// with the product f, the number under test is N' = N / f, and the equation is final * base^c = base^f modulo N'.
 //
 // Residues stay bytes where possible: at record size, BigInts would double the memory of a check.
 import type { ProofVerdict } from "../engine.ts";
@@ -20,7 +19,7 @@ import { InvalidProofError, type ProvedNumber } from "./proved-number.ts";
 /** What the final value says about the number, and why the proof is invalid, if it is. */
 export type Outcome = Pick<ProofVerdict, "prime" | "res64" | "residueType" | "refusal">;
 
-/** GIMPS's codes for what a result reports: base^(N - 1), `final` itself, or the first with known factors. */
+/** GIMPS's codes for what a result reports: base^(N - 1), `final` itself, or base^(N - 1) with known factors. */
 export const RESIDUE_TYPE = { fermat: 1, final: 3, cofactor: 5 } as const;
 
 interface VerdictOptions {
@@ -40,8 +39,7 @@ export async function fermatVerdict(
 		await loadPower(squarer, value, exponent, pause);
 		return squarer.readBytes();
 	};
-	// Both sides of the equation are divided by the smaller power of the base, so that no exponent is
-	// negative.
+	// Both sides of the equation are divided by the smaller power of the base, so that no exponent is negative.
 	const c = BigInt(number.c);
 	const smaller = c < number.factors ? c : number.factors;
 	const right = await powerOf(BigInt(base), number.factors - smaller);
@@ -57,8 +55,8 @@ export async function fermatVerdict(
 }
 
 /**
- * Whether x = y modulo N / f, where f is the product of the known factors. That is the same as
- * x f = y f modulo N. It may overwrite the squarer's value.
+ * Whether x = y modulo N / f, where f is the product of the known factors. That is the same as x f = y f modulo N. It
+ * may overwrite the squarer's value.
  */
 export function areCongruent(x: Uint8Array, y: Uint8Array, { factors }: ProvedNumber, squarer: Squarer): boolean {
 	const timesFactors = (value: Uint8Array): Uint8Array => {
@@ -80,8 +78,8 @@ function reportedResidue(
 	const residueType = factors === 1n ? RESIDUE_TYPE.fermat : RESIDUE_TYPE.cofactor;
 	if (c === 1) return { res64: res64(final), residueType };
 	if (c !== -1) return { res64: res64(final), residueType: RESIDUE_TYPE.final };
-	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it. The lowest 64
-	// bits of the quotient depend only on that sum modulo base^2 * 2^64.
+	// Divides by base^2 modulo N, by choosing t so that final + t * N is divisible by it. The lowest 64 bits of the
+	// quotient depend only on that sum modulo base^2 * 2^64.
 	const divisor = BigInt(base) ** 2n;
 	const range = divisor << 64n;
 	const rest = remainder(final, range);
@@ -108,18 +106,17 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 }
 
 /**
- * With a larger prime, the cheat below takes more than this many attempts on average. The limit
+ * With a larger prime, the cheat described at rootsExponent() takes more than this many attempts on average. The limit
  * must be below 2^26 for smallPowerOfTwo().
  */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
 
 /**
- * A cheater could make a prime look composite by multiplying the final residue by a "root of
- * unity", a number z with z^r = 1. The proof would still pass with probability 1 / r. If the number
- * under test N' is prime, the least such r divides N' - 1. This returns the product of the highest
- * powers of small primes that divide N' - 1, so raising a residue to it removes any z with a small
- * r.
+ * A cheater could make a prime look composite by multiplying the final residue by a "root of unity", a number z with
+ * z^r = 1. The proof would still pass with probability 1 / r. If the number under test N' is prime, the least such r
+ * divides N' - 1. This returns the product of the highest powers of small primes that divide N' - 1, so raising a
+ * residue to it removes any z with a small r.
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;
@@ -128,8 +125,8 @@ function rootsExponent(number: ProvedNumber): bigint {
 	let product = 1n;
 	for (const prime of primesUpTo(MAX_ROOT_PRIME)) {
 		const factor = BigInt(prime);
-		// If the prime divides N' - 1, it also divides N - f, where f = N / N'. That is quick to test,
-		// and excludes most primes.
+		// If the prime divides N' - 1, it also divides N - f, where f = N / N'. That is quick to test, and excludes most
+		// primes.
 		const nMinusF = (k % prime) * smallPowerOfTwo(n, prime) + c - Number(factors % factor);
 		if (nMinusF % prime !== 0) continue;
 		for (let power = factor; power < MAX_PRIME_POWER && dividesOneLess(power); power *= factor) product *= factor;

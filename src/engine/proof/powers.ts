@@ -1,14 +1,11 @@
-// Modular exponentiation by square-and-multiply, for building and verifying proofs. It pauses
-// regularly, because the numbers may have millions of bits.
+// Modular exponentiation by square-and-multiply, for building and verifying proofs. It pauses regularly, because the
+// numbers may have millions of bits.
 import type { Pause } from "../host/thread-task.ts";
 import type { Residue, Squarer } from "../squaring/squarer.ts";
 
 /** Number of the squarer's slots that these functions use. */
 export const POWER_SLOTS = 1;
-/**
- * There is a pause whenever this many bits have been squared in total, which typically takes about
- * 30 ms.
- */
+/** There is a pause whenever this many bits have been squared in total, which typically takes about 30 ms. */
 const STEP_BITS = 2e8;
 
 /** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */
@@ -26,8 +23,8 @@ export async function loadPower(squarer: Squarer, base: Residue, exponent: bigin
 }
 
 /**
- * Multiplies the current value by `factor`. This overwrites slot 0, whereas Squarer.multiply() would
- * take as much memory again.
+ * Multiplies the current value by `factor`. This overwrites slot 0, whereas Squarer.multiply() would take as much
+ * memory again.
  */
 export function multiplyBy(squarer: Squarer, factor: Residue): void {
 	squarer.keep(0);

@@ -1,8 +1,7 @@
-// The file format for proofs of probable-prime tests: version 2 of GIMPS's format. After a text
-// header come the test's final value B and `power` "middle" values (see build-proof.ts), all of
-// them "residues" modulo the tested number. A file may hold several proofs for successive parts of
-// a test: "POWER=7x2" means power 7 and multiplicity 2. A file is untrusted, so it is read in
-// pieces, and only if its length matches its header.
+// The file format for proofs of probable-prime tests: version 2 of GIMPS's format. After a text header come the test's
+// final value B and `power` "middle" values (see build-proof.ts), all of them "residues" modulo the tested number. A
+// file may hold several proofs for successive parts of a test: "POWER=7x2" means power 7 and multiplicity 2. A file is
+// untrusted, so it is read in pieces, and only if its length matches its header.
 import { createHash } from "node:crypto";
 import { EngineError } from "../engine.ts";
 import { bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
@@ -62,10 +61,7 @@ function parseInRange(text: string | number | undefined, name: string, min: numb
 
 export type ProofFile = Awaited<ReturnType<typeof openProof>>;
 
-/**
- * Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system
- * cannot read it.
- */
+/** Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system cannot read it. */
 export async function openProof(path: string) {
 	const explain = (error: unknown): unknown =>
 		isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
@@ -84,9 +80,7 @@ export async function openProof(path: string) {
 		if (stats.size !== expected) {
 			throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
 		}
-		/**
-		 * Returns a residue of one of the proofs in the file: B at index 0, then the middle residues.
-		 */
+		/** Returns a residue of one of the proofs in the file: B at index 0, then the middle residues. */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
@@ -106,14 +100,14 @@ export async function openProof(path: string) {
 }
 
 /**
- * Generates the proof's "random" challenges. Each is a hash of the residues before it, so the
- * prover cannot choose it (the Fiat-Shamir heuristic).
+ * Generates the proof's "random" challenges. Each is a hash of the residues before it, so the prover cannot choose it
+ * (the Fiat-Shamir heuristic).
  */
 export class Challenge {
 	#hash: Buffer;
 	readonly #bytes: number;
 
-	/** `final` is B. */
+	/** `final` is the test's final residue, B. */
 	constructor(final: Uint8Array, hashSizeBits = HASH_SIZE_BITS) {
 		this.#hash = createHash("sha3-256").update(final).digest();
 		this.#bytes = hashSizeBits / 8;

@@ -1,7 +1,6 @@
-// Parses and validates the NUMBER line of a proof file: the number N = k * 2^n + c whose
-// probable-prime test the file proves. Examples are M127 (2^127 - 1), F14 (2^(2^14) + 1) and
-// 27*2^1002+1. Known factors may follow, as in (M947)/295130657; the test is then about N divided
-// by them.
+// Parses and validates the NUMBER line of a proof file: the number N = k * 2^n + c whose probable-prime test the file
+// proves. Examples are M127 (2^127 - 1), F14 (2^(2^14) + 1) and 27*2^1002+1. Known factors may follow, as in
+// (M947)/295130657; the test is then about N divided by them.
 import { powerOfTwo } from "../integers/primes.ts";
 import { MAX_NUMBER_NAME_LENGTH, MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 

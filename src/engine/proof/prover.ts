@@ -1,10 +1,9 @@
-// Manages the proof of one probable-prime test, with which others can verify the result far faster
-// than by repeating the test. During the test, 2^power intermediate values ("residues") are stored
-// on disk. At the end, the proof is built from them (build-proof.ts), verified, and moved to its
-// final place. A damaged residue is computed again. If more were lost or the disk is full, the proof
-// gets a lower power. Other errors of the disk are waited out for a while. If no proof can be made,
-// that is logged and the test still has its result. But if a proof is made and fails, the test has no
-// result until residue-audit.ts has found the error. Nor has it one if the proof's check stays
+// Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating
+// the test. During the test, 2^power intermediate values ("residues") are stored on disk. At the end, the proof is
+// built from them (build-proof.ts), verified, and moved to its final place. A damaged residue is computed again. If
+// more were lost or the disk is full, the proof gets a lower power. Other errors of the disk are waited out for a
+// while. If no proof can be made, that is logged and the test still has its result. But if a proof is made and fails,
+// the test has no result until residue-audit.ts has found the error. It also has no result if the proof's check stays
 // inconclusive.
 import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
@@ -40,13 +39,13 @@ import { verifyProof } from "./verify-proof.ts";
 
 const DISK_POLL_INTERVAL_MS = 1_000;
 /**
- * After an error of the disk, the pauses double up to a limit that grows with the test: 8 s for
- * small ones, 2 hours at 160 million.
+ * After a disk error, the retry delays double up to a limit that grows with the test: 8 s for small ones, 2 hours at
+ * 160 million.
  */
 const FIRST_RETRY_MS = 1_000;
 const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
-/** Computing more of the residues again would cost more than a lower power does. */
+/** The largest share of the residues worth recomputing. Beyond it, lowering the proof power is cheaper. */
 const MAX_RECOMPUTED_SHARE = 1 / 64;
 
 /** The proof of a test is not valid, or shows another result. The message says which. */
@@ -91,8 +90,8 @@ export class Prover {
 	}
 
 	/**
-	 * Returns the save from which the test continues. Usually that is `saved`. If there is none, or
-	 * the proof has failed, it is the last stored residue that turns out to be right.
+	 * Returns the save from which the test continues. Usually that is `saved`. If there is none, or the proof has failed,
+	 * it is the last stored residue that turns out to be right.
 	 */
 	async recover(saved: Save | undefined, saves: SaveStore): Promise<Save | undefined> {
 		if (saved !== undefined && saved.state.audit === undefined) return saved;
@@ -108,8 +107,8 @@ export class Prover {
 	}
 
 	/**
-	 * Returns the store for the test's residues, or undefined if too many from before the iteration
-	 * `resumedAt` are missing.
+	 * Returns the store for the test's residues, or undefined if too many from before the iteration `resumedAt` are
+	 * missing.
 	 */
 	residuesFrom(resumedAt: number): ResidueStore | undefined {
 		const { power } = this.#options;
@@ -124,17 +123,16 @@ export class Prover {
 	}
 
 	/**
-	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined.
-	 * If the proof does not confirm the result, returns why. Rejects with EngineError if its check
-	 * never reaches a verdict.
+	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined. If the proof does
+	 * not confirm the result, returns why. Rejects with EngineError if its check never reaches a verdict.
 	 */
 	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
 		let retryMs = FIRST_RETRY_MS;
-		// After a failure, the remedies are in this order: free space by lowering the power, wait for
-		// space if the caller allows it, and try again later.
+		// After a failure, the remedies are in this order: free space by lowering the power, wait for space if the caller
+		// allows it, and try again later.
 		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
@@ -162,7 +160,10 @@ export class Prover {
 		}
 	}
 
-	/** The folder's name has a second copy. With a changed exponent, a repair could compute for months. */
+	/**
+	 * The exponent, checked against the copy in the folder's name. With a corrupted exponent, a repair could run for
+	 * months.
+	 */
 	get #exponent(): number {
 		if (residueFolder(this.#context.dataDir, this.#givenExponent) === this.#folder) return this.#givenExponent;
 		throw new DamagedStateError("the exponent of the proof has changed in memory");
@@ -174,8 +175,8 @@ export class Prover {
 	}
 
 	/**
-	 * The proof is built outside its target folder, because on Windows a program that watches that
-	 * folder would not notice a rename within it.
+	 * The proof is built outside its target folder, because on Windows a program that watches that folder would not
+	 * notice a rename within it.
 	 */
 	get #unverifiedPath(): string {
 		return join(this.#folder, "made.proof");
@@ -195,7 +196,7 @@ export class Prover {
 			} catch (error) {
 				if (error instanceof DamagedResidueError) await this.#repair(store, error.iteration, isLastTry);
 				else {
-					// The begun file would take space that a lower power needs.
+					// The partial proof file would take space that a lower power needs.
 					if (isDiskFull(error)) await removeBegunProof(this.#unverifiedPath);
 					throw error;
 				}
@@ -291,8 +292,7 @@ export class Prover {
 	}
 
 	/**
-	 * If the file name ends with the requested power, as in "-8.proof", that is replaced by the power
-	 * that the proof has.
+	 * If the file name ends with the requested power, as in "-8.proof", that is replaced by the power that the proof has.
 	 */
 	#pathFor(power: number): string {
 		const { file } = this.#options;
@@ -300,10 +300,7 @@ export class Prover {
 		return file.endsWith(suffix) ? `${file.slice(0, -suffix.length)}-${power}.proof` : file;
 	}
 
-	/**
-	 * Resolves when the disk seems to have space for the file. A quota shows only when the file is
-	 * written.
-	 */
+	/** Resolves when the disk seems to have space for the file. A quota shows only when the file is written. */
 	async #waitForDiskSpace(): Promise<void> {
 		const neededBytes = proofFileBytes(this.#exponent, this.#store?.power ?? 0);
 		do {
@@ -329,8 +326,8 @@ function assertSameResult(verdict: ProofVerdict, result: ResidueResult): void {
 }
 
 /**
- * Renames a file. If the target is on another disk, copies it directly to its final name, so that
- * programs that watch the folder notice it.
+ * Renames a file. If the target is on another disk, copies it directly to its final name, so that programs that watch
+ * the folder notice it.
  */
 async function move(from: string, to: string): Promise<void> {
 	try {

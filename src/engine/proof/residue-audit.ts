@@ -1,16 +1,15 @@
-// Finds out how far the residues that a probable-prime test has stored for its proof are right, so
-// that a test whose proof has failed, or whose saves are lost, repeats no more than it must.
+// Finds out up to which iteration a probable-prime test's stored proof residues are correct, so that a test whose proof
+// has failed, or whose saves are lost, repeats no more than it must.
 //
-// Let r(0) = 3, r(1), ..., r(n) be the stored residues, s squarings apart. Each must be the one
-// before it to the power 2^s, and so for any range of them:
+// Let r(0) = 3, r(1), ..., r(n) be the stored residues, s squarings apart. Each must be the one before it to the power
+// 2^s, and so for any range of them:
 //     (r(a) ... r(b-1))^(2^s) = r(a+1) ... r(b)
-// That takes only s squarings, however long the range is. A binary search finds the first residue
-// that is wrong, and it is computed again from the one before it. If the next one follows from the
-// new one, only the stored copy was wrong, and the search goes on. Otherwise the test itself went
-// wrong there, and must continue from that point.
+// That takes only s squarings, however long the range is. A binary search finds the first residue that is wrong, and it
+// is computed again from the one before it. If the next one follows from the new one, only the stored copy was wrong,
+// and the search goes on. Otherwise the test itself went wrong there, and must continue from that point.
 //
-// After each step the test's save is replaced. It holds the last residue that is known to be right,
-// and the position of the search, so no restart can return to the unconfirmed result.
+// After each step the test's save is replaced. It holds the last residue that is known to be right, and the position of
+// the search, so no restart can return to the unconfirmed result.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -95,7 +94,7 @@ export class ResidueAudit {
 		return (await this.#holds(good, end)) ? moveTo(end, { wrongAt }) : stay({ wrongAt: points[end] });
 	}
 
-	/** Whether the equation above holds from r(first) to r(last). */
+	/** Whether the equation in the file header holds from r(first) to r(last). */
 	async #holds(first: number, last: number): Promise<boolean> {
 		const { squarers, signal } = this.#context;
 		const points = this.#points.slice(first, last + 1);

@@ -1,11 +1,9 @@
-// Stores the intermediate values ("residues") that a probable-prime test needs for its proof:
-// 2^power of them, at the iterations given by proofPoints(), each in its own file. They are read
-// for the proof, and by residue-audit.ts. If the test rolls back after an error or a crash,
-// it simply overwrites the later files.
+// Stores the intermediate values ("residues") that a probable-prime test needs for its proof: 2^power of them, at the
+// iterations given by proofPoints(), each in its own file. They are read for the proof, and by residue-audit.ts. If the
+// test rolls back after an error or a crash, it simply overwrites the later files.
 //
-// While the disk is full or cannot be written, a few residues wait in memory. If that is not
-// enough, the power is lowered: the points of a lower power are every second one, so half of the
-// files are freed.
+// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the power is
+// lowered: the points of a lower power are every second one, so half of the files are freed.
 import { hash } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -18,7 +16,10 @@ import { checkFences, isOutage } from "../../platform/write-fence.ts";
 
 /** How many residues may wait in memory. Each has up to 35 MB. */
 const MAX_PENDING = 8;
-/** A lower power does not bring an absent disk back, so smaller residues may then use as much memory. */
+/**
+ * The memory limit for pending residues while the disk is absent. Lowering the power would not help then, so more than
+ * MAX_PENDING small residues may wait.
+ */
 const MAX_PENDING_BYTES = MAX_PENDING * 35e6;
 
 interface ResidueStoreOptions {
@@ -56,10 +57,7 @@ export class ResidueStore {
 		this.#setPower(power);
 	}
 
-	/**
-	 * The power of the proof that these residues allow. It is at most the requested one, and never
-	 * rises.
-	 */
+	/** The power of the proof that these residues allow. It is at most the requested one, and never rises. */
 	get power(): number {
 		return this.#power;
 	}
@@ -78,26 +76,20 @@ export class ResidueStore {
 		return this.#points.find((point) => point > iteration) ?? Number.POSITIVE_INFINITY;
 	}
 
-	/**
-	 * Stores a residue, little-endian. After a rollback, this may be called again for the same
-	 * iteration.
-	 */
+	/** Stores a residue, little-endian. After a rollback, this may be called again for the same iteration. */
 	add(iteration: number, bytes: Uint8Array): void {
 		this.#pending.set(iteration, Buffer.concat([bytes, hash("sha256", bytes, "buffer")]));
 		this.#writePending();
 		const fitsInMemory = this.#pending.size * bytes.length <= MAX_PENDING_BYTES;
 		if (this.#writeError !== undefined && isOutage(this.#writeError, this.folder) && fitsInMemory) return;
-		// This ends at power 3 at the latest, all of whose residues fit into memory.
+		// The loop ends at power 3 at the latest, all of whose residues fit into memory.
 		while (this.#pending.size > MAX_PENDING) {
 			this.#lowerPower("residues cannot be written");
 			this.#writePending();
 		}
 	}
 
-	/**
-	 * Makes the residues received so far survive a power failure, except for those that still cannot
-	 * be written.
-	 */
+	/** Makes the residues received so far survive a power failure, except for those that still cannot be written. */
 	async flush(): Promise<void> {
 		this.#writePending();
 		// A residue that is only in memory is lost at the next stop, which may cost the whole proof.
@@ -126,8 +118,7 @@ export class ResidueStore {
 	}
 
 	/**
-	 * Returns undefined if the file is missing or damaged. Rejects if the system cannot read it,
-	 * which may pass.
+	 * Returns undefined if the file is missing or damaged. Rejects if the system cannot read it, which may be temporary.
 	 */
 	async read(iteration: number): Promise<Buffer | undefined> {
 		const maxBytes = this.#options.exponent / 8 + 1_024;
@@ -143,7 +134,10 @@ export class ResidueStore {
 		while (this.#points.includes(iteration));
 	}
 
-	/** If a kill left some of the residues, the next start would make a second proof, of a lower power. */
+	/**
+	 * Removes all residues or none. If a kill left some behind, the next start would make a second proof, of a lower
+	 * power.
+	 */
 	async remove(): Promise<void> {
 		await removeAtomically(this.#options.folder);
 	}
@@ -155,7 +149,7 @@ export class ResidueStore {
 		);
 	}
 
-	/** Also frees the residues that this power does not need. */
+	/** Sets the power and deletes the residues that it does not need. */
 	#setPower(power: number): void {
 		const { exponent, folder } = this.#options;
 		this.#power = power;
@@ -171,9 +165,7 @@ export class ResidueStore {
 		}
 	}
 
-	/**
-	 * Earlier versions gave a residue the suffix ".unverified" until an error check had covered it.
-	 */
+	/** Earlier versions gave a residue the suffix ".unverified" until an error check had covered it. */
 	#renameOldFiles(): void {
 		const { folder } = this.#options;
 		for (const name of readdirSync(folder)) {
@@ -187,10 +179,9 @@ export class ResidueStore {
 			const path = this.#path(iteration);
 			try {
 				ensureFolder(folder);
-				// After a take-over, the file may be a hard link into the folder of another node.
+				// After adoptTest(), the file may be a hard link into the folder of another node.
 				if (existsSync(path) && statSync(path).nlink > 1) rmSync(path);
-				// This need not be atomic, since the hash at the end of the file shows whether it is
-				// complete.
+				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
 				writeFileSync(path, content);
 			} catch (error) {
 				if (!isSystemError(error)) throw error;
@@ -221,10 +212,9 @@ export function lastStoredIteration(folder: string): number {
 }
 
 /**
- * The iterations of the 2^power residues, as GIMPS's format prescribes. The test is halved `power`
- * times, rounding up. For example, 127 squarings and power 2 give the spans 64 and 32, and the points
- * 32, 64, 96 and 127. If the shortest span has only a few squarings, rounding can make points
- * coincide, fall out of order or lie beyond the end.
+ * The iterations of the 2^power residues, as GIMPS's format prescribes. The test is halved `power` times, rounding up.
+ * For example, 127 squarings and power 2 give the spans 64 and 32, and the points 32, 64, 96 and 127. If the shortest
+ * span has only a few squarings, rounding can make points coincide, fall out of order or lie beyond the end.
  */
 export function proofPoints(squarings: number, power: number): number[] {
 	let starts = [0];

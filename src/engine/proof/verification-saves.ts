@@ -1,6 +1,6 @@
-// The saves (checkpoint files) of the verification of a proof, which takes hours at record size:
-// minutes for folding the proof, and the rest for a run of plain squarings. A save is named after a
-// hash of what its work starts from, so it can never be taken for that of another proof.
+// The saves (checkpoint files) of the verification of a proof, which takes hours at record size: minutes for folding
+// the proof, and the rest for a run of plain squarings. A save is named after a hash of what its work starts from, so
+// it can never be mistaken for another proof's save.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -13,15 +13,15 @@ import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts
 import type { Squarer } from "../squaring/squarer.ts";
 
 export interface SaveContext extends StageContext {
-	/** Without it, nothing is saved. */
+	/** Without a data folder, nothing is saved. */
 	readonly dataDir?: string | null;
 }
 
-/** What folding leaves: A and B of the short claim. */
+/** The result of folding a proof: the start A and the end B of the remaining short claim (verify-proof.ts). */
 export interface Folded {
 	readonly a: Uint8Array;
 	readonly b: Uint8Array;
-	/** Saves them, so that a later process need not fold again. */
+	/** Saves A and B, so that a later process need not fold again. */
 	readonly save: () => Promise<void>;
 }
 
@@ -36,12 +36,12 @@ export class VerificationSaves {
 	readonly #number: string;
 	readonly #md5: string;
 	readonly #context: SaveContext;
-	// Folds and runs are numbered, because a proof that fails may be verified again, and that attempt
-	// must not inherit an error of the first.
+	// Folds and runs are numbered, because a proof that fails may be verified again, and that attempt must not inherit an
+	// error of the first.
 	readonly #folds: StageSave<Uint8Array>[] = [];
 	readonly #stores: SaveStore[] = [];
 
-	/** `number` is the text of the number whose test the proof is for, and `md5` is that of its file. */
+	/** `number` is the tested number as text, and `md5` is the hash of the proof file. */
 	constructor(number: string, md5: string, context: SaveContext) {
 		this.#number = number;
 		this.#md5 = md5;

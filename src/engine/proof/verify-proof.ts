@@ -1,13 +1,12 @@
-// Verifies a proof file in version 2 of GIMPS's format, and derives from it whether the number is a
-// probable prime. The method is Pietrzak's (K. Pietrzak, Simple verifiable delay functions, 2018).
+// Verifies a proof file in version 2 of GIMPS's format, and derives from it whether the number is a probable prime. The
+// method is Pietrzak's (K. Pietrzak, Simple verifiable delay functions, 2018).
 //
-// The file claims that T squarings modulo a number N lead from a start value A to the final
-// "residue" B. It supplies the value M in the middle. With a pseudo-random challenge h, the two
-// halves "fold" into one claim of half the length: T / 2 squarings lead from A^h M to M^h B. After
-// `power` folds, the remaining squarings are simply done. With the usual challenges of 64 bits, a
-// false proof passes with a probability of about 2^-64, except for the cheat described in
-// fermat-verdict.ts. A failure could also be an error of this machine, so a proof that fails with the
-// floating-point transform gets a second attempt, with a longer transform if there is one.
+// The file claims that T squarings modulo a number N lead from a start value A to the final "residue" B. It supplies
+// the value M in the middle. With a pseudo-random challenge h, the two halves "fold" into one claim of half the length:
+// T / 2 squarings lead from A^h M to M^h B. After `power` folds, the remaining squarings are simply done. With the
+// usual challenges of 64 bits, a false proof passes with a probability of about 2^-64, except for the cheat described
+// in fermat-verdict.ts. A failure could also be an error of this machine, so a proof that fails with the floating-point
+// transform gets a second attempt, with a longer transform if there is one.
 import { createHash } from "node:crypto";
 import { createReadStream } from "node:fs";
 import { checksumOfResult, isIntact, resultWithChecksum, withChecksum } from "../checksums.ts";
@@ -27,20 +26,17 @@ import { type Folded, type SaveContext, VerificationSaves } from "./verification
 
 interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs" | "saveBytesPerDay">, SaveContext {
 	/**
-	 * Set for a proof that this process has just built. It need not be checked for the cheat
-	 * described in fermat-verdict.ts.
+	 * Set for a proof that this process has just built. It need not be checked for the cheat described in
+	 * fermat-verdict.ts.
 	 */
 	readonly isOwn?: boolean;
 }
 
-/**
- * The approximate cost in squarings of raising a residue to a challenge. It is used for progress
- * reports.
- */
+/** The approximate cost in squarings of raising a residue to a challenge. It is used for progress reports. */
 const POWER_SQUARINGS = 90;
 /**
- * There is a pause whenever this many bits have been squared in total, which typically takes less
- * than a tenth of a second.
+ * There is a pause whenever this many bits have been squared in total, which typically takes less than a tenth of a
+ * second.
  */
 const STEP_BITS = 5e8;
 
@@ -51,8 +47,8 @@ const INCONCLUSIVE: Outcome = { ...NO_RESULT, refusal: "the round-off is too lar
 const DAMAGED: Outcome = { ...NO_RESULT, refusal: "its final residue has changed in memory during the check" };
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError if the file is not
- * a proof that can be verified here.
+ * Rejects with the signal's reason when aborted and saved, and with EngineError if the file is not a proof that can be
+ * verified here.
  */
 export async function verifyProof(path: string, context: VerifyContext): Promise<ProofVerdict> {
 	try {
@@ -150,8 +146,7 @@ class Attempt {
 			);
 			this.#costSoFar += 2 * power * POWER_SQUARINGS;
 			if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
-			// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's
-			// factors.
+			// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's factors.
 			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
 			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
@@ -217,8 +212,8 @@ class Attempt {
 }
 
 /**
- * Returns the A of the first proof, which is usually 3. For N = k * 2^n + c, the test squares base^k
- * n times, and the proofs cover all of these squarings except the first n mod multiplicity.
+ * Returns the A of the first proof, which is usually 3. For N = k * 2^n + c, the test squares base^k n times, and the
+ * proofs cover all of these squarings except the first n mod multiplicity.
  */
 async function startValue(
 	{ number, base, multiplicity }: ProofHeader,
@@ -267,8 +262,7 @@ async function fold(
 				// B := M^h B
 				await loadPower(squarer, middle, challenges[level]!, pause);
 				multiplyBy(squarer, b);
-				// An odd number of squarings cannot be halved, so the claim is first extended by one, which
-				// squares B.
+				// An odd number of squarings cannot be halved, so the claim is first extended by one, which squares B.
 				if (Math.ceil(squaringsPerProof(file.header) / 2 ** level) % 2 === 1) multiplyBy(squarer, b);
 				b = squarer.readBytes();
 			} else {

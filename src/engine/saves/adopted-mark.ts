@@ -1,5 +1,5 @@
-// Marks a PRP test whose save came from another node (adopt-test.ts). Anybody can forge a save with
-// valid checksums, so a test with this mark has no result until its proof has been verified.
+// Marks a PRP test whose save came from another node (adopt-test.ts). Anybody can forge a save with valid checksums, so
+// a test with this mark has no result until its proof has been verified.
 import { join } from "node:path";
 import { saveName, testsFolder } from "./saves.ts";
 

@@ -1,10 +1,10 @@
-// Parses the checkpoint file of an unfinished primality test by Prime95 or mprime, the usual GIMPS
-// clients, and converts it to our own Save. The layouts follow Prime95's published source code
-// (commonb.c, commonc.c). This module does no I/O.
+// Parses the checkpoint file of an unfinished primality test by Prime95 or mprime, the usual GIMPS clients, and
+// converts it to our own Save. The layouts follow Prime95's published source code (commonb.c, commonc.c). This module
+// does no I/O.
 //
-// A test repeatedly squares a "residue" modulo 2^p - 1, whose bits are rotated by a "shift". It is
-// either a Lucas-Lehmer test (LL) or a probable-prime test (PRP). PRP runs in blocks of squarings,
-// and multiplies the residue after each block into a product for the Gerbicz error check.
+// A test repeatedly squares a "residue" modulo 2^p - 1, whose bits are rotated by a "shift". It is either a
+// Lucas-Lehmer test (LL) or a probable-prime test (PRP). PRP runs in blocks of squarings, and multiplies the residue
+// after each block into a product for the Gerbicz error check.
 import { bigIntToBytes, bytesToBigInt, isResidue, isZero } from "../integers/residue-bytes.ts";
 import { MAX_TRANSFORM_EXPONENT } from "../limits.ts";
 import { type GerbiczState, type Point, type Save, InvalidSaveError } from "./save-file.ts";
@@ -23,9 +23,7 @@ const ERROR_COUNTERS = {
 const FERMAT_RESIDUE_TYPES = new Set([1, 5]);
 /** Space for the digits of the result, which an unfinished test does not have. */
 const RESULT_BYTES = 512 + 16;
-/**
- * The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none.
- */
+/** The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none. */
 const MIN_PRP_VERSION = 6;
 /** Prime95 itself goes up to 12. */
 const MAX_PROOF_POWER = 16;
@@ -58,12 +56,12 @@ interface PrpState {
 }
 
 const PRP_STATES: Readonly<Record<number, PrpState>> = {
-	// Without an error check.
+	// The state of a test without an error check.
 	0: { phase: "squaring", residues: ["current"] },
-	// With the check that does all squarings twice.
+	// The states of the check that does all squarings twice.
 	10: { phase: "firstRun", residues: ["current", "alternate"] },
 	11: { phase: "secondRun", residues: ["current", "alternate"] },
-	// With the Gerbicz check: right after a check, within a block, at its end, and during a check.
+	// The states of the Gerbicz check: right after a check, within a block, at its end, and during a check.
 	22: { phase: "squaring", residues: ["current", "alternate"] },
 	23: { phase: "squaring", residues: ["current", "verified", "product"] },
 	24: { phase: "beforeProduct", residues: ["current", "verified", "product"] },
@@ -92,8 +90,7 @@ export interface Prime95Save extends Save {
 }
 
 /**
- * Returns the Mersenne exponent in the first bytes of a file of Prime95, or undefined if it is
- * another file or number.
+ * Returns the Mersenne exponent in the first bytes of a file of Prime95, or undefined if it is another file or number.
  */
 export function exponentOfPrime95(file: Buffer): number | undefined {
 	const isMersenne =
@@ -143,8 +140,7 @@ function readPrp(body: BodyReader, counter: number, version: number): PrpRecord 
 	if (hasResult !== 0) throw new InvalidSaveError("its test has already finished");
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "unused");
-	// Files without this field are for version 1 of proofs, which needs the residues of other
-	// iterations.
+	// Files without this field are for version 1 of proofs, which needs the residues of other iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	assertOrdered(0, power, MAX_PROOF_POWER);
 	const proof = { power, parts: proofParts, version: proofVersion };
@@ -191,10 +187,7 @@ function pointToResumeFrom(record: PrpRecord): Point {
 	}
 }
 
-/**
- * Counters decide how long loops run, so they are checked before they are used, whatever the
- * checksum says.
- */
+/** Counters decide how long loops run, so they are checked before they are used, whatever the checksum says. */
 function assertOrdered(min: number, counter: number, max: number): void {
 	if (counter < min || counter > max) throw new InvalidSaveError("it is damaged: one of its counters is out of range");
 }
@@ -254,10 +247,7 @@ function productOf(a: Uint8Array, b: Uint8Array, exponent: number): Uint8Array {
 	return bigIntToBytes((bytesToBigInt(a) * bytesToBigInt(b)) % ((1n << BigInt(exponent)) - 1n), a.length);
 }
 
-/**
- * Each squaring doubles the shift modulo the exponent. This undoes that for the given number of
- * squarings.
- */
+/** Each squaring doubles the shift modulo the exponent. This undoes that for the given number of squarings. */
 function shiftBefore(shift: number, squarings: number, exponent: number): number {
 	let before = shift;
 	for (let i = 0; i < squarings; i++) before = (before % 2 === 0 ? before : before + exponent) / 2;

@@ -1,8 +1,7 @@
-// The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1
-// can be resumed. It has a line with the format's name, a line of JSON, some residues (values of
-// the sequence) as raw bytes, and a SHA-256 of everything before it. A file that is truncated,
-// changed or of another version is rejected as a whole. The header also has the checksums that the
-// points have had since they were made, which reveal damage from before the writing.
+// The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1 can be resumed. It
+// has a line with the format's name, a line of JSON, some residues (values of the sequence) as raw bytes, and a SHA-256
+// of everything before it. A file that is truncated, changed or of another version is rejected as a whole. The header
+// also has the checksums that the points have had since they were made, which reveal damage from before the writing.
 // docs/design/engine.md has an example.
 import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
@@ -37,19 +36,19 @@ export interface SequenceState {
 	/** Only for the probable-prime test (PRP) and the first stage of P-1. */
 	readonly gerbicz?: GerbiczState | undefined;
 	/**
-	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring.
-	 * factoring/stage-two.ts derives `coveredUpTo` from it.
+	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives
+	 * `coveredUpTo` from it.
 	 */
 	readonly pairing?: { readonly from: number; readonly step: number; readonly reach: number } | undefined;
-	/** Likewise only in saves of earlier versions: all primes up to this bound are done. */
+	/** Only in P-1 stage 2 saves of earlier versions: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
 	/**
-	 * Only for the second stage of P-1: the stage continues after this number. Unlike with
-	 * `doneUpTo`, smaller primes may still wait for a multiple of theirs.
+	 * Only for the second stage of P-1: the stage continues after this number. Unlike with `doneUpTo`, smaller primes may
+	 * remain to be covered through one of their multiples.
 	 */
 	readonly coveredUpTo?: number | undefined;
 	readonly sweep?: Sweep | undefined;
-	/** Only for the second stage of P-1: it must use no more memory, or its set-up takes too long. */
+	/** Only for the second stage of P-1: a slot limit, above which the set-up takes too long. */
 	readonly maxSlots?: number | undefined;
 	/** Only for PRP: the residues that are stored for its proof after `current` are being checked. */
 	readonly audit?: AuditState | undefined;
@@ -66,9 +65,8 @@ export interface AuditState {
 }
 
 /**
- * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts).
- * With this step, the baby steps before the index `start` are complete, and those before `end` are
- * done for the numbers up to `upTo`.
+ * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts). With this step, the
+ * baby steps before the index `start` are complete, and those before `end` are done for the numbers up to `upTo`.
  */
 export interface Sweep {
 	readonly step: number;
@@ -84,8 +82,8 @@ export interface GerbiczState {
 	/** The product of the verified point and the points at the ends of all later blocks. */
 	readonly product: Uint8Array;
 	/**
-	 * Whether the current point ends a block and must be checked next. It is then not in the product.
-	 * Earlier versions did not write this field.
+	 * Whether the current point ends a block and must be checked next. It is then not in the product. Earlier versions
+	 * did not write this field.
 	 */
 	readonly checkDue?: boolean | undefined;
 	/** The result, if the sequence has reached it and is only continuing to the next check. */
@@ -108,7 +106,7 @@ interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">
 	readonly verified: PointHeader;
 	readonly final?: PointHeader | undefined;
 	readonly checking?: PointHeader | undefined;
-	/** Set if there is a product. */
+	/** The Gerbicz block length. Set if the save contains a Gerbicz product. */
 	readonly block?: number | undefined;
 	readonly checkDue?: boolean | undefined;
 	readonly checksums?: Readonly<Record<PointName, number | undefined>>;
@@ -189,10 +187,7 @@ export function decodeSave(file: Uint8Array): Save {
 	return { iterations, state: { kind, exponent, current, verified, gerbicz, ...position }, history };
 }
 
-/**
- * Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws
- * InvalidSaveError.
- */
+/** Summarizes a save from its first HEADER_BYTES, without verifying the checksum. Throws InvalidSaveError. */
 export function summaryOf(firstBytes: Uint8Array): {
 	readonly exponent: number;
 	readonly kind: SequenceState["kind"];
@@ -208,8 +203,8 @@ export function summaryOf(firstBytes: Uint8Array): {
 }
 
 /**
- * Only the form of the header is checked here. The SHA-256 at the end of the file covers its content,
- * but does not show what was damaged before it was computed.
+ * Only the form of the header is checked here. The SHA-256 at the end of the file covers its content, but does not show
+ * what was damaged before it was computed.
  */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");

@@ -1,5 +1,5 @@
-// Decides when a long computation modulo 2^p - 1 saves. Frequent saves lose less work, but large ones
-// cost time and wear out the disk.
+// Decides when a long computation modulo 2^p - 1 saves. Frequent saves lose less work, but large ones cost time and
+// wear out the disk.
 import { now } from "../host/machine.ts";
 
 /** The largest share of the time that regular saves may take, unless `saveIntervalMs` is 0. */
@@ -8,8 +8,8 @@ const MAX_SAVE_SHARE = 0.01;
 const RESIDUES_PER_SAVE = 3;
 const DAY_MS = 86_400_000;
 /**
- * However rare saves must be to spare the disk, a computation makes its first one after this time.
- * So it advances even in jobs of ten minutes that are killed without warning.
+ * However rare saves must be to spare the disk, a computation makes its first one after this time. So it advances even
+ * in jobs of ten minutes that are killed without warning.
  */
 const FIRST_SAVE_MS = 240_000;
 

@@ -1,5 +1,4 @@
-// Looks into the folder of saves (checkpoint files) by their headers alone, since a save can have
-// 60 MB.
+// Lists the saves (checkpoint files) in a folder. Only their headers are read, since a save can be 60 MB.
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { open } from "../../platform/retrying-files.ts";
@@ -9,8 +8,8 @@ import { HEADER_BYTES, InvalidSaveError, summaryOf } from "./save-file.ts";
 const SAVE_NAME = /^M(?<exponent>\d+)-(?<work>ll|prp|p-1-\d+)(?:\.previous)?\.save$/;
 
 /**
- * The exponents with a save of a whole test or of P-1, each with the completed share of the test.
- * An exponent occurs once for each save, including the one before the latest.
+ * The exponents with a save of a whole test or of P-1, each with the completed share of the test. An exponent occurs
+ * once for each save, including the one before the latest.
  */
 export async function savedTests(folder: string): Promise<{ readonly exponent: number; readonly done: number }[]> {
 	const tests = [];

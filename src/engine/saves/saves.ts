@@ -1,6 +1,6 @@
-// Stores the saves (checkpoint files) of a long computation in the data folder. The latest two are
-// kept, and each is written under a temporary name and then renamed, so that a readable save
-// survives a crash or power failure at any moment. save-file.ts defines their format.
+// Stores the saves (checkpoint files) of a long computation in the data folder. The latest two are kept, and each is
+// written under a temporary name and then renamed, so that a readable save survives a crash or power failure at any
+// moment. save-file.ts defines their format.
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -11,8 +11,8 @@ import { rename, rm } from "../../platform/retrying-files.ts";
 import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState } from "./save-file.ts";
 
 /**
- * The result of a test that took less time than this is not worth a save, unless it is a prime: the
- * test is simply repeated if necessary.
+ * The result of a test that took less time than this is not worth a save, unless it is a prime: the test is simply
+ * repeated if necessary.
  */
 export const SHORT_TEST_SECONDS = 60;
 
@@ -95,8 +95,8 @@ export class SaveStore {
 	}
 
 	/**
-	 * Returns the newest valid save of this work, or undefined. Rejects with EngineError if the
-	 * system cannot read the files.
+	 * Returns the newest valid save of this work, or undefined. Rejects with EngineError if the system cannot read the
+	 * files.
 	 */
 	async read(wanted: SavedWork): Promise<Save | undefined> {
 		try {
@@ -116,8 +116,8 @@ export class SaveStore {
 			this.#onWarning(`${path} belongs to a different test`);
 		} catch (error) {
 			if (!(error instanceof InvalidSaveError)) throw error;
-			// Moves the damaged file aside. Otherwise the next write would make it the previous save,
-			// overwriting the good one.
+			// Moves the damaged file aside. Otherwise the next write would make it the previous save, overwriting the good
+			// one.
 			await rename(path, `${path}.refused`);
 			this.#onWarning(`${path} is refused: ${error.message}`);
 		}

@@ -1,7 +1,6 @@
-// The save of a stage that is not one sequence of squarings, such as building a proof or computing a
-// greatest common divisor. It has a line with the format's name, a line of JSON with the stage's
-// position, some values of ceil(p / 8) bytes, and a SHA-256 of everything before it. A file that is
-// damaged is ignored, and the stage starts again.
+// The save of a stage that is not one sequence of squarings, such as building a proof or computing a greatest common
+// divisor. It has a line with the format's name, a line of JSON with the stage's position, some values of ceil(p / 8)
+// bytes, and a SHA-256 of everything before it. A file that is damaged is ignored, and the stage starts again.
 import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomically } from "../../platform/atomic-file.ts";
@@ -16,12 +15,12 @@ const MAGIC = "gimps-node stage 1\n";
 const DIGEST_BYTES = 32;
 
 export interface StageState<Value> {
-	/** Its meaning depends on the stage. */
+	/** Counters that say how far the stage has progressed. Each stage defines their meaning. */
 	readonly position: readonly number[];
 	readonly values: readonly Value[];
 }
 
-/** Values are converted one at a time, because each may have 35 MB. */
+/** Values are converted one at a time, because each may take 35 MB. */
 export interface ValueFormat<Value> {
 	readonly exponent: number;
 	bytesOf(value: Value): Uint8Array;
@@ -63,8 +62,8 @@ export class StageSave<Value> {
 	}
 
 	/**
-	 * Calls `step` until it returns false, and saves between two calls when that is due. If a step
-	 * rejects because the work is aborted, it must leave the state unchanged, which is then saved.
+	 * Calls `step` until it returns false, and saves between two calls when that is due. If a step rejects because the
+	 * work is aborted, it must leave the state unchanged, which is then saved.
 	 */
 	async runSteps(state: () => StageState<Value>, step: () => Promise<boolean>): Promise<void> {
 		try {

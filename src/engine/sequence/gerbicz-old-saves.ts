@@ -1,7 +1,6 @@
-// Checks the points of a PRP test that was saved by an earlier version, or by Prime95. They have no
-// checksums of their own, and the file's checksum was taken only when it was written: a bit may have
-// flipped during the hours before. So arithmetic must show that they are right. gerbicz.ts explains
-// the notation.
+// Checks the points of a PRP test that was saved by an earlier version, or by Prime95. They have no checksums of their
+// own, and the file's checksum was taken only when it was written: a bit may have flipped during the hours before. So
+// arithmetic must show that they are right. gerbicz.ts explains the notation.
 import { DamagedStateError, withChecksum } from "../checksums.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
@@ -13,10 +12,7 @@ import type { Sequence } from "./sequence.ts";
 /** Shorter residues could resemble each other by chance. */
 const MIN_BYTES_TO_COMPARE = 16;
 
-/**
- * The first versions did not save whether a check is due. They checked after L blocks, and after the
- * last block.
- */
+/** The first versions did not save whether a check is due. They checked after L blocks, and after the last block. */
 export function isCheckDueInOldSave(
 	{ iteration, iterations }: Pick<Sequence, "iteration" | "iterations">,
 	verified: Point,
@@ -27,10 +23,9 @@ export function isCheckDueInOldSave(
 }
 
 /**
- * Returns the point to roll back to after a failed check. `power` is d(k-1)^(2^L), and the squarer
- * holds d(k). Their quotient is x(v) if the squarings were right, and otherwise a random number. So
- * if it resembles the saved x(v), it is that residue without its damage. If it does not, the error
- * was in the squarings.
+ * Returns the point to roll back to after a failed check. `power` is d(k-1)^(2^L), and the squarer holds d(k). Their
+ * quotient is x(v) if the squarings were right, and otherwise a random number. So if it resembles the saved x(v), it is
+ * that residue without its damage. If it does not, the error was in the squarings.
  */
 export async function recoverOldVerified(
 	verified: Point,

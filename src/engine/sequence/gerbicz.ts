@@ -1,20 +1,19 @@
-// A sequence of squarings that is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017).
-// The probable-prime test (prp.ts) and the first stage of P-1 (factoring/stage-one.ts) extend it.
+// A sequence of squarings that is covered by the Gerbicz error check (R. Gerbicz, GIMPS forum, 2017). The
+// probable-prime test (prp.ts) and the first stage of P-1 (factoring/stage-one.ts) extend it.
 //
-// Let x(i) be the residue after i squarings. Starting at the last verified iteration v, the squarings
-// are divided into blocks of length L, and the residue at the end of each block is multiplied into a
-// running product:
+// Let x(i) be the residue after i squarings. Starting at the last verified iteration v, the squarings are divided into
+// blocks of length L, and the residue at the end of each block is multiplied into a running product:
 //     d(0) = x(v),  d(k) = d(k-1) * x(v + kL)
-// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example,
-// with v = 0 and L = 2:
+// L more squarings move each factor one block further, so d(k) = x(v) * d(k-1)^(2^L). For example, with v = 0 and
+// L = 2:
 //     x(0) x(2) x(4) = x(0) * (x(0) x(2))^4
-// Practically every error in a squaring or in the product breaks this equation, and checking it costs
-// only L squarings and two multiplications, however many blocks it covers. Shifted values are also a
-// sequence of squarings, so the equation holds for them too.
+// Practically every error in a squaring or in the product breaks this equation, and checking it costs only L squarings
+// and two multiplications, however many blocks it covers. Shifted values are also a sequence of squarings, so the
+// equation holds for them too.
 //
-// The equation says nothing about x(v) itself, nor about a residue that was copied out of the
-// sequence. These have checksums, and the sequence continues from the very bytes of each copy, so
-// that an error in making it breaks the equation.
+// The equation says nothing about x(v) itself, nor about a residue that was copied out of the sequence. These have
+// checksums, and the sequence continues from the very bytes of each copy, so that an error in making it breaks the
+// equation.
 import { hash } from "node:crypto";
 import { assertIntact, DamagedStateError, isIntact, withChecksum } from "../checksums.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -25,21 +24,17 @@ import { confirmOldFinal, isCheckDueInOldSave, recoverOldVerified } from "./gerb
 import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { shiftAfter, type Unshifted, unshifted } from "./shifts.ts";
 
-/**
- * The approximate maximum distance between two checks. It limits the work that an error can cost.
- */
+/** The approximate maximum distance between two checks. It limits the work that an error can cost. */
 const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 /**
- * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That
- * minimizes the overhead: S / L multiplications that each take as long as 3 squarings, plus a
- * check that takes as long as 1.5 L.
+ * For S squarings between two checks, the best block length is L = sqrt(S * BLOCK_COST_RATIO). That minimizes the
+ * overhead: S / L multiplications that each take as long as 3 squarings, plus a check that takes as long as 1.5 L.
  */
 const BLOCK_COST_RATIO = 3 / 1.5;
-/** The same if each multiplication converts its residues, as in lanes, and in the saves of 1.3.0. */
+/** BLOCK_COST_RATIO for multiplications that convert their residues, as in SIMD lanes and in the saves of 1.3.0. */
 export const CONVERTING_COST_RATIO: number = 12 / 1.5;
 /**
- * A check pauses whenever it has squared this many bits in total, which typically takes less than a
- * tenth of a second.
+ * A check pauses whenever it has squared this many bits in total, which typically takes less than a tenth of a second.
  */
 const CHECK_STEP_BITS = 2e8;
 
@@ -51,23 +46,23 @@ export abstract class GerbiczSequence extends Sequence {
 	protected blockLength: number;
 	/** The block length in the save from which the sequence was resumed. */
 	readonly #savedBlockLength: number | undefined;
-	/** Undefined while the squarer holds it, which is from the first block until the check. */
+	/** The running product d. Undefined while the squarer holds it, from the first block until the check. */
 	#product: Digits | undefined;
 	/**
-	 * True at the end of a block that must be checked. Its residue is then not in #product, which is
-	 * d(k-1) in the equation above.
+	 * True at the end of a block that must be checked. Its residue is then not in #product, which is d(k-1) in the file
+	 * header's equation.
 	 */
 	#isCheckDue: boolean;
 	/**
-	 * The result, once the requested iteration has been reached. Squaring continues to the end of the
-	 * block, so that it can be checked.
+	 * The result, once the requested iteration has been reached. Squaring continues to the end of the block, so that it
+	 * can be checked.
 	 */
 	#final: Point | undefined;
 	/** Holds the current point while a check uses the squarer for other values. */
 	#pointUnderCheck: Point | undefined;
 	/** While a check squares d(k-1), how many of its L squarings are done. */
 	#checkedSquarings: number | undefined;
-	/** How far an earlier process got with those squarings. */
+	/** The saved progress of a check that an earlier process did not finish. */
 	#begunCheck: Point | undefined;
 
 	constructor(options: GerbiczOptions, start: Unshifted | number) {
@@ -79,8 +74,8 @@ export abstract class GerbiczSequence extends Sequence {
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
 		this.#begunCheck = gerbicz?.checking;
 		this.#isCheckDue = gerbicz?.checkDue ?? isCheckDueInOldSave(this, this.verified, this.blockLength);
-		// A test that is resumed from Prime95's save or from its stored residues may stand exactly at
-		// its last iteration. Its current point is then the result.
+		// A test that is resumed from Prime95's save or from its stored residues may stand exactly at its last iteration.
+		// Its current point is then the result.
 		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? resume?.current : undefined);
 	}
 
@@ -96,7 +91,7 @@ export abstract class GerbiczSequence extends Sequence {
 		return this.#isCheckDue || this.#hasOldFinal;
 	}
 
-	/** Whether an earlier version has saved the result, without a checksum. That is checked first. */
+	/** Whether the result was saved by an earlier version without a checksum, and so must be verified first. */
 	get #hasOldFinal(): boolean {
 		return this.#final !== undefined && this.#final.checksum === undefined;
 	}
@@ -119,7 +114,7 @@ export abstract class GerbiczSequence extends Sequence {
 		return count - left;
 	}
 
-	/** Afterwards the sequence continues from exactly the bytes that were checked. */
+	/** Runs the Gerbicz check. Afterwards the sequence continues from exactly the bytes that were checked. */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
 		this.#product = this.#savedProduct();
@@ -143,7 +138,7 @@ export abstract class GerbiczSequence extends Sequence {
 		return true;
 	}
 
-	/** Also halves the block length, so that the next check comes sooner. */
+	/** Rolls back and halves the block length, so that the next check comes sooner. */
 	override rollBack(squarer: Squarer): void {
 		super.rollBack(squarer);
 		this.blockLength = Math.max(2, Math.floor(this.blockLength / 2));
@@ -198,7 +193,7 @@ export abstract class GerbiczSequence extends Sequence {
 		this.squarer.restore(product);
 	}
 
-	/** Returns a function that does `count` of those squarings, after `done` earlier ones. */
+	/** Returns a function that does `count` of the check's L squarings, after `done` earlier ones. */
 	protected squaringsOfCheck(): (done: number, count: number) => void {
 		return (_, count) => this.squarer.square(count);
 	}
@@ -225,14 +220,14 @@ export abstract class GerbiczSequence extends Sequence {
 		// The left side: d(k) = d(k-1) * the current residue.
 		squarer.restore(this.#savedProduct());
 		this.#multiplyBy(point.residue);
-		// After an error that produces zero, all further residues are zero and satisfy the equation.
-		// A power of 3 is never zero.
+		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never
+		// zero.
 		if (expected !== undefined && this.#digest() === expected) return true;
 		if (power !== undefined) this.verified = await recoverOldVerified(this.verified, power, squarer, pause);
 		return false;
 	}
 
-	/** This takes minutes at record size, so a save in between has the value so far. */
+	/** Squares the product L times. This takes minutes at record size, so saves include the intermediate value. */
 	async #squareProduct(pause: Pause): Promise<void> {
 		let done = this.#begunCheck?.iteration ?? 0;
 		if (this.#begunCheck === undefined) this.beginCheck(this.#savedProduct());
@@ -252,8 +247,8 @@ export abstract class GerbiczSequence extends Sequence {
 	}
 
 	/**
-	 * A check is due after the last block, or after the number of squarings for which this block length
-	 * is the best. A save without checksums is checked as soon as possible.
+	 * A check is due after the last block, or after the number of squarings for which this block length is the best. A
+	 * save without checksums is checked as soon as possible.
 	 */
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;
@@ -282,8 +277,8 @@ export abstract class GerbiczSequence extends Sequence {
 	}
 
 	/**
-	 * Returns a hash of the current residue, because two whole residues would take too much memory.
-	 * Returns undefined if the residue is zero.
+	 * Returns a hash of the current residue, because two whole residues would take too much memory. Returns undefined if
+	 * the residue is zero.
 	 */
 	#digest(): string | undefined {
 		const residue = this.squarer.readBytes();

@@ -1,14 +1,13 @@
-// The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each
-// SIMD lane. process/side-by-side.ts drives it.
+// The primality tests of several small numbers 2^p - 1, advanced in lockstep with one test in each SIMD lane.
+// process/side-by-side.ts drives it.
 //
 //     Lucas-Lehmer test (LL)       x := x^2 - 2, from 4
 //     probable-prime test (PRP)    x := x^2, from 3
 //
-// Each x is held rotated by a random number of bits, its "shift". PRP has the Gerbicz error check,
-// which gerbicz.ts explains: after each block of squarings, x is multiplied into a running product, which
-// must satisfy an equation at the end. LL has no check here, because that would cost too much for
-// small exponents. As in sequence.ts, points have checksums, and the shifts must agree with the
-// iteration; a method that finds otherwise throws DamagedStateError.
+// Each x is held rotated by a random number of bits, its "shift". PRP has the Gerbicz error check, which gerbicz.ts
+// explains: after each block of squarings, x is multiplied into a running product, which must satisfy an equation at
+// the end. LL has no check here, because that would cost too much for small exponents. As in sequence.ts, points have
+// checksums, and the shifts must agree with the iteration; a method that finds otherwise throws DamagedStateError.
 import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
 import type { TestKind } from "../engine.ts";
 import { isZero } from "../integers/residue-bytes.ts";
@@ -32,10 +31,7 @@ export class LaneSequences {
 	#shifts: readonly number[];
 	/** Infinite for LL, which has no blocks. */
 	readonly #blockLength: number;
-	/**
-	 * Each test's running product at the end of the last block, and at the end of the block before
-	 * it.
-	 */
+	/** Each test's running product at the end of the last block, and at the end of the block before it. */
 	#products: readonly Digits[];
 	#previousProducts: readonly Digits[];
 
@@ -57,18 +53,15 @@ export class LaneSequences {
 	}
 
 	/**
-	 * The squarings left until a test with this many iterations is complete. For PRP that includes
-	 * the rest of its last block, for the check.
+	 * The squarings left until a test with this many iterations is complete. For PRP that includes the rest of its last
+	 * block, for the check.
 	 */
 	squaringsTo(iterations: number): number {
 		const end = this.#kind === "LL" ? iterations : Math.ceil(iterations / this.#blockLength) * this.#blockLength;
 		return Math.max(0, end - this.iteration);
 	}
 
-	/**
-	 * Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of
-	 * squarings done.
-	 */
+	/** Does up to `count` squarings, or fewer if a test or a block ends earlier. Returns the number of squarings done. */
 	advance(count: number): number {
 		this.#assertCountersAgree();
 		const nextEnd = Math.min(...this.#iterationCounts.filter((end) => end > this.iteration));
@@ -92,8 +85,8 @@ export class LaneSequences {
 	}
 
 	/**
-	 * Checks that product = start * previousProduct^(2^blockLength) in every lane. That overwrites
-	 * the squarer and so ends the tests. LL always passes.
+	 * Checks that product = start * previousProduct^(2^blockLength) in every lane. That overwrites the squarer and so
+	 * ends the tests. LL always passes.
 	 */
 	check(): boolean {
 		this.#assertIntact();
@@ -105,8 +98,8 @@ export class LaneSequences {
 		squarer.loadWords(this.#previousProducts);
 		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
-		// After an error that produces zero, all further residues are zero and satisfy the equation. A
-		// power of 3 is never zero.
+		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never
+		// zero.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);
 	}
 

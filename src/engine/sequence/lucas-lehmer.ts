@@ -1,10 +1,9 @@
-// The Lucas-Lehmer test: with s(0) = 4 and s(i+1) = s(i)^2 - 2 modulo 2^p - 1, the number 2^p - 1
-// is prime if and only if s(p-2) = 0. For example, p = 5 gives 4, 14, 8, 0, so 31 is prime.
+// The Lucas-Lehmer test: with s(0) = 4 and s(i+1) = s(i)^2 - 2 modulo 2^p - 1, the number 2^p - 1 is prime if and only
+// if s(p-2) = 0. For example, p = 5 gives 4, 14, 8, 0, so 31 is prime.
 //
-// To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign which
-// can be computed from s(i), and after the start it is never +1 in a correct test. An error makes
-// it +1 with probability 1/2. The base class handles rollback and the random bit rotation
-// ("shift").
+// To catch hardware errors, the test occasionally computes a Jacobi symbol. That is a sign which can be computed from
+// s(i), and after the start it is never +1 in a correct test. An error makes it +1 with probability 1/2. The base class
+// handles rollback and the random bit rotation ("shift").
 import { withChecksum } from "../checksums.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
@@ -15,27 +14,24 @@ import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 
 /**
- * The minimum time between two checks, as a multiple of the time that one takes. The last check may
- * come sooner, as no other follows it.
+ * The minimum time between two checks, as a multiple of the time that one takes. The last check may come sooner, as no
+ * other follows it.
  */
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
 /**
- * A check has no save. So a process first squares for this many times as long as one takes, and the
+ * A Jacobi check cannot be saved midway. So a process first squares for this many times as long as one takes, and the
  * test advances even in jobs that are too short for a check.
  */
 const FIRST_INTERVAL_FACTOR = 3;
-/**
- * The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten
- * million bits.
- */
+/** The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits. */
 const MS_AT_A_MILLION = 450;
 const TIME_EXPONENT = 1.2;
 /** A longer check runs in a thread, so that the process can handle messages. */
 const MAX_BLOCKING_MS = 300;
 
 interface LucasLehmerOptions extends SequenceOptions {
-	/** The time of the earlier processes, if the test is resumed. */
+	/** The time that earlier processes spent on the test, if it is resumed. */
 	readonly earlierSeconds?: number | undefined;
 }
 
@@ -48,7 +44,7 @@ export class LucasLehmer extends Sequence {
 	#checkMs: number;
 	/** The last point, once it has been read as the result. */
 	#final: Point | undefined;
-	/** A save during a check takes this, since reading it again would add to the peak of the memory. */
+	/** The point being checked. A save during the check reuses it, since reading it again would raise peak memory use. */
 	#pointUnderCheck: Point | undefined;
 
 	constructor(options: LucasLehmerOptions) {
@@ -75,9 +71,9 @@ export class LucasLehmer extends Sequence {
 	}
 
 	/**
-	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for i = 1 and normally stays so: s(i+1) - 2 =
-	 * (s(i) - 2)(s(i) + 2), and the second factor is the square of s(i-1). The symbol becomes 0 if
-	 * that square shares a factor with 2^p - 1, which occurs for small p, so 0 is accepted too.
+	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for i = 1 and normally stays so: s(i+1) - 2 = (s(i) - 2)(s(i) + 2),
+	 * and the second factor is the square of s(i-1). The symbol becomes 0 if that square shares a factor with 2^p - 1,
+	 * which occurs for small p, so 0 is accepted too.
 	 */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
@@ -89,8 +85,7 @@ export class LucasLehmer extends Sequence {
 		const symbol = await this.#symbolOf(residue, pause).finally(() => (this.#pointUnderCheck = undefined));
 		this.#lastCheckAt = now();
 		this.#checkMs = this.#lastCheckAt - started;
-		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as
-		// zero.)
+		// Only an error leads to s = 2, or to s = 0 before the end. (A transform full of NaN is read as zero.)
 		const isEarlyZero = isZero(point.residue) && point.iteration < this.exponent - 2;
 		const isTwo = residue[0] === 2 && isZero(residue.subarray(1));
 		if (symbol === 1 || isTwo || isEarlyZero) return false;
@@ -110,7 +105,7 @@ export class LucasLehmer extends Sequence {
 
 	protected override point(): Point {
 		const point = this.#final ?? this.#pointUnderCheck ?? super.point();
-		// Otherwise a shift that has just changed would get a valid checksum.
+		// Check the counters first, or a newly corrupted shift would get a valid checksum.
 		this.assertCountersAgree();
 		return point;
 	}

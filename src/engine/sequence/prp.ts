@@ -1,14 +1,13 @@
-// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N.
-// Starting from 3, the test squares p times modulo N, so its i-th value, or "residue", is
-// x(i) = 3^(2^i). The base classes check every squaring, and handle rollback and the random bit
-// rotation ("shift"). This class adds the residues that a proof needs.
+// The Fermat probable-prime test (PRP). If N = 2^p - 1 is prime, then 3^(N-1) = 1 modulo N. Starting from 3, the test
+// squares p times modulo N, so its i-th value, or "residue", is x(i) = 3^(2^i). The base classes check every squaring,
+// and handle rollback and the random bit rotation ("shift"). This class adds the residues that a proof needs.
 import { rotateBytes } from "../integers/residue-bytes.ts";
 import type { ResidueStore } from "../proof/residue-store.ts";
 import { type GerbiczOptions, GerbiczSequence } from "./gerbicz.ts";
 import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 
 interface ProbablePrimeOptions extends GerbiczOptions {
-	/** Default: 3. */
+	/** The start value. Default: 3. */
 	readonly start?: Unshifted;
 	/** Stores residues of the sequence for a proof. */
 	readonly residues?: ResidueStore | undefined;

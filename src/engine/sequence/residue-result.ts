@@ -9,8 +9,8 @@ import type { Unshifted } from "./shifts.ts";
 type Details = History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">;
 
 /**
- * A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. Throws
- * DamagedStateError rather than return a wrong result.
+ * A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. Throws DamagedStateError rather than
+ * return a wrong result.
  */
 export function residueResult(last: Unshifted, details: Details): WithChecksum<ResidueResult> {
 	const result = computeTwice(() => resultWithChecksum(interpret(last, details)));
@@ -35,9 +35,7 @@ function interpret({ residue: last, shift }: Unshifted, details: Details): Resid
 	};
 }
 
-/**
- * The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results.
- */
+/** The low 64 bits as 16 upper-case hex digits, the form in which GIMPS programs compare results. */
 export function res64(residue: Uint8Array): string {
 	return lowBits(residue, 64);
 }

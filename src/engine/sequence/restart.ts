@@ -1,5 +1,5 @@
-// Repeats a computation whose state has been damaged in memory (checksums.ts). It continues from its
-// latest good save, as it would after a crash.
+// Repeats a computation whose state has been damaged in memory (checksums.ts). It continues from its latest good save,
+// as it would after a crash.
 import { DamagedStateError } from "../checksums.ts";
 import { EngineError, type OnWarning, UNRELIABLE } from "../engine.ts";
 
@@ -12,8 +12,8 @@ interface RestartContext {
 }
 
 /**
- * Calls `compute` until it ends without DamagedStateError. It must read its save again each time.
- * Rejects with EngineError if the damage keeps returning.
+ * Calls `compute` until it ends without DamagedStateError. `compute` must read its save again each time. Rejects with
+ * EngineError if the damage keeps returning.
  */
 export async function restartAfterDamage<Result>(
 	exponent: number,
@@ -28,7 +28,7 @@ export async function restartAfterDamage<Result>(
 			if (restarts === MAX_RESTARTS) {
 				throw new EngineError(`M${exponent}: its result is withheld, because ${error.message}: ${UNRELIABLE}`);
 			}
-			// At a stop, the damage has prevented the save.
+			// If the work was being stopped, the damage prevented its final save.
 			const kind = signal.aborted ? "save-failed" : undefined;
 			onWarning?.(`M${exponent}: check failed: ${error.message}, rolling back to the last good state on disk`, kind);
 			signal.throwIfAborted();

@@ -1,7 +1,7 @@
-// The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short
-// steps, so that the process can handle messages in between. After each step it checks the rounding
-// error of the floating-point arithmetic. After an error it rolls back and retries with a safer
-// squarer. It also reports progress, and saves the state regularly and when aborted.
+// The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short steps, so that the
+// process can handle messages in between. After each step it checks the rounding error of the floating-point
+// arithmetic. After an error it rolls back and retries with a safer squarer. It also reports progress, and saves the
+// state regularly and when aborted.
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
@@ -31,27 +31,20 @@ const OLD_WEIGHT = 0.8;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
 
-/**
- * The settings, collaborators and callbacks that every computation in a compute process receives.
- */
+/** The settings, collaborators and callbacks that every computation in a compute process receives. */
 export interface WorkContext {
 	/** The data folder, or null if nothing is saved. */
 	readonly dataDir: string | null;
 	/**
-	 * Time between two saves, or 0 to save after each step. If a save itself takes long, there is
-	 * more time between them.
+	 * Time between two saves, or 0 to save after each step. If a save itself takes long, there is more time between them.
 	 */
 	readonly saveIntervalMs: number;
-	/**
-	 * If regular saves would write more than this, there is more time between them too. Default: no
-	 * limit.
-	 */
+	/** Regular saves are spaced out so that they write at most this many bytes a day. Default: no limit. */
 	readonly saveBytesPerDay?: number;
 	/** Time between two reports of a sequence. Default: PROGRESS_INTERVAL_MS. */
 	readonly progressIntervalMs?: number | undefined;
 	/**
-	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves
-	 * its state first.
+	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first.
 	 */
 	readonly signal: AbortSignal;
 	/** The Pick drops the private members, so that tests can pass a plain object. */
@@ -67,10 +60,7 @@ export interface WorkContext {
 	readonly onWarning: OnWarning;
 }
 
-/**
- * Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save
- * regularly.
- */
+/** Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save regularly. */
 interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 	readonly squarers: Pick<SquarerSource, "safer">;
 	/** Where to save the state, or undefined if nothing is saved. */
@@ -89,9 +79,9 @@ export interface FinishedRun {
 }
 
 /**
- * Runs the sequence to its end, and closes its squarer. Rejects with the signal's reason when aborted
- * and saved, with EngineError after too many errors, and with DamagedStateError if the caller must
- * start again from the save (restart.ts).
+ * Runs the sequence to its end, and closes its squarer. Rejects with the signal's reason when aborted and saved, with
+ * EngineError after too many errors, and with DamagedStateError if the caller must start again from the save
+ * (restart.ts).
  */
 export async function runSequence(sequence: Sequence, context: RunContext): Promise<FinishedRun> {
 	const run = new SequenceRun(sequence, context);
@@ -119,7 +109,7 @@ class SequenceRun {
 	readonly #context: RunContext;
 	readonly #resumedAt: number;
 	readonly #earlierSeconds: number;
-	/** These include the work of earlier processes. */
+	/** The totals include the work of earlier processes. */
 	readonly #totals: { errors: number; failedChecks: number; roundOff: number };
 	#errorsInARow = 0;
 	#hasRolledBack = false;
@@ -201,7 +191,7 @@ class SequenceRun {
 		this.#hasSaved = true;
 	}
 
-	/** Moves aside the save from which this run was resumed, and those that it has made from it. */
+	/** Moves aside the save from which this run was resumed, and the saves derived from it. */
 	async refuseSaves(): Promise<void> {
 		await this.#context.store?.refuseLatest?.();
 		if (this.#hasSaved) await this.#context.store?.refuseLatest?.();
@@ -228,8 +218,8 @@ class SequenceRun {
 	}
 
 	/**
-	 * Returns to the last verified state with a safer squarer. A first failure that the transform's length
-	 * can explain says nothing about the hardware, so it is not counted.
+	 * Returns to the last verified state with a safer squarer. A first failure that the transform's length can explain
+	 * says nothing about the hardware, so it is not counted.
 	 */
 	#recover(cause: RunError["cause"], roundOff: number): void {
 		const { exponent, iteration: failedAt, squarer: failed } = this.#sequence;
@@ -261,8 +251,8 @@ class SequenceRun {
 }
 
 /**
- * Returns the number of squarings that take STEP_MS, but at most four times the previous number: a
- * step during which the machine was suspended may seem to take no time.
+ * Returns the number of squarings that take STEP_MS, but at most four times the previous number: a step during which
+ * the machine was suspended may seem to take no time.
  */
 export function nextStepLength(previous: number, msPerSquaring: number): number {
 	return Math.max(1, Math.min(4 * previous, Math.floor(STEP_MS / msPerSquaring)));

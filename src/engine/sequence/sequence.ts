@@ -1,15 +1,14 @@
-// The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the
-// probable-prime test (PRP) and P-1 factoring. Each repeatedly squares or multiplies one value, the
-// "residue", and checks it now and then. After an error it rolls back to the last verified "point"
-// (an iteration with its residue). The loop that drives a sequence is in sequence-run.ts.
+// The base class of the engine's long computations modulo 2^p - 1: the Lucas-Lehmer test (LL), the probable-prime test
+// (PRP) and P-1 factoring. Each repeatedly squares or multiplies one value, the "residue", and checks it now and then.
+// After an error it rolls back to the last verified "point" (an iteration with its residue). The loop that drives a
+// sequence is in sequence-run.ts.
 //
-// The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a
-// random shift, two runs of a test compute with different numbers, so the same bug is unlikely to
-// give both the same wrong result.
+// The residue is held multiplied by 2^shift, which modulo 2^p - 1 just rotates its bits. With a random shift, two runs
+// of a test compute with different numbers, so the same bug is unlikely to give both the same wrong result.
 //
-// The subclasses check the arithmetic. This class checks the rest: points and tables have
-// checksums (checksums.ts), and the counters must agree with each other. A method that finds such
-// damage throws DamagedStateError, so it never gets into a save, a rollback or a result.
+// The subclasses check the arithmetic. This class checks the rest: points and tables have checksums (checksums.ts), and
+// the counters must agree with each other. A method that finds such damage throws DamagedStateError, so it never gets
+// into a save, a rollback or a result.
 import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
 import type { RunKind } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -38,7 +37,7 @@ export abstract class Sequence {
 	/** The last point that passed a check, or the start. */
 	protected verified: Point;
 	#iteration: number;
-	/** Counts down while #iteration counts up, so that a change of either shows. */
+	/** Counts down while #iteration counts up, so that corruption of either is detected. */
 	#remaining: number;
 
 	/** `start` is the first residue, or its value if that is below 256. */
@@ -75,14 +74,11 @@ export abstract class Sequence {
 
 	/** Whether a check must be made before the next advance(). */
 	abstract get checkDue(): boolean;
-	/**
-	 * Does up to `count` squarings, or fewer if a check or the end comes first. Returns the number of
-	 * squarings done.
-	 */
+	/** Does up to `count` squarings, or fewer if a check or the end comes first. Returns the number of squarings done. */
 	abstract advance(count: number): number;
 	/**
-	 * Runs the check that is due. If it passes, the current point becomes the verified one. If it is
-	 * aborted, it remains due.
+	 * Runs the check that is due. If it passes, the current point becomes the verified one. If it is aborted, it remains
+	 * due.
 	 */
 	abstract check(pause: Pause): Promise<boolean>;
 
@@ -108,7 +104,7 @@ export abstract class Sequence {
 		return unshifted(this.point(), this.exponent);
 	}
 
-	/** Takes microseconds, so it can be called after every step. */
+	/** Throws DamagedStateError if the counters disagree. Takes microseconds, so it can be called after every step. */
 	assertCountersAgree(): void {
 		const { iteration, shift, exponent } = this;
 		const agree =
@@ -145,7 +141,7 @@ export abstract class Sequence {
 		const expected = point.checksum ?? withChecksum(point).checksum;
 		this.squarer.load(point.residue);
 		if (withChecksum({ ...point, residue: this.squarer.readBytes() }).checksum !== expected) {
-			// In the constructor, nobody else could close it.
+			// Close the squarer here, because no caller can if the constructor throws.
 			this.squarer.close();
 			throw new DamagedStateError("the residue to continue from has changed in memory");
 		}

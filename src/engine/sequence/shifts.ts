@@ -1,15 +1,15 @@
-// A sequence holds its residue modulo 2^p - 1 rotated left by some bits, its "shift" (sequence.ts).
-// Each squaring doubles the shift, modulo p.
+// A sequence holds its residue modulo 2^p - 1 rotated left by some bits, its "shift" (sequence.ts). Each squaring
+// doubles the shift, modulo p.
 import { assertIntact, computeTwice, type Point, withChecksum } from "../checksums.ts";
 import { powerOfTwo } from "../integers/primes.ts";
 import { rotateBytes } from "../integers/residue-bytes.ts";
 
-/** A point whose residue has had its shift undone. `shift` is the one that it had. */
+/** A point whose residue has had its shift undone. `shift` is the shift that it had before. */
 export type Unshifted = Point;
 
 type Position = Pick<Point, "iteration" | "shift">;
 
-/** Never 0, because in a node's published results that marks a residue taken from a proof. */
+/** Never returns 0, because in published results a shift of 0 marks a residue taken from a proof. */
 export function randomShift(exponent: number): number {
 	return 1 + Math.floor(Math.random() * (exponent - 1));
 }
@@ -20,8 +20,8 @@ export function shiftAfter(shift: number, squarings: number, exponent: number): 
 }
 
 /**
- * Whether the squarings between two points lead from the one's shift to the other's. Unless the
- * shift is 0, this also checks the two iterations.
+ * Whether the squarings between two points lead from the earlier shift to the later one. Unless the shift is 0, this
+ * also checks the two iterations.
  */
 export function shiftsAgree(earlier: Position, later: Position, exponent: number): boolean {
 	const squarings = later.iteration - earlier.iteration;
@@ -33,7 +33,7 @@ export function shifted({ iteration, shift, residue }: Unshifted, exponent: numb
 	return withChecksum({ iteration, shift, residue: rotateBytes(residue, shift, exponent) });
 }
 
-/** Throws DamagedStateError rather than return a wrong residue. */
+/** Undoes the point's shift. Throws DamagedStateError rather than return a wrong residue. */
 export function unshifted(point: Point, exponent: number): Unshifted {
 	const result = computeTwice(() => withChecksum({ ...point, residue: unshiftedBytes(point, exponent) }));
 	assertIntact(point, "a residue");

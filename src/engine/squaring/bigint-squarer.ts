@@ -1,11 +1,11 @@
-// Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact
-// and slow, and simple enough to be checked by reading. It is used for small exponents, for moduli
-// other than 2^p - 1, as the reference for the fast code, and as a last resort.
+// Implements Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1, with BigInt. It is exact and slow, and
+// simple enough to be checked by reading. It is used for small exponents, for moduli other than 2^p - 1, as the
+// reference for the fast code, and as a last resort.
 import { DamagedStateError } from "../checksums.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squarer, type Sum } from "./squarer.ts";
 
-/** The shares of the work that the steps of an operation have done. */
+/** The progress values of an operation that completes in a single step. */
 const ALL_IN_ONE_STEP = [1] as const;
 
 export class BigIntSquarer implements Squarer {
@@ -149,8 +149,8 @@ export class BigIntSquarer implements Squarer {
 	}
 
 	/**
-	 * Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from
-	 * p upwards are added to the lower ones.
+	 * Reduces a non-negative value. Modulo 2^p - 1 that needs no division: 2^p = 1, so the bits from p upwards are added
+	 * to the lower ones.
 	 */
 	#reduce(value: bigint): bigint {
 		if (!this.#isMersenne) return value % this.#modulus;

@@ -1,7 +1,7 @@
-// Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number
-// are split into `length` words, each held in a double. Fewer words are faster, but then each has
-// more bits, and the rounding error grows until results round to the wrong integer. The limit
-// depends a little on the kernel, the code that computes the transform.
+// Chooses the length of the Fourier transform that squares modulo 2^p - 1. The p bits of a number are split into
+// `length` words, each held in a double. Fewer words are faster, but then each has more bits, and the rounding error
+// grows until results round to the wrong integer. The limit depends a little on the kernel, the code that computes the
+// transform.
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { isNative, type KernelName, type LaneKernelName, lanesOf, variantOf, VARIANTS } from "../kernel/variants.ts";
 import { LENGTHS, shapesFor } from "../transform/shape.ts";
@@ -17,12 +17,11 @@ export function supportedLength(length: number, kernel: KernelName): number {
 }
 
 /**
- * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. Each
- * is the size at which the largest rounding error of a whole test is expected to be 0.37, minus a
- * margin of 0.09 bits (0.12 below 2K words). The errors of all words were measured for a few
- * thousand iterations at 59 lengths, and extrapolated with the tail of the normal distribution. No
- * length deviated from this curve by more than 0.1 bits, and no radix of the transform's first
- * stage by more than 0.03. The real tail is closer to exponential; see isExpectedRoundOff().
+ * The maximum bits per word at 2^7, 2^8, ... 2^24 words; lengths in between are interpolated. Each is the size at which
+ * the largest rounding error of a whole test is expected to be 0.37, minus a margin of 0.09 bits (0.12 below 2K words).
+ * The errors of all words were measured for a few thousand iterations at 59 lengths, and extrapolated with the tail of
+ * the normal distribution. No length deviated from this curve by more than 0.1 bits, and no radix of the transform's
+ * first stage by more than 0.03. The real tail is closer to exponential; see isExpectedRoundOff().
  */
 const BITS_PER_WORD = [
 	22.92, 22.58, 22.24, 21.92, 21.64, 21.33, 21.03, 20.74, 20.45, 20.17, 19.89, 19.61, 19.33, 19.05, 18.76, 18.48, 18.19,
@@ -31,9 +30,9 @@ const BITS_PER_WORD = [
 const FIRST_LOG2_LENGTH = 7;
 
 /**
- * Bits per word to add under the Gerbicz check. With the native kernels, the largest round-off of a
- * squaring then averages at most 0.28, as measured at each length. The WebAssembly kernels have not
- * been measured that way, so they only give up the margin.
+ * Bits per word to add under the Gerbicz check. With the native kernels, the largest round-off of a squaring then
+ * averages at most 0.28, as measured at each length. The WebAssembly kernels have not been measured that way, so they
+ * only give up the margin.
  */
 const CHECKED_BONUS = {
 	native: { bits: 0.16, minLength: 2 ** 19 },
@@ -43,8 +42,8 @@ const CHECKED_BONUS = {
 const NEAR_LIMIT_BITS = 0.1;
 
 /**
- * Bits per word to subtract for lengths of 9, 15 or 45 times 2^n. Their odd-radix stage reuses a few
- * constants, whose rounding errors add up.
+ * Bits per word to subtract for lengths of 9, 15 or 45 times 2^n. Their odd-radix stage reuses a few constants, whose
+ * rounding errors add up.
  */
 const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04, 45: 0.03 };
 
@@ -52,20 +51,20 @@ const ODD_PART_PENALTY: Readonly<Record<number, number>> = { 9: 0.06, 15: 0.04, 
 const NO_FMA_PENALTY = 0.06;
 
 /**
- * Bits per word to add if the weights (factors applied to the words before the transform) come from
- * a table, and so are correctly rounded.
+ * Bits per word to add if the weights (factors applied to the words before the transform) come from a table, and so are
+ * correctly rounded.
  */
 const TABLED_WEIGHTS_BONUS = 0.09;
 
 /**
- * Bits per word to subtract for one length with AVX2. Its first row stage (first-stage-avx2.ts) adds
- * 5 % to the round-off there, and a test at the usual limit reached 0.43.
+ * Bits per word to subtract for one length with AVX2. Its first row stage (first-stage-avx2.ts) adds 5 % to the
+ * round-off there, and a test at the usual limit reached 0.43.
  */
 const AVX2_PENALTY = { length: 6144, bits: 0.04 } as const;
 
 /**
- * The largest p that this length can square reliably. The default kernel squares several numbers at
- * once and has no table of weights.
+ * The largest p that this length can square reliably. The default kernel squares several numbers at once and has no
+ * table of weights.
  */
 export function largestExponent(length: number, kernel: KernelName | LaneKernelName = "wasm-lanes-fma-128"): number {
 	const { fusedMultiplyAdd, lanes, independentLanes } = variantOf(kernel);
@@ -92,8 +91,8 @@ function oddPart(length: number): number {
 }
 
 /**
- * The shortest length for an exponent. If results are sums of several `products`, each doubling of
- * those costs a quarter of a bit per word.
+ * The shortest length for an exponent. If results are sums of several `products`, each doubling of those costs a
+ * quarter of a bit per word.
  */
 export function lengthFor(exponent: number, kernel?: KernelName, products = 1): number {
 	const length = LENGTHS.find(
@@ -110,16 +109,16 @@ export function largestCheckedExponent(length: number, kernel?: KernelName): num
 }
 
 /**
- * The length for a PRP test, whose Gerbicz check catches any incorrect rounding. That is rare and costs
- * at most a million squarings, whereas the next length slows the whole test by 2 to 9 %.
+ * The length for a PRP test, whose Gerbicz check catches any incorrect rounding. That is rare and costs at most a
+ * million squarings, whereas the next length slows the whole test by 2 to 9 %.
  */
 export function lengthForCheckedTest(exponent: number, kernel?: KernelName): number {
 	return LENGTHS.find((length) => exponent <= largestCheckedExponent(length, kernel)) ?? lengthFor(exponent, kernel);
 }
 
 /**
- * Whether sound hardware can produce this round-off, because the transform is at its limit. Beyond the
- * usual limit, even 0.5 is possible.
+ * Whether sound hardware can produce this round-off, because the transform is at its limit. Beyond the usual limit,
+ * even 0.5 is possible.
  */
 export function isExpectedRoundOff(squarer: Squarer, roundOff: number): boolean {
 	const { exponent, transformLength: length } = squarer;

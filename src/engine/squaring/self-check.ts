@@ -1,11 +1,11 @@
-// The self-check of a kernel, one build of the Fourier transform that squares large numbers: it runs
-// each of its operations once, and compares every bit of the result with BigInt's.
+// The self-check of a kernel, one build of the Fourier transform that squares large numbers: it runs each of its
+// operations once, and compares every bit of the result with BigInt's.
 //
-// Which parts of a kernel's code run depends on the "shape" of the transform (../transform/shape.ts):
-// the data is a matrix of SIMD vectors. Its columns get a first stage of the radix `points`, up to two
-// odd stages whose radices multiply to `oddRadix`, and `columnStages` stages of radix 4. Its rows get
-// `rowStages` of radix 4. BigInt is too slow for the real shape, so shapesToCheck() finds ones that
-// run the same code with fewer stages of radix 4, and the caller passes each to agreesWithBigInt().
+// Which parts of a kernel's code run depends on the "shape" of the transform (../transform/shape.ts): the data is a
+// matrix of SIMD vectors. Its columns get a first stage of the radix `points`, up to two odd stages whose radices
+// multiply to `oddRadix`, and `columnStages` stages of radix 4. Its rows get `rowStages` of radix 4. BigInt is too slow
+// for the real shape, so shapesToCheck() finds ones that run the same code with fewer stages of radix 4, and the caller
+// passes each to agreesWithBigInt().
 import { maxLengthWithWeightTable } from "../kernel/tables.ts";
 import { COPRIME_STAGES } from "../kernel/points.ts";
 import type { KernelName, LaneKernelName } from "../kernel/variants.ts";
@@ -15,8 +15,8 @@ import { NO_SLOT, ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
 import { LaneSquarer } from "./transform-squarer.ts";
 
 /**
- * Two squarings, because they take different code paths: a new squarer's first checks the rounding
- * of all words, and its second only of a part.
+ * Two squarings, because they take different code paths: a new squarer's first checks the rounding of all words, and
+ * its second only of a part.
  */
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
@@ -37,7 +37,10 @@ const CHECK_SUM: Sum = {
 	minus: [A],
 };
 
-/** Some kernels hold a separate number in each SIMD lane. Each of these has a reference of its own. */
+/**
+ * Whether the kernel's results match BigInt's. If each SIMD lane holds a separate number, each is compared with its own
+ * reference.
+ */
 export function agreesWithBigInt(
 	kernel: KernelName | LaneKernelName,
 	shape: Shape,
@@ -88,9 +91,9 @@ function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPoly
 }
 
 /**
- * A Lucas-Lehmer step subtracts 2 at a bit position, the "shift", which doubles with each squaring.
- * This one falls into an odd word in the first squaring, and into an even one in the second. Both
- * are far from word 0, whose roots of unity are all 1 and would hide errors.
+ * A Lucas-Lehmer step subtracts 2 at a bit position, the "shift", which doubles with each squaring. The returned shift
+ * falls into an odd word in the first squaring, and into an even one in the second. Both are far from word 0, whose
+ * roots of unity are all 1 and would hide errors.
  */
 function revealingShift(words: number): number {
 	const oddWord = 2 * Math.floor(words / 5) + 1;
@@ -102,7 +105,7 @@ const ORDINARY_ROW_STAGES = 3;
 /** A further check must be this many times shorter than the transform, to take little time. */
 const MIN_LENGTH_RATIO = 16;
 
-/** Returns small shapes that together run the code of this one. */
+/** Returns small shapes that together exercise the same code paths as `shape`. */
 export function shapesToCheck(shape: Shape): Shape[] {
 	const { length, lanes, rowStages, columnStages } = shape;
 	if (shape.independentLanes) return [smallestEquivalent(shape)];

@@ -1,10 +1,9 @@
-// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates
-// the fastest one for normal work, a safer one after an error, and a different one to confirm a
-// prime.
+// The factory for squarers, the objects that do arithmetic modulo 2^p - 1 (squarer.ts). It creates the fastest one for
+// normal work, a safer one after an error, and a different one to confirm a prime.
 //
-// A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and
-// its shape (arrangement of the data). For long work, the factory first measures which
-// kernel and shape are the fastest. It falls back on BigInt for small exponents and if no kernel works.
+// A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and its shape
+// (arrangement of the data). For long work, the factory first measures which kernel and shape are the fastest. It falls
+// back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -33,8 +32,8 @@ interface IntendedUse {
 	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
 	readonly iterations?: number;
 	/**
-	 * Called regularly while a measurement runs in another thread, as it does for large exponents.
-	 * The measurement ends if this rejects.
+	 * Called regularly while a measurement runs in another thread, as it does for large exponents. The measurement ends
+	 * if this rejects.
 	 */
 	readonly pause: Pause;
 	/** The number of slots, which store other residues to multiply by. Default: 0. */
@@ -70,7 +69,7 @@ interface SquarerSpec {
 interface SquarerSourceOptions extends TuningOptions {
 	/** Memory for slots. Default: none. */
 	readonly memoryBytes?: number;
-	/** What the machine can spare, which may be less. Default: no limit. */
+	/** The memory that the machine can spare, which may be less than `memoryBytes`. Default: no limit. */
 	readonly maxMemoryBytes?: number | undefined;
 	/** The share of the slots that fit which may really be used. Default: 1. */
 	readonly slotShare?: number;
@@ -88,8 +87,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Returns the fastest squarer, after measurements if they are worthwhile. Rejects with
-	 * EngineError if the exponent is too large.
+	 * Returns the fastest squarer, after measurements if they are worthwhile. Rejects with EngineError if the exponent is
+	 * too large.
 	 */
 	async fastest(
 		exponent: number,
@@ -104,9 +103,7 @@ export class SquarerSource {
 		return this.#create(exponent, { length, slots, coefficients });
 	}
 
-	/**
-	 * The time of one squaring on this machine, from the saved measurements or from a short new one.
-	 */
+	/** The time of one squaring on this machine, from the saved measurements or from a short new one. */
 	msPerIteration(exponent: number): number {
 		const length = this.#lengthFor(exponent);
 		const { plans, threads } = this.#options;
@@ -118,9 +115,7 @@ export class SquarerSource {
 		return ms;
 	}
 
-	/**
-	 * The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search.
-	 */
+	/** The number of slots, up to MAX_SLOTS, that fit into the allowed memory, found by binary search. */
 	slotsFor(exponent: number, maxBytes: number = this.#options.maxMemoryBytes ?? Infinity): number {
 		if (this.#usesBigInt(exponent)) return BIGINT_SLOTS;
 		const allowedBytes = Math.min(this.#options.memoryBytes ?? 0, maxBytes);
@@ -134,8 +129,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Whether the slots fit with every length that fastest() may choose. More slots allow longer
-	 * polynomials, which need a longer transform.
+	 * Whether the slots fit with every length that fastest() may choose. More slots allow longer polynomials, which need
+	 * a longer transform.
 	 */
 	#fits(exponent: number, slots: number, allowedBytes: number): boolean {
 		const coefficients = maxCoefficients(slots);
@@ -150,9 +145,9 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer
-	 * transform. After a failed check it tries a fresh copy first, then another kernel, then longer
-	 * transforms. BigInt is the last resort for small exponents, and is replaced only if it is damaged.
+	 * Returns a squarer with which to repeat the work after an error. A rounding error needs a longer transform. After a
+	 * failed check it tries a fresh copy first, then another kernel, then longer transforms. BigInt is the last resort
+	 * for small exponents, and is replaced only if it is damaged.
 	 */
 	safer(failed: Squarer, { cause, errorsInARow }: RunError): Squarer {
 		const { exponent, transformLength: length, slots, coefficients } = failed;
@@ -174,8 +169,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Returns a squarer to confirm a result. Where possible it has the next longer transform, which
-	 * is unlikely to make the same errors.
+	 * Returns a squarer to confirm a result. Where possible it has the next longer transform, which is unlikely to make
+	 * the same errors.
 	 */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
 		// The length is 0 if the first run ended with BigInt, for example after several errors.
@@ -197,8 +192,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so
-	 * that their memory is known in advance.
+	 * Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so that their memory is
+	 * known in advance.
 	 */
 	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;

@@ -1,7 +1,7 @@
-// The interface for the engine's arithmetic modulo 2^p - 1. A squarer holds one current value x,
-// the "residue", which its methods change in place. It may also have numbered "slots" that store
-// other residues to multiply by. BigIntSquarer is the simple implementation, and TransformSquarer
-// the fast one, based on a floating-point Fourier transform. Both must agree in every bit.
+// The interface for the engine's arithmetic modulo 2^p - 1. A squarer holds one current value x, the "residue", which
+// its methods change in place. It may also have numbered "slots" that store other residues to multiply by.
+// BigIntSquarer is the simple implementation, and TransformSquarer the fast one, based on a floating-point Fourier
+// transform. Both must agree in every bit.
 import { NO_SLOT, type Slot } from "../kernel/kernel.ts";
 import type { Sum } from "../transform/records.ts";
 
@@ -11,8 +11,8 @@ export { NO_SLOT, type Slot, type Sum };
 export type Digits = Int32Array;
 
 /**
- * A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less
- * time and memory than the BigInt.
+ * A number with 0 <= residue < 2^p - 1. The form with ceil(p / 8) little-endian bytes takes less time and memory than
+ * the BigInt.
  */
 export type Residue = bigint | Uint8Array;
 
@@ -20,25 +20,28 @@ export type Residue = bigint | Uint8Array;
 export type Product = readonly [to: Slot, a: Slot, b: Slot];
 
 /**
- * If a result of the transform is farther than this from the nearest integer, it may have been
- * rounded to the wrong one.
+ * If a result of the transform is farther than this from the nearest integer, it may have been rounded to the wrong
+ * one.
  */
 export const ROUND_OFF_LIMIT = 0.4;
-/** The Gerbicz check catches incorrect rounding anyway, so there the round-off is only an early warning. */
+/**
+ * The round-off limit under the Gerbicz check, which catches incorrect rounding anyway, so this is only an early
+ * warning.
+ */
 export const CHECKED_ROUND_OFF_LIMIT = 0.49;
 
 /**
- * The largest `coefficients` that the second stage of P-1 factoring asks of a squarer with this many
- * slots. To multiply polynomials, it keeps one coefficient in each slot. With fewer than 64 slots it
- * multiplies none, and its method by recurrence needs three slots for two coefficients.
+ * The largest `coefficients` that the second stage of P-1 factoring asks of a squarer with this many slots. To multiply
+ * polynomials, it keeps one coefficient in each slot. With fewer than 64 slots it multiplies none, and its recurrence
+ * method needs three slots for two coefficients.
  */
 export function maxCoefficients(slots: number): number {
 	return slots < 64 ? Math.floor((2 * slots) / 3) : slots;
 }
 
 /**
- * In a product of polynomials, the shorter factor may have this share of the coefficients. That
- * many products add up, which increases the round-off.
+ * In a product of polynomials, the shorter factor may have this share of the coefficients. That many products add up,
+ * which increases the round-off.
  */
 export const PRODUCTS_PER_COEFFICIENT = 2 / 3;
 
@@ -59,13 +62,13 @@ export interface Squarer {
 	bytesOf(digits: Digits): Uint8Array;
 	square(count: number): void;
 	/**
-	 * For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n
-	 * is the number with these bits.
+	 * For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n is the number with
+	 * these bits.
 	 */
 	raise(bits: Uint8Array): void;
 	/**
-	 * Does `count` Lucas-Lehmer steps s := s^2 - 2, where x = s * 2^shift. Each step doubles the
-	 * shift modulo p. Returns the new shift.
+	 * Does `count` Lucas-Lehmer steps s := s^2 - 2, where x = s * 2^shift. Each step doubles the shift modulo p. Returns
+	 * the new shift.
 	 */
 	squareMinusTwo(count: number, shift: number): number;
 	/** x := x * y. */
@@ -82,23 +85,22 @@ export interface Squarer {
 	keep(slot: Slot): void;
 	/** x := x * slot, or x * (slot - subtractedSlot). This takes little more time than a squaring. */
 	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void;
-	/**
-	 * The maximum number of coefficients in multiplyPolynomials(); sums may have half as many
-	 * products.
-	 */
+	/** The maximum number of coefficients in multiplyPolynomials(); sums may have half as many products. */
 	readonly coefficients: number;
 	/**
-	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n =
-	 * result.length must be a value of polynomialLength(). NO_SLOT stands
-	 * for zero, or for a result that is not needed. The caller must iterate to the end, because a
-	 * transform does the work only then. Each step yields its share of the work.
+	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n = result.length must be a value
+	 * of polynomialLength(). NO_SLOT stands for zero, or for a result that is not needed. The caller must iterate to the
+	 * end, because a transform does the work only then. Each step yields its share of the work.
 	 */
 	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number>;
-	/** The products must not depend on each other. Iterate as for multiplyPolynomials(). */
+	/**
+	 * Computes products of slots, which must not depend on each other. Iterate over the result as for
+	 * multiplyPolynomials().
+	 */
 	multiplySlots(products: readonly Product[]): Iterable<number>;
 	/**
-	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. The fast
-	 * implementation has two restrictions:
+	 * Computes up to MAX_SUMS sums in their order, which takes less time than one by one. The fast implementation has two
+	 * restrictions:
 	 *
 	 * - It propagates the carries only in the first sum. The others must not depend on that one, and
 	 *   are only partial results: a later sum may add them, but nothing may multiply by them.
@@ -107,11 +109,11 @@ export interface Squarer {
 	 */
 	sumProducts(sums: readonly Sum[]): void;
 	/**
-	 * Returns and resets the largest rounding error that was measured: the distance of a result from
-	 * an integer, 0 to 0.5. It is 0 for BigInt, unless the squarer is damaged.
+	 * Returns and resets the largest rounding error that was measured: the distance of a result from an integer, 0 to
+	 * 0.5. It is 0 for BigInt, unless the squarer is damaged.
 	 */
 	takeRoundOff(): number;
-	/** Throws DamagedStateError if anything has changed that is constant for this exponent. */
+	/** Throws DamagedStateError if data that should be constant for this exponent has changed. */
 	assertIntact(): void;
 	/** Ends the helper threads, if any. It may be called more than once. */
 	close(): void;

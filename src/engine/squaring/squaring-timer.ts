@@ -16,8 +16,8 @@ export class SquaringTimer {
 	#fastestMs = Number.POSITIVE_INFINITY;
 
 	/**
-	 * Sizes the runs so that RUNS of them take about `budgetMs`, but a run has at least two squarings.
-	 * All measured time is added to `totals`, from which the caller can tell that the machine was busy.
+	 * Sizes the runs so that RUNS of them take about `budgetMs`, but a run has at least two squarings. All measured time
+	 * is added to `totals`, from which the caller can tell that the machine was busy.
 	 */
 	constructor(squarer: Squarer, budgetMs: number, totals = { wallMs: 0, cpuMs: 0 }) {
 		this.#squarer = squarer;
@@ -37,8 +37,8 @@ export class SquaringTimer {
 	}
 
 	/**
-	 * Returns the faster of two calls. The first may find another squarer's data in the caches, and
-	 * either may be a trial of a stack address that turns out slow (../transform/stack-tuner.ts).
+	 * Returns the faster of two calls. The first may find another squarer's data in the caches, and either may be a trial
+	 * of a stack address that turns out slow (../transform/stack-tuner.ts).
 	 */
 	run(): number {
 		const ms = Math.min(this.#time(this.#squaringsPerCall), this.#time(this.#squaringsPerCall));

@@ -1,8 +1,7 @@
-// The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It
-// splits a number into words and squares it with a floating-point Fourier transform: the weighted
-// transform of Crandall and Fagin (1994). The base class Transform does the arithmetic, and this
-// file converts between its words and bytes or BigInts. Callers must check that takeRoundOff()
-// stays within ROUND_OFF_LIMIT. All methods block.
+// The fast implementation of Squarer (squarer.ts), the engine's arithmetic modulo 2^p - 1. It splits a number into
+// words and squares it with a floating-point Fourier transform: the weighted transform of Crandall and Fagin (1994).
+// The base class Transform does the arithmetic, and this file converts between its words and bytes or BigInts. Callers
+// must check that takeRoundOff() stays within ROUND_OFF_LIMIT. All methods block.
 import { collectGarbage } from "../host/flags.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import type { KernelName } from "../kernel/variants.ts";
@@ -15,11 +14,13 @@ interface TransformOptions extends Omit<TransformSettings, "exponents"> {
 	readonly kernel: KernelName;
 }
 
-/** For smaller exponents, the garbage is small compared with the process itself. */
+/**
+ * Garbage collection is forced only from this exponent up. Below it, the garbage is small next to the process itself.
+ */
 const MIN_EXPONENT_FOR_GC = 5_000_000;
 /**
- * Conversions to and from BigInt go through hexadecimal strings, so they are done in pieces of this
- * size to save memory.
+ * Conversions to and from BigInt go through hexadecimal strings, so they are done in pieces of this size to save
+ * memory.
  */
 const PIECE_BYTES = 2 ** 22;
 
@@ -113,10 +114,7 @@ export class TransformSquarer extends Transform implements Squarer {
 		return bytes;
 	}
 
-	/**
-	 * Converting a residue leaves as much garbage as the transform has memory, so it is collected at
-	 * once.
-	 */
+	/** Converting a residue leaves garbage as large as the transform's memory, so it is collected immediately. */
 	#freeTemporaries(): void {
 		this.#spare = undefined;
 		if (this.exponent >= MIN_EXPONENT_FOR_GC) collectGarbage();
@@ -124,16 +122,13 @@ export class TransformSquarer extends Transform implements Squarer {
 }
 
 /**
- * Squares several residues at once, one in each SIMD lane, each modulo its own 2^p - 1. They share
- * one transform length. The methods follow Squarer.
+ * Squares several residues at once, one in each SIMD lane, each modulo its own 2^p - 1. They share one transform
+ * length. The methods follow Squarer.
  */
 export class LaneSquarer extends Transform {
 	readonly exponents: readonly number[];
 
-	/**
-	 * There must be one exponent for each lane if the shape has independent lanes, and otherwise just
-	 * one.
-	 */
+	/** There must be one exponent for each lane if the shape has independent lanes, and otherwise just one. */
 	constructor(settings: Omit<TransformSettings, "threads">) {
 		const { exponents, shape } = settings;
 		const count = shape.lanes / shape.lanesPerResidue;

@@ -1,8 +1,7 @@
-// Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares
-// large numbers, and the fast ones rely on experimental features of V8 and Node. So before a
-// compute process uses a kernel and a shape (arrangement of the data) for real work, it runs a
-// small computation with that kernel and a similar shape, and compares every bit of the result with
-// BigInt's (self-check.ts).
+// Decides which kernels can be trusted. A kernel is one build of the Fourier transform that squares large numbers, and
+// the fast ones rely on experimental features of V8 and Node. So before a compute process uses a kernel and a shape
+// (arrangement of the data) for real work, it runs a small computation with that kernel and a similar shape, and
+// compares every bit of the result with BigInt's (self-check.ts).
 import { EngineError } from "../engine.ts";
 import { isNative, type KernelName, type LaneKernelName } from "../kernel/variants.ts";
 import type { KernelChoice } from "../limits.ts";
@@ -14,8 +13,8 @@ import { agreesWithBigInt, shapesToCheck } from "./self-check.ts";
 const SHORT_LENGTH = 256;
 
 /**
- * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check
- * takes a few milliseconds, or up to a second for the longest transforms.
+ * A list of kernels, probably the fastest first. A kernel drops out when it fails a check. A check takes a few
+ * milliseconds, or up to a second for the longest transforms.
  */
 export class TrustedKernels {
 	readonly #candidates: readonly KernelName[];
@@ -51,8 +50,8 @@ export class TrustedKernels {
 	}
 
 	/**
-	 * Checks the code that a kernel uses for this shape, unless that was done before. A kernel that
-	 * fails one check is not used again for any shape.
+	 * Checks the code that a kernel uses for this shape, unless that was done before. A kernel that fails one check is
+	 * not used again for any shape.
 	 */
 	passesCheck(
 		kernel: KernelName | LaneKernelName,
@@ -69,8 +68,8 @@ export class TrustedKernels {
 }
 
 /**
- * Moves the kernel that the user chose to the front of the list. The others remain as fallbacks.
- * Throws EngineError if it is unusable.
+ * Moves the kernel that the user chose to the front of the list. The others remain as fallbacks. Throws EngineError if
+ * the chosen kernel is unusable.
  */
 export function chosenFirst(
 	choice: KernelChoice,

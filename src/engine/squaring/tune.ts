@@ -1,5 +1,5 @@
-// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing each kernel (build of the
-// code) with each of a few shapes (arrangements of its data). plan.ts stores the results.
+// Finds the fastest way to square modulo 2^p - 1 on this machine, by timing each kernel (build of the code) with each
+// of a few shapes (arrangements of its data). plan.ts stores the results.
 import type { KernelName } from "../kernel/variants.ts";
 import { availableKernels } from "./kernels.ts";
 import { largestExponent, lengthFor, supportedLength, supportsLength } from "./lengths.ts";
@@ -15,11 +15,11 @@ export const TUNE_MODULE: string = import.meta.url;
 interface TuneOptions {
 	readonly threads?: number;
 	readonly kernels?: readonly KernelName[];
-	/** Default: the shortest that fits any kind of test. */
+	/** The transform length. Default: the shortest that fits any kind of test. */
 	readonly length?: number;
 	/**
-	 * Milliseconds of measurement for each candidate, not including the warm-up. At least one
-	 * squaring is timed. Default: 20.
+	 * Milliseconds of measurement for each candidate, not including the warm-up. At least one squaring is timed. Default:
+	 * 20.
 	 */
 	readonly msPerCandidate?: number;
 	/** The result of the previous measurement, if any. */
@@ -29,14 +29,13 @@ interface TuneOptions {
 /** If one shape of another kernel is this many times slower, its other shapes are skipped. */
 const HOPELESS_RATIO = 1.15;
 /**
- * If the measurement got a smaller share of the processor, other programs disturbed it. On an idle
- * machine it gets at least 0.96.
+ * If the measurement got a smaller share of the processor, other programs disturbed it. On an idle machine it gets at
+ * least 0.96.
  */
 const MIN_CPU_SHARE = 0.88;
 /**
- * The speed of a shared machine can change by half within seconds. So each candidate is timed in
- * turns with the best one so far, and replaces it only if it takes less than IMPROVEMENT_RATIO of
- * the time in all turns but one.
+ * The speed of a shared machine can change by half within seconds. So each candidate is timed in turns with the best
+ * one so far, and replaces it only if it takes less than IMPROVEMENT_RATIO of the time in all turns but one.
  */
 const TURNS = 5;
 const IMPROVEMENT_RATIO = 0.98;
@@ -53,8 +52,8 @@ interface Contestant extends Candidate {
 }
 
 /**
- * This blocks the thread: for less than a second with small exponents, and for several seconds or
- * more with the largest.
+ * Finds the fastest kernel and shape. This blocks the thread: for less than a second with small exponents, and for
+ * several seconds or more with the largest.
  */
 export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	const { threads = 1, kernels = availableKernels(), msPerCandidate = 20, known } = options;
@@ -81,7 +80,9 @@ export function tune(exponent: number, options: TuneOptions = {}): PlanEntry {
 	return isKnown(best) && known?.wasBusy !== true ? { ...entry, isSettled: true } : entry;
 }
 
-/** Closes the slower one. If the rival's kernel is far behind, it is added to `hopeless`. */
+/**
+ * Returns the faster contestant and closes the slower. If the rival's kernel is far behind, it is added to `hopeless`.
+ */
 function keepFaster(leader: Contestant, rival: Contestant, hopeless: Set<KernelName>): Contestant {
 	const lostRatios: number[] = [];
 	for (let turn = 0; turn < TURNS && lostRatios.length < 2; turn++) {
@@ -97,7 +98,7 @@ function keepFaster(leader: Contestant, rival: Contestant, hopeless: Set<KernelN
 	return leader;
 }
 
-/** The first one is the default. */
+/** Lists the kernels and shapes to time, starting with the default. */
 function listCandidates(
 	exponent: number,
 	wantedLength: number,

@@ -1,7 +1,6 @@
-// Decides when it pays to measure which kernel (build of the code) and shape (arrangement of the data)
-// square fastest. tune.ts measures, and plan.ts stores the result. The defaults are almost as fast as
-// the best choice, so measurements may take only 1 % of the work. They are repeated until two in a
-// row agree.
+// Decides when it pays to measure which kernel (build of the code) and shape (arrangement of the data) square fastest.
+// tune.ts measures, and plan.ts stores the result. The defaults are almost as fast as the best choice, so measurements
+// may take only 1 % of the work. They are repeated until two in a row agree.
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { isNative, type KernelName } from "../kernel/variants.ts";
 import { supportsLength } from "./lengths.ts";
@@ -20,8 +19,8 @@ const MAX_MEASUREMENTS = 4;
 /** Above this, a measurement runs in another thread, so that it does not block the event loop. */
 const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
 /**
- * From this length on, machine code keeps its default shape. On Zen 3 and Skylake no other gained more
- * than 1 %, and finding that out delayed a test by up to 80 s.
+ * From this length on, machine code keeps its default shape. On Zen 3 and Skylake no other shape gained more than 1 %,
+ * and finding that out delayed a test by up to 80 s.
  */
 const MIN_UNTUNED_LENGTH: Partial<Record<KernelName, number>> = {
 	"native-256": 2 * 2 ** 20,
@@ -60,8 +59,7 @@ export class TuningPolicy {
 			const options = { threads, kernels, length, known };
 			const isLong = exponent > MAX_EXPONENT_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
-			// On a busy machine, more measurements are pointless, and the result must not replace an
-			// earlier one.
+			// On a busy machine, more measurements are pointless, and the result must not replace an earlier one.
 			counts.measurements = entry.wasBusy === true ? MAX_MEASUREMENTS : counts.measurements + 1;
 			if (entry.wasBusy !== true || known === undefined) await plans.add(entry);
 		}

@@ -1,6 +1,6 @@
-// Decides whether a cofactor, 2^p - 1 divided by its known factors, is a probable prime. That follows
-// from the final residue of the PRP test of 2^p - 1 itself (GIMPS's residue type 5), so both tests
-// have the same squarings, checks and saves.
+// Decides whether a cofactor, 2^p - 1 divided by its known factors, is a probable prime. That follows from the final
+// residue of the PRP test of 2^p - 1 itself (GIMPS's residue type 5), so both tests have the same squarings, checks and
+// saves.
 import {
 	assertIntact,
 	checksumOfResult,

@@ -1,8 +1,7 @@
-// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the
-// primality test from the start or from a save (checkpoint), and writes a proof if one was
-// requested. The test is Lucas-Lehmer (LL) or Fermat's probable-prime test (PRP). By default, an
-// apparent prime is confirmed by a second, independent LL run, normally with a longer Fourier
-// transform. A result is returned only if every check on it has passed: after damage in memory the
+// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the primality test from the
+// start or from a save (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's
+// probable-prime test (PRP). By default, an apparent prime is confirmed by a second, independent LL run, normally with
+// a longer Fourier transform. A result is returned only if every check on it has passed: after damage in memory the
 // test restarts from its save, and after a failed proof from its last stored residue that is right.
 import { existsSync } from "node:fs";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -47,17 +46,11 @@ export interface TestContext extends FactoringContext {
 	readonly onOverall?: (progress: OverallProgress) => void;
 }
 
-/**
- * Smaller exponents are tested within seconds, so this class does not report their overall
- * progress.
- */
+/** Smaller exponents are tested within seconds, so this class does not report their overall progress. */
 const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
-/**
- * If none of this many further runs agrees with an earlier one, the machine is considered
- * unreliable.
- */
+/** If none of this many further runs agrees with an earlier one, the machine is considered unreliable. */
 const MAX_CONFIRMATIONS = 5;
-/** The same holds if this many proofs of a test fail. */
+/** The machine is considered unreliable if this many proofs of one test fail. */
 const MAX_FAILED_PROOFS = 3;
 
 /** One run of a test: the first one, or another one that confirms a prime. */
@@ -65,21 +58,18 @@ interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
 	/**
-	 * Called after the save has been read, because it may take long, and the progress should be known
-	 * by then.
+	 * Called after the save has been read, because creating a squarer can be slow, and the progress should be known by
+	 * then.
 	 */
 	readonly createSquarer: (needsMargin: boolean) => Squarer | Promise<Squarer>;
-	/**
-	 * Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a
-	 * full test.
-	 */
+	/** Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a full test. */
 	readonly suffix: string;
 	readonly isConfirmation?: true;
 }
 
 /**
- * The methods reject with the signal's reason when aborted and saved, and with EngineError if this
- * machine cannot do the test.
+ * The methods reject with the signal's reason when aborted and saved, and with EngineError if this machine cannot do
+ * the test.
  */
 export class ExponentTest {
 	readonly #order: TestOrder;
@@ -92,7 +82,7 @@ export class ExponentTest {
 	readonly #stores: SaveStore[] = [];
 	#prover: Prover | undefined;
 	#failedProofs = 0;
-	/** Errors that caused a restart, and so are in no save yet. */
+	/** Errors that caused a restart, and so are not yet recorded in a save. */
 	#uncountedErrors = 0;
 
 	constructor(order: TestOrder, context: TestContext) {
@@ -104,8 +94,8 @@ export class ExponentTest {
 	}
 
 	/**
-	 * Searches for a factor by trial factoring and P-1, as far as that is worthwhile. Returns
-	 * undefined if none was found or requested.
+	 * Searches for a factor by trial factoring and P-1, as far as that is worthwhile. Returns undefined if none was found
+	 * or requested.
 	 */
 	async findFactor(): Promise<FactoredResult | undefined> {
 		const { exponent, factorFirst = true, triedElsewhere } = this.#order;
@@ -159,7 +149,7 @@ export class ExponentTest {
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
 		const mark = this.#findAdoptedMark();
-		// After one repair, a second failure means that the stored residues were made to pass the audit.
+		// After one repair, a second failure means that the stored residues were forged to pass the audit.
 		if (mark !== undefined && (this.#prover === undefined || this.#failedProofs > 1)) return this.#discardAdopted(mark);
 		const createSquarer = (needsMargin: boolean) =>
 			squarers.fastest(exponent, {
@@ -182,21 +172,20 @@ export class ExponentTest {
 		// The saves are still there, in case the result was damaged during the hours of the steps above.
 		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
-		// The disk may have been absent at the first look.
+		// Look for the adoption mark again, because the disk may have been absent the first time.
 		const markAtEnd = mark ?? this.#findAdoptedMark();
 		if (markAtEnd !== undefined) {
 			if (outcome === undefined) return this.#discardAdopted(markAtEnd);
 			await explainIfRefused(rm(markAtEnd, { force: true }));
 		}
-		// The final save of a long test or an unconfirmed prime stays on disk, so that its result
-		// survives a crash.
+		// The final save of a long test or an unconfirmed prime stays on disk, so that its result survives a crash.
 		await explainIfRefused(this.#removeFiles({ keepsSaves: result.seconds >= SHORT_TEST_SECONDS || isUnconfirmed }));
 		return { ...result, ...(outcome && { proof: outcome }), ...(isUnconfirmed && { isUnconfirmed }) };
 	}
 
 	/**
-	 * Replaces the saves of a test whose proof has failed, so that no later request can be answered
-	 * from them, with or without a proof.
+	 * Replaces the saves of a test whose proof has failed, so that no later request can be answered from them, with or
+	 * without a proof.
 	 */
 	async #withdraw(
 		{ exponent, seconds, errors, failedChecks, roundOff }: ResidueResult,
@@ -217,7 +206,7 @@ export class ExponentTest {
 		);
 	}
 
-	/** Undefined unless the test continues the save of another node. */
+	/** The path of the adoption mark, or undefined unless the test continues another node's save. */
 	#findAdoptedMark(): string | undefined {
 		const { dataDir } = this.#context;
 		if (dataDir === null || this.#kind !== "PRP" || !this.#isFullTest) return undefined;
@@ -225,7 +214,7 @@ export class ExponentTest {
 		return existsSync(mark) ? mark : undefined;
 	}
 
-	/** The mark goes last, so that a kill leaves nothing of the other node without it. */
+	/** Deletes adopted work. The mark is removed last, so that a kill never leaves the other node's files unmarked. */
 	async #discardAdopted(mark: string): Promise<undefined> {
 		const { exponent } = this.#order;
 		const { dataDir, onWarning } = this.#context;
@@ -256,8 +245,8 @@ export class ExponentTest {
 	}
 
 	/**
-	 * Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same
-	 * final residue of a composite number.
+	 * Repeats the test of an apparent prime until two runs agree: either on "prime", or on the same final residue of a
+	 * composite number.
 	 */
 	async #confirmPrime(first: WithChecksum<ResidueResult>): Promise<WithChecksum<ResidueResult>> {
 		const { exponent } = this.#order;
@@ -285,8 +274,7 @@ export class ExponentTest {
 	}
 
 	/**
-	 * Performs one run, resuming from its save if there is one. Also returns the complete final
-	 * residue, for the proof.
+	 * Performs one run, resuming from its save if there is one. Also returns the complete final residue, for the proof.
 	 */
 	async #run({
 		kind,
@@ -322,8 +310,7 @@ export class ExponentTest {
 			onProgress: (progress) => this.#onProgress(isConfirmation === true ? { ...progress, isConfirmation } : progress),
 		});
 		const result = residueResult(last, { exponent, kind, iterations, transformLength, ...history });
-		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent
-		// prime.
+		// Saves the final state if it would be expensive to lose: after a long test, or for an apparent prime.
 		if (result.prime || result.seconds >= SHORT_TEST_SECONDS) await save();
 		return { result, last };
 	}
@@ -376,7 +363,7 @@ function withFailedChecks(history: History, count: number): History {
 	return { ...history, errors: history.errors + count, failedChecks: (history.failedChecks ?? 0) + count };
 }
 
-/** Returns what reports the progress over all stages, if that is wanted. */
+/** Creates the estimator of overall progress, or returns undefined if none is needed. */
 function createEstimate(order: TestOrder, kind: TestKind, context: TestContext): ProgressEstimate | undefined {
 	const { exponent, factorFirst = true, triedElsewhere } = order;
 	const { factoring, squarers, onOverall } = context;
@@ -386,8 +373,8 @@ function createEstimate(order: TestOrder, kind: TestKind, context: TestContext):
 }
 
 /**
- * A test that resumes from a save does not compute the earlier residues for its proof again. So these
- * must be on the disk before the save is.
+ * A test that resumes from a save does not compute the earlier residues for its proof again. So these must be on the
+ * disk before the save is.
  */
 function flushingFirst(
 	residues: ResidueStore | undefined,

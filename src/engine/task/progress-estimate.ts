@@ -1,13 +1,12 @@
-// Combines the progress of a test's stages (factoring, the test itself, the run that confirms a
-// prime) into one completed share and one remaining time. If factoring is expected to take 1 hour and
-// the test 9, the middle of the test is reported as 55 %. The remaining time also uses the speed that
-// the current stage really has.
+// Combines the progress of a test's stages (factoring, the test itself, the run that confirms a prime) into one
+// completed share and one remaining time. If factoring is expected to take 1 hour and the test 9, the middle of the
+// test is reported as 55 %. The remaining time also uses the speed that the current stage really has.
 import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
 /**
- * The estimate shifts from the expected speed to the measured one over this share of a stage, or
- * over this time if that is shorter.
+ * The estimate shifts from the expected speed to the measured one over this share of a stage, or over this time if that
+ * is shorter.
  */
 const MEASURED_SHARE = 1 / 50;
 const MEASURED_SECONDS = 600;
@@ -16,13 +15,12 @@ export class ProgressEstimate {
 	readonly #exponent: number;
 	readonly #onOverall: (progress: OverallProgress) => void;
 	/**
-	 * The expected duration of each stage, in order. It is not corrected by measurements, which could
-	 * make the completed share jump back.
+	 * The expected duration of each stage, in order. It is not corrected by measurements, which could make the completed
+	 * share jump back.
 	 */
 	readonly #expectedSeconds: Map<Stage, number>;
 	/**
-	 * The point from which the speed of the current stage is measured: its first update, or its start
-	 * if it was resumed.
+	 * The point from which the speed of the current stage is measured: its first update, or its start if it was resumed.
 	 */
 	#baseline: { readonly stage: Stage; readonly done: number; readonly at: number } | undefined;
 	/** The overall progress at the last update. */
@@ -47,8 +45,7 @@ export class ProgressEstimate {
 
 	/** Reports the overall progress, given the completed share of this stage (0 to 1). */
 	update(stage: Stage, done: number): void {
-		// The confirmation of a prime is not planned in advance. It is expected to take as long as the
-		// test before it.
+		// The confirmation of a prime is not planned in advance. It is expected to take as long as the test before it.
 		if (!this.#expectedSeconds.has(stage)) {
 			this.#expectedSeconds.set(stage, [...this.#expectedSeconds.values()].at(-1) ?? 0);
 		}
@@ -69,8 +66,7 @@ export class ProgressEstimate {
 	}
 
 	/**
-	 * Reports a step between two stages. Steps are short compared with the test, so the overall share
-	 * stands still.
+	 * Reports a step between two stages. Steps are short compared with the test, so the overall share does not change.
 	 */
 	updateStep({ kind, done, secondsToGo }: StepProgress): void {
 		const overall =

@@ -1,5 +1,5 @@
-// Reports the progress of steps that run in a worker thread and cannot say how far they are. The
-// share is estimated from the time spent, and approaches 1 if the step takes longer than expected.
+// Reports the progress of steps that run in a worker thread and cannot say how far they are. The share is estimated
+// from the time spent, and approaches 1 if the step takes longer than expected.
 import type { StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";
@@ -13,10 +13,7 @@ const EXPECTED_SECONDS = {
 /** At least this share of the expected time is assumed to remain. */
 const MIN_REMAINING_SHARE = 0.1;
 
-/**
- * Returns the pause for a step that begins now. It reports to `onStep`, and rejects once the work
- * is aborted.
- */
+/** Returns the pause for a step that begins now. It reports to `onStep`, and rejects once the work is aborted. */
 export function reportingPause(
 	exponent: number,
 	kind: Exclude<StepProgress["kind"], "proof">,

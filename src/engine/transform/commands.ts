@@ -1,5 +1,5 @@
-// The commands that the thread which owns a Transform gives to its helper threads (team.ts), and
-// their form in shared memory.
+// The commands that the thread which owns a Transform gives to its helper threads (team.ts), and their form in shared
+// memory.
 
 /** Squarings or products of the current residue, which the kernel itself divides among the threads. */
 export interface Iterations {
@@ -16,7 +16,7 @@ export interface Iterations {
 export type SlotTask =
 	/** Item i is part i of a product of polynomials, without its carries. */
 	| { readonly kind: "convolve"; readonly coefficients: number }
-	/** Item i completes coefficient i of that product. */
+	/** Item i completes coefficient i of a product of polynomials. */
 	| { readonly kind: "carry" }
 	/** Item i is the i-th of several products of two residues. */
 	| { readonly kind: "multiply" }

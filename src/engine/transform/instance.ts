@@ -1,7 +1,6 @@
-// One thread's instance of a kernel, the SIMD code that squares, in machine code or WebAssembly. All
-// instances of a transform work on the same memory, but each has its own global variables, its
-// fields. The kernel finds even its matrices through those, and this class hides that: its methods
-// take the addresses as arguments.
+// One thread's instance of a kernel, the SIMD code that squares, in machine code or WebAssembly. All instances of a
+// transform work on the same memory, but each has its own global variables, its fields. The kernel finds even its
+// matrices through those, and this class hides that: its methods take the addresses as arguments.
 import {
 	type Field,
 	FIELD_NAMES,

@@ -1,13 +1,13 @@
-// Fills the tables of weights (weights.ts) for AVX-512, where a word's weight has three factors: one
-// for its row, one for its column, and one for its lane.
+// Fills the tables of weights (weights.ts) for AVX-512, where a word's weight has three factors: one for its row, one
+// for its column, and one for its lane.
 //
-// The column pass treats all lanes alike, so the lane's factor can wait for the row pass. There it is
-// part of the twiddle factors of the stage across the lanes, and costs nothing. The carry is left with
-// a single number for each vector, and one multiplication yields those of eight bands.
+// The column pass treats all lanes alike, so the lane's factor can wait for the row pass. There it is part of the
+// twiddle factors of the stage across the lanes, and costs nothing. The carry is left with a single number for each
+// vector, and one multiplication yields those of eight bands.
 //
-// The product of all three is below 8, so a word overflows up to twice, and each time halves its magic
-// number. No lane's count falls when the product of the row's and the column's weight grows. So the
-// sum of the counts tells them all, and is the flag. For a splitter it is the sum over two words.
+// The product of all three is below 8, so a word overflows up to twice, and each time halves its magic number. No
+// lane's count falls when the product of the row's and the column's weight grows. So the sum of the counts tells them
+// all, and is the flag. For a splitter it is the sum over two words.
 import {
 	EIGHT_LANE_ROOTS,
 	firstSplitter,
@@ -28,7 +28,7 @@ import type { WordSizes } from "./word-sizes.ts";
 const ONE = 1n << 100n;
 const LN_2 = 878_668_439_483_319_573_618_263_538_048n;
 
-/** The twiddle factors must have been filled in. */
+/** Fills the tables for lane weights. The twiddle factors must have been filled in first. */
 export function fillForLaneWeights(views: TableViews, shape: Shape, sizes: WordSizes): void {
 	const laneLogs = Array.from({ length: shape.lanes }, (_, lane) => sizes.logWeight(firstWordOf(shape, 0, lane)));
 	for (const [row, position] of rowPositions(shape).entries()) {
@@ -53,7 +53,7 @@ function setRowWeight({ rowWeights }: TableViews, shape: Shape, row: number, wei
 }
 
 /**
- * Also fills in the vectors that the flags select. For each lane, `runLogs` has the sum of the row's and
+ * Sets a row's flags, and fills in the vectors that they select. For each lane, `runLogs` has the sum of the row's and
  * the lane's logWeight(), so each shape.length in it is an overflow.
  */
 function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number, runLogs: readonly number[]): void {
@@ -99,8 +99,8 @@ function weightLaneRoots({ laneRoots }: TableViews, { lanes, length }: Shape, la
 }
 
 /**
- * 2^(numerator / denominator) in fixed point, by the power series of exp(). The error of a double would
- * be the same in all rows, and would add up to 3 % to the round-off.
+ * 2^(numerator / denominator) in fixed point, by the power series of exp(). The error of a double would be the same in
+ * all rows, and would add up to 3 % to the round-off.
  */
 function exactPowerOfTwo(numerator: number, denominator: number): bigint {
 	const x = (LN_2 * BigInt(numerator)) / BigInt(denominator);

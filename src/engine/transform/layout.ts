@@ -1,13 +1,13 @@
-// Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the
-// matrices with the residues, the tables, and each thread's work areas. All addresses are in bytes.
-// Each part starts on a new cache line, so that threads do not disturb each other.
+// Decides where everything lies in the memory of a kernel, the SIMD code that squares by FFT: the matrices with the
+// residues, the tables, and each thread's work areas. All addresses are in bytes. Each part starts on a new cache line,
+// so that threads do not disturb each other.
 //
-// A residue, a number modulo 2^p - 1, is a matrix of complex vectors, whose rows are `pitch` bytes
-// apart. The kernel gets the addresses in its "fields", global variables (../kernel/kernel.ts).
+// A residue, a number modulo 2^p - 1, is a matrix of complex vectors, whose rows are `pitch` bytes apart. The kernel
+// gets the addresses in its "fields", global variables (../kernel/kernel.ts).
 //
-// Stage 2 of P-1 factoring also stores many residues, in numbered "slots", and uses them as the
-// coefficients of polynomials. The host tells the kernel which slots to multiply or add by writing
-// their numbers into "records" in this memory (records.ts).
+// Stage 2 of P-1 factoring also stores many residues, in numbered "slots", and uses them as the coefficients of
+// polynomials. The host tells the kernel which slots to multiply or add by writing their numbers into "records" in this
+// memory (records.ts).
 import {
 	CONSTANTS_END,
 	COUNTERS,
@@ -33,14 +33,11 @@ const PAGE_BYTES = 4096;
 /** Each thread has this many spare rows for the row pass. */
 const SCRATCH_ROWS = 3;
 
-/**
- * Unused bytes after each row. Without them, the vectors of a column would all compete for the same
- * few cache sets.
- */
+/** Unused bytes after each row. Without them, the vectors of a column would all compete for the same few cache sets. */
 const ROW_PADDING_BYTES = 128;
 /**
- * From this size, rows get over a page of padding. Otherwise the pages of a column would compete in
- * the same way for the cache of address translations.
+ * From this size, rows get over a page of padding. Otherwise the pages of a column would compete for the same few
+ * entries of the TLB (address translation cache).
  */
 const LONG_ROW_BYTES = 2 ** 17;
 const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + PAGE_BYTES + NARROW_GROUP_BYTES;
@@ -50,24 +47,21 @@ const LONGEST_ROW_PADDING_BYTES = 3 * NARROW_GROUP_BYTES;
 /** Matrices up to this size get no padding. */
 const MAX_UNPADDED_BYTES = 8192;
 
-/**
- * Size of the record that describes a product of two slots: a product of polynomials with one
- * coefficient.
- */
+/** Size of the record that describes a product of two slots: a product of polynomials with one coefficient. */
 export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
 
 /**
- * Threads divide the columns into segments. With several segments for each thread, the others can
- * take over work from one that is delayed.
+ * Threads divide the columns into segments. With several segments for each thread, the others can take over work from
+ * one that is delayed.
  */
 const SEGMENTS_PER_THREAD = 4;
 
 /**
- * The capacity, in i32, of the record that asks for sums of slots, such as a (b + c) + d (e + f) - g.
- * A sum has up to coefficients / 2 such products, each with three slot numbers.
+ * The capacity, in i32, of the record that asks for sums of slots, such as a (b + c) + d (e + f) - g. A sum has up to
+ * coefficients / 2 such products, each with three slot numbers.
  */
 export function sumsLength(coefficients: number): number {
-	// Both are rounded up generously.
+	// Both estimates are rounded up generously.
 	const forProducts = 2 * coefficients;
 	const forOtherSlotsAndEndMarks = 12;
 	return MAX_SUMS * (forProducts + forOtherSlotsAndEndMarks);
@@ -76,9 +70,7 @@ export function sumsLength(coefficients: number): number {
 export interface LayoutOptions {
 	readonly shape: Shape;
 	readonly threads: number;
-	/**
-	 * Number of slots, each of which can store a residue in addition to the current one. Default: 0.
-	 */
+	/** Number of slots, each of which can store a residue in addition to the current one. Default: 0. */
 	readonly slots?: number;
 	/** Number of coefficients of the longest polynomials that are multiplied. Default: 0. */
 	readonly coefficients?: number;
@@ -98,7 +90,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
 	const pitch = rowBytes + paddingOf(rowBytes, shape.rows);
-	// An odd number of cache lines, for the same reason as the padding of the rows.
+	// An odd number of cache lines, so that slots do not compete for the same cache sets.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
 	// The parts are placed in this order.
@@ -112,7 +104,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		/** The carries out of each segment, and those that wrap around into the first. */
 		carries: allocate((segments + 1) * shape.rows * vectorBytes),
 		segments,
-		/** The threads divide the work and wait for each other with these. */
+		/** The counters with which threads divide the work and wait for each other. */
 		counters: allocate(COUNTERS.bytes),
 		/** For powers of 3: whether each squaring is followed by a multiplication by 3. */
 		raiseBits: allocate(I32_BYTES * MAX_RAISE_BITS),
@@ -130,10 +122,7 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 			/** Where in the matrix a Lucas-Lehmer step subtracts its 2. */
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(coefficients, pitch, thread) : 0),
-			/**
-			 * Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a
-			 * single segment.
-			 */
+			/** Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a single segment. */
 			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * vectorBytes : 0),
 		})),
 		bytes: end,
@@ -148,25 +137,20 @@ function paddingOf(rowBytes: number, rows: number): number {
 
 /** The size of a thread's work area for products of polynomials. */
 function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
-	// Most rows are copied here piece by piece: for each coefficient, from two rows of both factors.
-	// The pieces are larger than the minimum if they fit the cache.
+	// Most rows are copied here piece by piece: for each coefficient, from two rows of both factors. The pieces are
+	// larger than the minimum if they fit the cache.
 	const forSmallestPieces = 4 * coefficients * POLYNOMIAL_PIECE_BYTES;
 	const forPieces = coefficients > 1 ? Math.max(forSmallestPieces, POLYNOMIAL_CACHE_BYTES) : forSmallestPieces;
-	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
-	// Only thread 0 does that for polynomials with more than one coefficient.
+	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones. Only thread 0
+	// does that for polynomials with more than one coefficient.
 	const wholeRows = 2 * (thread === 0 ? coefficients : 1) + 4;
 	return Math.max(forPieces, wholeRows * pitch);
 }
 
-/**
- * The fields of one thread's kernel, and the further addresses that the host needs in that thread.
- */
+/** The fields of one thread's kernel, and the further addresses that the host needs in that thread. */
 export type ThreadFields = FieldValues & { readonly products: number; readonly ownCarries: number };
 
-/**
- * Returns the fields for thread 0. Those of the other threads differ only in the addresses in
- * `layout.threads`.
- */
+/** Returns the fields for thread 0. Those of the other threads differ only in the addresses in `layout.threads`. */
 export function fieldValues(shape: Shape, layout: Layout): ThreadFields {
 	const [area] = layout.threads;
 	if (area === undefined) throw new RangeError("a transform needs a thread");

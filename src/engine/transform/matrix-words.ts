@@ -1,10 +1,10 @@
-// Converts between the digits ("words") of a number modulo 2^p - 1 (a "residue") and the form in which
-// the SIMD code (the "kernel") squares it: a matrix of complex vectors, weighted, and with the FFT of
-// its columns already done. This file only copies the words. The kernel's loadGroup() weights and
-// transforms a group of neighbouring columns while it is in the cache, and readGroup() undoes that.
+// Converts between the digits ("words") of a number modulo 2^p - 1 (a "residue") and the form in which the SIMD code
+// (the "kernel") squares it: a matrix of complex vectors, weighted, and with the FFT of its columns already done. This
+// file only copies the words. The kernel's loadGroup() weights and transforms a group of neighbouring columns while it
+// is in the cache, and readGroup() undoes that.
 //
-// Two successive words form a complex number. They fill lane 0 of a row's vectors, then lane 1, and so
-// on. With 2 lanes and 2 columns, the words 0 to 7 lie in memory like this:
+// Two successive words form a complex number. They fill lane 0 of a row's vectors, then lane 1, and so on. With 2 lanes
+// and 2 columns, the words 0 to 7 lie in memory like this:
 //
 //   column 0                  column 1
 //   real     imaginary        real     imaginary

@@ -1,5 +1,5 @@
-// Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. The memory is
-// page-aligned, never moves, and can be shared by threads.
+// Creates the memory of a kernel, the SIMD code that squares by FFT, and fills its tables. The memory is page-aligned,
+// never moves, and can be shared by threads.
 import { HAS_SHARED_MEMORY } from "../host/flags.ts";
 import { CONSTANTS_END } from "../kernel/kernel.ts";
 import { isNative } from "../kernel/variants.ts";
@@ -36,8 +36,8 @@ export function constantParts(memory: WebAssembly.Memory, shape: Shape, layout: 
 }
 
 /**
- * Only machine code can use more than 4 GiB, and it needs only the buffer. V8 limits a WebAssembly
- * memory to 16 GiB. A growable buffer has no such limit, and unlike a plain one it is page-aligned.
+ * Only machine code can use more than 4 GiB, and it needs only the buffer. V8 limits a WebAssembly memory to 16 GiB. A
+ * growable buffer has no such limit, and unlike a plain one it is page-aligned.
  */
 function allocate(pages: number, kernel: string): WebAssembly.Memory {
 	const shared = HAS_SHARED_MEMORY;

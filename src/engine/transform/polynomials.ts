@@ -1,9 +1,9 @@
-// Computes the tables for the FFT with which a kernel, the SIMD code of the engine, multiplies
-// polynomials in stage 2 of P-1 factoring (kernels/assembly/polynomial-fft.ts).
+// Computes the tables for the FFT with which a kernel, the SIMD code of the engine, multiplies polynomials in stage 2
+// of P-1 factoring (kernels/assembly/polynomial-fft.ts).
 //
-// An FFT of length n evaluates a polynomial at the roots of X^n - 1. It does so in stages. Each
-// replaces every "node", a remainder modulo X^m - z, by its remainders modulo the factors of X^m - z.
-// The number of these factors is the stage's radix. For n = 8:
+// An FFT of length n evaluates a polynomial at the roots of X^n - 1. It does so in stages. Each replaces every "node",
+// a remainder modulo X^m - z, by its remainders modulo the factors of X^m - z. The number of these factors is the
+// stage's radix. For n = 8:
 //
 //     at first    1 node    X^8 - 1                          angle  0
 //     radix 2     2 nodes   X^4 - 1,  X^4 + 1                angles 0 1
@@ -17,8 +17,8 @@ export interface PolynomialTables {
 	/** The twiddle factors of all nodes, stage by stage, each as its cosine and sine. */
 	readonly roots: Float64Array;
 	/**
-	 * For each output of the FFT, the index of the one with the opposite angle: above, 0 1 3 2 7 6 5 4.
-	 * The kernel needs both to multiply either.
+	 * For each output of the FFT, the index of the one with the opposite angle: in the file header's example,
+	 * 0 1 3 2 7 6 5 4. The kernel needs both to multiply either.
 	 */
 	readonly mirrors: readonly number[];
 }

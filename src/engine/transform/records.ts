@@ -1,6 +1,6 @@
-// Writes and reads the records in which a kernel, the SIMD code that squares, gets the arguments that
-// are too many for a call. ../kernel/kernel.ts has their layouts. `address` is a record's place in the
-// kernel's memory, and a slot is a numbered place for a residue.
+// Writes and reads the records in which a kernel, the SIMD code that squares, gets the arguments that do not fit into a
+// call. ../kernel/kernel.ts has their layouts. `address` is a record's place in the kernel's memory, and a slot is a
+// numbered place for a residue.
 import { END_OF_LIST, POLYNOMIAL, type Slot, SUBTRACTION } from "../kernel/kernel.ts";
 
 const LITTLE_ENDIAN = true;
@@ -52,8 +52,8 @@ function entryAddress(address: number, coefficient: number): number {
 }
 
 /**
- * Slot `to` becomes the sum of the products a (b + c) and of the slots in `plus`, less those in
- * `minus`. c may be NO_SLOT.
+ * Slot `to` becomes the sum of the products a (b + c) and of the slots in `plus`, less those in `minus`. c may be
+ * NO_SLOT.
  */
 export interface Sum {
 	readonly to: Slot;

@@ -1,12 +1,11 @@
-// Computes roots of unity for the tables of the FFT. Their errors add to the round-off of every
-// squaring, and so limit the number of bits that a word can have.
+// Computes roots of unity for the tables of the FFT. Their errors add to the round-off of every squaring, and so limit
+// the number of bits that a word can have.
 
 export type Root = readonly [cos: number, sin: number];
 
 /**
- * Returns the cosine and sine of 2 pi numerator / denominator for integers. The angle is first
- * reduced to an eighth of a circle in integers, where both functions are accurate almost to the
- * last bit.
+ * Returns the cosine and sine of 2 pi numerator / denominator for integers. The angle is first reduced to an eighth of
+ * a circle in integers, where both functions are accurate almost to the last bit.
  */
 export function root(numerator: number, denominator: number): Root {
 	const reduced = ((numerator % denominator) + denominator) % denominator;

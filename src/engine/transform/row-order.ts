@@ -1,10 +1,10 @@
-// Says what each row of the FFT's matrix holds (shape.ts). The first stages, of the radices
-// `points` and `oddRadix`, split the rows into equal ranges, called chunks, in an order that
-// ../kernel/points.ts defines. Radix-4 stages follow, and leave each chunk in bit-reversed order.
+// Says what each row of the FFT's matrix holds (shape.ts). The first stages, of the radices `points` and `oddRadix`,
+// split the rows into equal ranges, called chunks, in an order that ../kernel/points.ts defines. Radix-4 stages follow,
+// and leave each chunk in bit-reversed order.
 //
-// Before the FFT, a row holds successive words of the number. After the FFT along the columns, it
-// holds one frequency, its "angle", with the root exp(2 pi i angle / rows). It is squared with its
-// mirror row, which has the opposite angle. With 3 chunks of 4 rows:
+// Before the FFT, a row holds successive words of the number. After the FFT along the columns, it holds one frequency,
+// its "angle", with the root exp(2 pi i angle / rows). It is squared with its mirror row, which has the opposite angle.
+// With 3 chunks of 4 rows:
 //
 //   row      0  1  2  3  |  4   5   6  7   |  8  9  10  11
 //   angle    0  6  3  9  |  1   7   4  10  |  2  8  5   11
@@ -13,8 +13,8 @@ import { chunkOrder, chunkPositions } from "../kernel/points.ts";
 import type { Shape } from "./shape.ts";
 
 /**
- * Returns each row's "position" before the FFT: 0 for the row with the lowest words of the number, 1
- * for the next, and so on. The prime-factor algorithm needs them in another order than 0, 1, 2 ...
+ * Returns each row's "position" before the FFT: 0 for the row with the lowest words of the number, 1 for the next, and
+ * so on. The prime-factor algorithm needs them in another order than 0, 1, 2 ...
  */
 export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
 	const chunkRows = 4 ** columnStages;
@@ -24,8 +24,8 @@ export function rowPositions({ points, oddRadix, columnStages }: Shape): number[
 }
 
 /**
- * Returns the index of the first word in one SIMD lane of the row with this position. With 4 columns
- * and 2 lanes, position 1 has the words 16 to 23 in lane 0, and 24 to 31 in lane 1.
+ * Returns the index of the first word in one SIMD lane of the row with this position. With 4 columns and 2 lanes,
+ * position 1 has the words 16 to 23 in lane 0, and 24 to 31 in lane 1.
  */
 export function firstWordOf({ lanesPerResidue, columns }: Shape, position: number, lane: number): number {
 	// A complex number holds two words.
@@ -36,8 +36,8 @@ export function firstWordOf({ lanesPerResidue, columns }: Shape, position: numbe
 }
 
 /**
- * Returns each row's angle. After only some of the radix-4 `stages`, a whole range of rows shares one
- * angle: in the example, 0 stages give 0, 1, 2 for the three chunks.
+ * Returns each row's angle. After only some of the radix-4 `stages`, a whole range of rows shares one angle: in the
+ * example, 0 stages give 0, 1, 2 for the three chunks.
  */
 export function rowAngles(shape: Shape, stages: number = shape.columnStages): number[] {
 	const chunkRows = 4 ** stages;
@@ -70,8 +70,8 @@ export function reverseBits(index: number, count: number): number {
 }
 
 /**
- * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one
- * row of every band at a time, so it wants its tables as arrays [row in the band][band].
+ * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one row of every band
+ * at a time, so it wants its tables as arrays [row in the band][band].
  * With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
  */
 export function rowIndex({ rows, points: bands }: Shape, row: number): number {

@@ -1,21 +1,21 @@
-// Lists the ways in which an FFT of a given length can be divided into stages: its shapes.
-// squaring/tune.ts measures which one is the fastest.
+// Lists the ways in which an FFT of a given length can be divided into stages: its shapes. squaring/tune.ts measures
+// which one is the fastest.
 //
-// The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with
-// L lanes. The stages along its columns are a DFT of T points, up to two stages of odd radices
-// with the product F, and `columnStages` stages of radix 4. The rows then have one stage across the
-// lanes and `rowStages` stages of radix 4. So N = 2 * rows * L * columns, with rows = T * F *
-// 4^columnStages and columns = 4^rowStages. If each lane holds a separate residue, L counts as 1.
+// The N words of a residue form N / 2 complex numbers, which are stored as a matrix of vectors with L lanes. The stages
+// along its columns are a DFT of T points, up to two stages of odd radices with the product F, and `columnStages`
+// stages of radix 4. The rows then have one stage across the lanes and `rowStages` stages of radix 4. So
+// N = 2 * rows * L * columns, with rows = T * F * 4^columnStages and columns = 4^rowStages. If each lane holds a
+// separate residue, L counts as 1.
 //
-// For example, with L = 4, one shape for 6,144 words has T = 3, F = 1, and two radix-4 stages in each
-// direction: 48 rows and 16 columns. docs/design/arithmetic.md has a picture.
+// For example, with L = 4, one shape for 6,144 words has T = 3, F = 1, and two radix-4 stages in each direction: 48
+// rows and 16 columns. docs/design/arithmetic.md has a picture.
 import { POINT_COUNTS, WIDE_POINT_COUNTS } from "../kernel/points.ts";
 import { isWide } from "../kernel/kernel.ts";
 
 export interface Shape {
-	/** T, the radix of the first stage. It splits the rows into this many ranges, called bands. */
+	/** T in the file header: the radix of the first stage. It splits the rows into this many ranges, called bands. */
 	readonly points: number;
-	/** F, or 1 if there is no odd stage. */
+	/** F, the product of the odd stages' radices, or 1 if there is no odd stage. */
 	readonly oddRadix: number;
 	/** T * F, the number of ranges of rows after the odd stages. */
 	readonly chunks: number;
@@ -23,10 +23,7 @@ export interface Shape {
 	readonly rowStages: number;
 	readonly rows: number;
 	readonly columns: number;
-	/**
-	 * The stages along the columns work on a group of this many columns at a time, which should fit
-	 * the cache.
-	 */
+	/** The stages along the columns work on a group of this many columns at a time, which should fit the cache. */
 	readonly groupColumns: number;
 	readonly groups: number;
 	/** N, the number of words of the residue. */
@@ -35,16 +32,13 @@ export interface Shape {
 	readonly lanes: number;
 	/** Whether each lane holds a different residue. */
 	readonly independentLanes: boolean;
-	/**
-	 * The number of lanes in a vector that belong to the same residue: 1 with independent lanes,
-	 * otherwise L.
-	 */
+	/** The number of lanes in a vector that belong to the same residue: 1 with independent lanes, otherwise L. */
 	readonly lanesPerResidue: number;
 }
 
 /**
- * The pairs of T and F for all kernels. Those that this file does not list were slower in
- * measurements than these, or than the same length without F.
+ * The pairs of first-stage radix T and odd radix F for all kernels. Pairs that this file omits measured slower than the
+ * listed ones, or than the same length without an odd stage.
  */
 const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 	...POINT_COUNTS.map((points) => [points, 1] as const),
@@ -59,8 +53,8 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 ];
 
 /**
- * Further pairs for a single residue. The carry is fastest with T = 4 and 8, which outweighs the
- * odd stages in all but short transforms.
+ * Further pairs for a single residue. The carry is fastest with T = 4 and 8, which outweighs the odd stages in all but
+ * short transforms.
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
@@ -69,13 +63,13 @@ const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	),
 ];
 
-/** These pay only beyond this length, where the matrix leaves the cache. */
+/** UNCACHED_RADIX_PAIRS pay off only beyond this length, where the matrix no longer fits the cache. */
 const MAX_CACHED_LENGTH = 2 ** 20;
 const UNCACHED_RADIX_PAIRS: typeof RADIX_PAIRS = [3, 21].flatMap((oddRadix) =>
 	[4, 8].map((points) => [points, oddRadix] as const),
 );
 
-/** Further pairs for AVX-512. */
+/** Further radix pairs for AVX-512. */
 const WIDE_RADIX_PAIRS: typeof RADIX_PAIRS = WIDE_POINT_COUNTS.map((points) => [points, 1] as const);
 
 const MIN_GROUP_COLUMNS = 4;
@@ -124,14 +118,14 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 }
 
 /**
- * The longest transform in words. Even the largest exponent has longer ones than it needs, for
+ * The longest transform in words. It exceeds what the largest exponent needs, which leaves longer transforms for
  * recovering from an error and for confirming a prime.
  */
 export const MAX_LENGTH = 28 * 2 ** 20;
 
 /**
- * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25 and further odd
- * numbers. Shorter ones are no faster than the next longer length.
+ * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25 and further odd numbers. Shorter
+ * ones are no faster than the next longer length.
  */
 const SHORTEST_OF_ODD_PARTS = [
 	128,
@@ -152,8 +146,8 @@ const SHORTEST_OF_ODD_PARTS = [
 ];
 
 /**
- * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks
- * four of the shortest.
+ * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of the
+ * shortest.
  */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));

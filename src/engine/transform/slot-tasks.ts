@@ -1,9 +1,9 @@
-// Runs one work item of the arithmetic that stage 2 of P-1 factoring does on stored residues: products
-// of polynomials, plain products, and sums of products. Any thread can run any item. The Transform has
-// written the operands to a record in the shared memory before (records.ts).
+// Runs one work item of the arithmetic that stage 2 of P-1 factoring does on stored residues: products of polynomials,
+// plain products, and sums of products. Any thread can run any item. The Transform has written the operands to a record
+// in the shared memory before (records.ts).
 //
-// A residue is stored in a slot as its complete FFT. A product of such FFTs must be transformed back,
-// carried, and transformed again before it can be a factor itself.
+// A residue is stored in a slot as its complete FFT. A product of such FFTs must be transformed back, carried, and
+// transformed again before it can be a factor itself.
 import { NO_SLOT, type Slot } from "../kernel/kernel.ts";
 import type { SlotTask } from "./commands.ts";
 import type { KernelInstance } from "./instance.ts";
@@ -12,8 +12,8 @@ import { firstRadixOf } from "./polynomials.ts";
 import { readFirstSumSlot, readResultSlot } from "./records.ts";
 
 /**
- * `fields` are the global variables of the kernel (the SIMD code), and withFields() changes some for
- * one call. `main` is the address of the residue to work on.
+ * `fields` are the global variables of the kernel (the SIMD code), and withFields() changes some for one call. `main`
+ * is the address of the residue to work on.
  */
 export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number): void {
 	const { fields, functions, memory } = kernel;
@@ -22,7 +22,7 @@ export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number
 			// The item is one part of a product of polynomials, without its carries.
 			return functions.convolve(task.coefficients, firstRadixOf(task.coefficients), item);
 		case "carry":
-			// The item is one coefficient of that product.
+			// The item is one coefficient of a product of polynomials.
 			return finishProduct(kernel, readResultSlot(memory, fields.polynomial, item), { multipliesFirst: false });
 		case "multiply": {
 			// Each item has its own record, as a product of polynomials with one coefficient.
@@ -41,7 +41,7 @@ export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number
 function finishProduct(kernel: KernelInstance, slot: Slot, { multipliesFirst }: { multipliesFirst: boolean }): void {
 	if (slot === NO_SLOT) return;
 	const address = kernel.slotAddress(slot);
-	// Threads normally divide the carry into segments. Here this one does it all, in its own buffer.
+	// Threads normally divide the carry into segments. Here one thread does it all, in its own buffer.
 	const alone = { main: address, segments: 1, carries: kernel.fields.ownCarries };
 	kernel.withFields(alone, () => kernel.functions.settle(Number(multipliesFirst)));
 	kernel.prepareMultiplier(address);

@@ -1,10 +1,10 @@
 // Fills the table of "splitters", with which the carry separates a word from its outgoing carry
 // (kernels/generator/carry.ts), and the flags that select them.
 //
-// A splitter depends on the size of its column's words, and in each lane on whether the weights of the
-// word and of the next one overflow (weights.ts). A column's weight rises after a big word, and falls
-// after a small one. So if only one of the two overflows, the size tells which, and it is enough to
-// count the overflows. A flag is a number in base 3: 1 for big words, and then each lane's count.
+// A splitter depends on the size of its column's words, and in each lane on whether the weights of the word and of the
+// next one overflow (weights.ts). A column's weight rises after a big word, and falls after a small one. So if only one
+// of the two overflows, the size tells which, and it is enough to count the overflows. A flag is a number in base 3: 1
+// for big words, and then each lane's count.
 import { firstSplitter, FLAG_BYTES, FLAGS } from "../kernel/tables.ts";
 import { MAGIC } from "./constants.ts";
 import { vectorIndex } from "./row-order.ts";
@@ -12,8 +12,8 @@ import type { Shape } from "./shape.ts";
 import type { WordSizes } from "./word-sizes.ts";
 
 /**
- * With lane weights (lane-weights.ts), there are this many splitters for small words, and then as
- * many for big ones. Two words in 8 lanes have fewer overflows, because lane 0 has the weight 1.
+ * With lane weights (lane-weights.ts), there are this many splitters for small words, and then as many for big ones.
+ * Two words in 8 lanes have fewer overflows, because lane 0 has the weight 1.
  */
 export const LANE_SPLITTERS_PER_SIZE = 32;
 
@@ -34,7 +34,7 @@ export function fillSplitters(flagTable: Float64Array, { lanes }: Shape, { small
 	}
 }
 
-/** Derives the flags of the splitters from the encoded ones for overflows, and overwrites the third of those. */
+/** Derives the splitter flags from the encoded overflow flags, overwriting the third overflow flag. */
 export function flagSplitters(flags: Uint8Array, shape: Shape, sizes: WordSizes): void {
 	const { lanes, rows, columns } = shape;
 	// An encoded flag is its pattern of bits times the number of lanes.

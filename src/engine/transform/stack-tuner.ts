@@ -1,22 +1,18 @@
-// Finds a stack depth at which the squaring code runs fast. A processor delays a load if a recent
-// store, such as a register spilled to the stack, has an address with the same last 12 bits ("4K
-// aliasing"). At some stack addresses this makes a kernel 10 % slower or more. So StackTuner makes
-// its calls at several depths in turn and times them (a trial), and then uses the fastest depth for
-// a while.
+// Finds a stack depth at which the squaring code runs fast. A processor delays a load if a recent store, such as a
+// register spilled to the stack, has an address with the same last 12 bits ("4K aliasing"). At some stack addresses
+// this makes a kernel 10 % slower or more. So StackTuner makes its calls at several depths in turn and times them (a
+// trial), and then uses the fastest depth for a while.
 import { now } from "../host/machine.ts";
 
-/**
- * The depths are this many stack frames apart, so that all lie within 4,096 bytes, after which the
- * effect repeats.
- */
+/** The depths are this many stack frames apart, so that all lie within 4,096 bytes, after which the effect repeats. */
 const FRAMES_APART = 10;
 const DEPTHS = 4;
 const CALLS_PER_TRIAL = 3 * DEPTHS;
 /** Shorter calls cannot be timed accurately. */
 const MIN_TIMED_MS = 1;
 /**
- * Calls between two trials: this doubles up to the maximum. Trials are repeated because V8's
- * compiler changes the size of the callers' stack frames.
+ * Calls between two trials: this doubles up to the maximum. Trials are repeated because V8's compiler changes the size
+ * of the callers' stack frames.
  */
 const FIRST_PAUSE_CALLS = 40;
 const MAX_PAUSE_CALLS = 1_000;
@@ -29,10 +25,7 @@ export class StackTuner {
 	#callsUntilTrial = 0;
 	#pauseCalls = FIRST_PAUSE_CALLS;
 
-	/**
-	 * Makes the call. `work` is the amount of work in it, so that calls of different lengths can be
-	 * compared.
-	 */
+	/** Makes the call. `work` is the amount of work in it, so that calls of different lengths can be compared. */
 	run(work: number, call: () => void): void {
 		const isTrial = this.#callsUntilTrial === 0;
 		const depth = isTrial ? this.#trialCalls % DEPTHS : this.#fastestDepth;

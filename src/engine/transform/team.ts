@@ -1,8 +1,7 @@
-// A team, as in OpenMP, is the threads that work together on one squaring: the calling thread,
-// which owns the Transform, and the helper threads that this class starts (team-thread.ts). All of
-// them have their own kernel for the same memory. The helpers sleep until the calling thread gives
-// a command. Commands are passed through shared memory and Atomics, so that nobody needs an event
-// loop.
+// A team, as in OpenMP, is the threads that work together on one squaring: the calling thread, which owns the
+// Transform, and the helper threads that this class starts (team-thread.ts). All of them have their own kernel for the
+// same memory. The helpers sleep until the calling thread gives a command. Commands are passed through shared memory
+// and Atomics, so that nobody needs an event loop.
 import { extname } from "node:path";
 import { Worker } from "node:worker_threads";
 import { type Command, createCommandBuffer, type SlotTask, writeCommand } from "./commands.ts";
@@ -13,9 +12,9 @@ import type { ThreadFields } from "./layout.ts";
 export const STATE = {
 	/** The number of commands so far. Helpers wait for it to change. */
 	serial: 0,
-	/** 1 if they must end. */
+	/** 1 if the helpers must exit. */
 	stop: 1,
-	/** How many of them have started. */
+	/** How many of the helpers have started. */
 	ready: 2,
 	/** During share(): the range of items that nobody has taken, and the helpers that are still working. */
 	nextItem: 3,
@@ -52,8 +51,8 @@ export class Team {
 	}
 
 	/**
-	 * Starts an operation on the helper threads. The calling thread must then do the same operation
-	 * itself. Throws if a thread does not start.
+	 * Starts an operation on the helper threads. The calling thread must then do the same operation itself. Throws if a
+	 * thread does not start.
 	 */
 	begin(command: Command): void {
 		this.#waitUntilReady();
@@ -62,8 +61,8 @@ export class Team {
 	}
 
 	/**
-	 * Divides the work items from `first` to before `end` among all threads, and returns when they
-	 * are done. The calling thread uses runItem().
+	 * Divides the work items from `first` to before `end` among all threads, and returns when they are done. The calling
+	 * thread uses runItem().
 	 */
 	share(task: SlotTask, first: number, end: number, runItem: (item: number) => void): void {
 		const state = this.#state;

@@ -1,12 +1,12 @@
-// Arithmetic modulo 2^p - 1 on top of a kernel, the generated SIMD code that squares by FFT
-// (../kernel/kernel.ts). A Transform owns the kernel's memory and threads. It works like a calculator:
+// Arithmetic modulo 2^p - 1 on top of a kernel, the generated SIMD code that squares by FFT (../kernel/kernel.ts). A
+// Transform owns the kernel's memory and threads. It works like a calculator:
 //
 //   the current residue   Squarings and products replace it. Callers read and write it as an array of
 //                         words, its digits (words.ts).
 //   numbered slots        store further residues, already transformed, to be used as factors.
 //
-// Some kernels have several current residues, one in each lane of their vectors, each with its own
-// exponent. The classes of ../squaring/transform-squarer.ts extend this one.
+// Some kernels have several current residues, one in each lane of their vectors, each with its own exponent. The
+// classes of ../squaring/transform-squarer.ts extend this one.
 import { checksumOfTables, DamagedStateError } from "../checksums.ts";
 import { compileKernel } from "../host/flags.ts";
 import {
@@ -98,8 +98,8 @@ export class Transform {
 	}
 
 	/**
-	 * For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The
-	 * carry does this multiplication at almost no cost.
+	 * For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The carry does this
+	 * multiplication at almost no cost.
 	 */
 	raise(bits: Uint8Array): void {
 		for (let start = 0; start < bits.length; start += MAX_RAISE_BITS) {
@@ -110,8 +110,8 @@ export class Transform {
 	}
 
 	/**
-	 * Does `count` Lucas-Lehmer steps, x := x^2 - 2, on residues that are rotated left by `shifts`
-	 * bits. Returns the new shifts.
+	 * Does `count` Lucas-Lehmer steps, x := x^2 - 2, on residues that are rotated left by `shifts` bits. Returns the new
+	 * shifts.
 	 */
 	protected squareShifted(count: number, shifts: readonly number[]): number[] {
 		const { exponents } = this.#settings;
@@ -127,8 +127,8 @@ export class Transform {
 	}
 
 	/**
-	 * Multiplies the multiplier by the current residue, which waits in `spare` meanwhile. That is much
-	 * faster than converting both to words and back. Returns the spare array, for the next call.
+	 * Multiplies the multiplier by the current residue, which waits in `spare` meanwhile. That is much faster than
+	 * converting both to words and back. Returns the spare array, for the next call.
 	 */
 	protected multiplyIntoMultiplier(spare: Float64Array | undefined): Float64Array {
 		const main = this.#matrixAt(this.#layout.main);
@@ -154,8 +154,8 @@ export class Transform {
 	}
 
 	/**
-	 * The cyclic product of two polynomials. The arrays list the slots of the coefficients, with NO_SLOT
-	 * for an input of 0 or an unwanted result. Yields the share of the work done in each step.
+	 * The cyclic product of two polynomials. The arrays list the slots of the coefficients, with NO_SLOT for an input of
+	 * 0 or an unwanted result. Yields the share of the work done in each step.
 	 */
 	*multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Generator<number> {
 		const coefficients = result.length;
@@ -195,8 +195,8 @@ export class Transform {
 	}
 
 	/**
-	 * Returns the largest round-off error (the distance of a result from an integer) that the kernel
-	 * has measured since the last call, but at most 0.5.
+	 * Returns the largest round-off error (the distance of a result from an integer) that the kernel has measured since
+	 * the last call, but at most 0.5.
 	 */
 	takeRoundOff(): number {
 		let largest = 0;
@@ -209,8 +209,8 @@ export class Transform {
 	}
 
 	/**
-	 * Throws DamagedStateError if a table has changed. The round-off need not show that: a weight that
-	 * is wrong by a power of two still gives whole numbers.
+	 * Throws DamagedStateError if a table has changed. The round-off need not show that: a weight that is wrong by a
+	 * power of two still gives whole numbers.
 	 */
 	assertIntact(): void {
 		const isIntact = checksumOfTables(this.#tables) === this.#tablesChecksum && this.#kernel.hasIntactFields();
@@ -222,8 +222,8 @@ export class Transform {
 	}
 
 	/**
-	 * Runs an OPERATION in all threads. Nothing can interrupt it, so `count` should be small.
-	 * `multiplier` and `subtrahend` are addresses.
+	 * Runs an OPERATION in all threads. Nothing can interrupt it, so `count` should be small. `multiplier` and
+	 * `subtrahend` are addresses.
 	 */
 	#iterate(count: number, operation: number, multiplier = 0, subtrahend = 0): void {
 		if (count === 0) return;

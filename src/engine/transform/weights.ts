@@ -1,15 +1,15 @@
-// Fills the tables from which a kernel, the SIMD code that squares by FFT, takes the size and the
-// weight of each word. ../kernel/tables.ts has their layouts, and word-sizes.ts the formulas.
+// Fills the tables from which a kernel, the SIMD code that squares by FFT, takes the size and the weight of each word.
+// ../kernel/tables.ts has their layouts, and word-sizes.ts the formulas.
 //
-// A number of p bits is cut into N words. Word j has the weight 2^(ceil(p j / N) - p j / N), between
-// 1 and 2, by which it is multiplied for the FFT. A word of b bits has the "base" 2^b. The carry yields
-// each word divided by its base, so the tables hold weight * base.
+// A number of p bits is cut into N words. Word j has the weight 2^(ceil(p j / N) - p j / N), between 1 and 2, by which
+// it is multiplied for the FFT. A word of b bits has the "base" 2^b. The carry yields each word divided by its base, so
+// the tables hold weight * base.
 //
-// The words lie in a matrix of vectors. Each lane of a row holds a run of successive words, two in
-// each column. So the index of a word is the first index of its run, plus an offset for its column.
-// Weights multiply when indices add, so it is enough to store a weight for each run, and one for
-// each offset. The product is twice too large if it reaches 2, and a flag marks this "overflow".
-// For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not the true 2^(1/4).
+// The words lie in a matrix of vectors. Each lane of a row holds a run of successive words, two in each column. So the
+// index of a word is the first index of its run, plus an offset for its column. Weights multiply when indices add, so
+// it is enough to store a weight for each run, and one for each offset. The product is twice too large if it reaches 2,
+// and a flag marks this "overflow". For example, with 13 bits in 4 words, word 3 = 2 + 1 gets 2^(2/4) * 2^(3/4), not
+// the true 2^(1/4).
 //
 //   rowWeights      the weight of each run
 //   columnWeights   the weight and the base of each offset
@@ -18,8 +18,8 @@
 //                   with wordWeights another, for the "big" words, which have one more bit
 //   flagTable       vectors of constants for the carry, of which a flag selects one
 //
-// A flag first has one bit for each lane. At the end, encodeFlags() makes it an index into flagTable.
-// With AVX-512, lane-weights.ts fills the rows' weights and the flags of all but short transforms.
+// A flag first has one bit for each lane. At the end, encodeFlags() makes it an index into flagTable. With AVX-512,
+// lane-weights.ts fills the rows' weights and the flags of all but short transforms.
 import { isWide } from "../kernel/kernel.ts";
 import {
 	COLUMN_WEIGHTS,
@@ -52,8 +52,8 @@ interface Run {
 export function fillWeightTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
 	const hasWordWeights = views.wordWeights.length > 0;
-	// A column has flags for its two words. If weights are products, it also has that of the next word,
-	// because the rounding of a carry depends on whether the word that receives it overflows.
+	// A column has flags for its two words. If weights are products, it also has that of the next word, because the
+	// rounding of a carry depends on whether the word that receives it overflows.
 	const overflowFlagsPerColumn = hasWordWeights ? 2 : 3;
 	const positions = rowPositions(shape);
 	// The rows are permuted: `position` is a row's place in the number, and so in the chain of carries.
@@ -102,8 +102,8 @@ function setOffsetWeights({ columnWeights }: TableViews, shape: Shape, sizes: Wo
 }
 
 /**
- * logWeight() is the integer N log2(weight), so a product of weights reaches 2 if their logs add up to
- * N, which is shape.length. `offsetLogs` has the log for each offset in a run.
+ * logWeight() is the integer N log2(weight), so a product of weights reaches 2 if their logs add up to N, which is
+ * shape.length. `offsetLogs` has the log for each offset in a run.
  */
 function flagOverflows(
 	{ flags }: TableViews,
@@ -139,9 +139,9 @@ function setWordWeights({ flags, wordWeights }: TableViews, shape: Shape, { row,
 }
 
 /**
- * The carry rounds a word by adding MAGIC, and multiplies it by 1 / base. An overflow needs half of the
- * first constant, and a word with an extra bit half of the second. This table has a ready vector for
- * each pattern of flagged lanes. With 2 lanes, flagBits() is 00 01 10 11, and a constant x gives
+ * The carry rounds a word by adding MAGIC, and multiplies it by 1 / base. An overflow needs half of the first constant,
+ * and a word with an extra bit half of the second. This table has a ready vector for each pattern of flagged lanes.
+ * With 2 lanes, flagBits() is 00 01 10 11, and a constant x gives
  *
  *     x, x,   x, x/2,   x/2, x,   x/2, x/2
  */
@@ -154,8 +154,8 @@ function fillFlagTable({ flagTable }: TableViews, { lanes }: Shape, sizes: WordS
 }
 
 /**
- * Replaces each flag's pattern by the position of its vector in that table: above, 10 becomes 4. Wide
- * vectors, of 8 lanes, overlap in the table so that each position fits into a byte.
+ * Replaces each flag's pattern by the position of its vector in flagTable: with 2 lanes, 10 becomes 4. Wide vectors, of
+ * 8 lanes, overlap in the table so that each position fits into a byte.
  */
 function encodeFlags(flags: Uint8Array, lanes: number): void {
 	const bits = flagBits(lanes);

@@ -1,6 +1,6 @@
-// The sizes and weights of the N words into which a number of p bits is cut for the weighted FFT of
-// Crandall and Fagin (docs/design/arithmetic.md, section 1). Ideally word j would begin at bit p j / N. It
-// begins at the next whole bit, and its weight makes up for the difference. With p = 13 and N = 4:
+// The sizes and weights of the N words into which a number of p bits is cut for the weighted FFT of Crandall and Fagin
+// (docs/design/arithmetic.md, section 1). Ideally word j would begin at bit p j / N. It begins at the next whole bit,
+// and its weight makes up for the difference. With p = 13 and N = 4:
 //
 //   word          0   1         2         3
 //   ideal start   0   3.25      6.5       9.75

@@ -1,20 +1,15 @@
-// Converts a residue modulo 2^p - 1 between little-endian bytes and the N words on which the FFT
-// works, in linear time.
+// Converts a residue modulo 2^p - 1 between little-endian bytes and the N words on which the FFT works, in linear time.
 //
-// Word j starts at bit ceil(p j / N), so it has floor(p / N) bits or one more. As in Bresenham's
-// line algorithm, a counter decides which: `surplus` is N ceil(p j / N) - p j, and the word gets
-// the extra bit if subtracting p mod N makes it negative. Words are balanced: if a word of b bits
-// would be 2^(b - 1) or more, 2^b is subtracted from it and 1 carried into the next. This keeps the
-// FFT's round-off errors small.
+// Word j starts at bit ceil(p j / N), so it has floor(p / N) bits or one more. As in Bresenham's line algorithm, a
+// counter decides which: `surplus` is N ceil(p j / N) - p j, and the word gets the extra bit if subtracting p mod N
+// makes it negative. Words are balanced: if a word of b bits would be 2^(b - 1) or more, 2^b is subtracted from it and
+// 1 carried into the next. This keeps the FFT's round-off errors small.
 //
-// For example, with p = 13 the four words have 4, 3, 3 and 3 bits. 2147 is 010 000 110 0011 in binary,
-// so its digits are 3, 6, 0, 2 from the lowest up, and its balanced words are 3, -2, 1, 2.
+// For example, with p = 13 the four words have 4, 3, 3 and 3 bits. 2147 is 010 000 110 0011 in binary, so its digits
+// are 3, 6, 0, 2 from the lowest up, and its balanced words are 3, -2, 1, 2.
 import { isAllOnes } from "../integers/residue-bytes.ts";
 
-/**
- * Bytes after the residue that may be read together with the last word. Their content does not
- * matter.
- */
+/** Bytes after the residue that may be read together with the last word. Their content does not matter. */
 const SPARE_BYTES = 8;
 /** Bytes are written in units of 16 bits. */
 const UNIT_BITS = 16;
@@ -23,8 +18,8 @@ const UNIT_BASE = 2 ** UNIT_BITS;
 const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
 
 /**
- * Returns balanced words; the first also gets the carry out of the last. The residue must be below
- * 2^p - 1 and have at most ceil(p / 8) bytes.
+ * Returns balanced words; the first also gets the carry out of the last. The residue must be below 2^p - 1 and have at
+ * most ceil(p / 8) bytes.
  */
 export function bytesToWords(residue: Uint8Array, exponent: number, length: number): Int32Array {
 	const usedBytes = residue.length;
@@ -63,8 +58,8 @@ export function bytesToWords(residue: Uint8Array, exponent: number, length: numb
 }
 
 /**
- * Returns the residue followed by SPARE_BYTES: a view if it has its full length and its buffer has
- * room after it, otherwise a copy.
+ * Returns the residue followed by SPARE_BYTES: a view if it has its full length and its buffer has room after it,
+ * otherwise a copy.
  */
 function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 	const length = Math.ceil(exponent / 8) + SPARE_BYTES;
@@ -77,8 +72,8 @@ function withSpareBytes(residue: Uint8Array, exponent: number): Uint8Array {
 }
 
 /**
- * Returns the residue as ceil(p / 8) bytes, with 0 instead of 2^p - 1. The words need not be
- * balanced: any 32-bit integers will do.
+ * Returns the residue as ceil(p / 8) bytes, with 0 instead of 2^p - 1. The words need not be balanced: any 32-bit
+ * integers will do.
  */
 export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<ArrayBuffer> {
 	const units = new Uint16Array(Math.ceil(exponent / UNIT_BITS) + SPARE_BYTES / 2);
@@ -86,8 +81,8 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
 	let surplus = 0;
-	// The part of the number that has been read but not yet written. It covers pendingBits bits, but
-	// may be larger than that, or negative.
+	// The part of the number that has been read but not yet written. It covers pendingBits bits, but may be larger than
+	// that, or negative.
 	let pending = 0;
 	let pendingBits = 0;
 	let unitCount = 0;
@@ -116,8 +111,8 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 }
 
 /**
- * Adds the carry out of bit p - 1 to bit 0, because 2^p = 1. The last unit must stay below
- * topLimit. Returns the new carry out of it.
+ * Adds the carry out of bit p - 1 to bit 0, because 2^p = 1. The last unit must stay below topLimit. Returns the new
+ * carry out of it.
  */
 function wrapCarry(units: Uint16Array, topLimit: number, carryIn: number): number {
 	let carry = carryIn;
