@@ -1,7 +1,7 @@
-// The column pass, the second half of a squaring, in AssemblyScript. The number is a matrix, whose
-// rows the row pass has just squared. In place, this pass completes the inverse FFT, carries from
-// word to word, and begins the FFT of the next squaring. ../reference/column-pass.ts does the same
-// in plain TypeScript. The host sets the g_ variables (engine/kernel/kernel.ts).
+// The column pass, the second half of a squaring, in AssemblyScript. The number is a matrix, whose rows the row pass
+// has just squared. In place, this pass completes the inverse FFT, carries from word to word, and begins the FFT of the
+// next squaring. ../reference/column-pass.ts does the same in plain TypeScript. The host sets the g_ variables
+// (engine/kernel/kernel.ts).
 //
 // To stay in the cache, the pass takes one group of neighbouring columns at a time:
 //
@@ -9,12 +9,12 @@
 //   turnColumns()     the "turn": that last stage, the carry, and the first forward stage
 //   columnForward()   the rest of the forward FFT
 //
-// Carries run from left to right. Threads divide the groups into ranges, called segments, and the
-// carries into a segment are unknown until the one before it is done. So the turn of a segment's
-// first column is suspended halfway, and resumed in a second phase.
+// Carries run from left to right. Threads divide the groups into ranges, called segments, and the carries into a
+// segment are unknown until the one before it is done. So the turn of a segment's first column is suspended halfway,
+// and resumed in a second phase.
 //
-// The turn's butterflies take one row from each "band", a range of rows; rows are `pitch` bytes apart.
-// The carry gets the size and the FFT weight of each word from two tables, `weights` and `flags`.
+// The turn's butterflies take one row from each "band", a range of rows; rows are `pitch` bytes apart. The carry gets
+// the size and the FFT weight of each word from two tables, `weights` and `flags`.
 import { OPERATION } from "../../engine/kernel/kernel.ts";
 import { columnForward, columnInverse } from "./column-fft.ts";
 import {
@@ -46,9 +46,9 @@ declare const MAX_SHORT_WORDS: i32;
 
 /** The usual carry measures the round-off error of only some of the words. */
 const FAST_CARRY = 0;
-/** This one measures all words. */
+/** A carry that measures the round-off error of all words. */
 const CHECKED_CARRY = 1;
-/** This one also multiplies the number by 3. */
+/** A checked carry that also multiplies the number by 3. */
 const TRIPLING_CARRY = 2;
 
 const ITERATIONS_PER_CHECK = 256;

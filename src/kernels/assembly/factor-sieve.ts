@@ -1,10 +1,9 @@
-// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form
-// q = 2kp + 1. The caller (engine/factoring/factor-kernel.ts) takes one class of k at a time,
-// k = residue + modulus * j. For a range of j, this removes the q that have a small prime factor r,
-// and lists the remaining j for the slower full test.
+// The sieve for trial factoring, in AssemblyScript. Candidates for factors of 2^p - 1 have the form q = 2kp + 1. The
+// caller (engine/factoring/factor-kernel.ts) takes one class of k at a time, k = residue + modulus * j. For a range of
+// j, this removes the q that have a small prime factor r, and lists the remaining j for the slower full test.
 //
-// It is a sieve of Eratosthenes with one flag bit for each j. If r divides the q of some j, it also
-// divides that of j + r. So sieve() does the following, only faster:
+// It is a sieve of Eratosthenes with one flag bit for each j. If r divides the q of some j, it also divides that of
+// j + r. So sieve() does the following, only faster:
 //
 //     set all flags
 //     for each prime r:  find the first j whose q it divides, and from there clear every r-th flag
@@ -12,23 +11,18 @@
 //
 // There is no heap. The constants of the type usize are the addresses of the arrays.
 
-/**
- * The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1
- * cache.
- */
+/** The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1 cache. */
 const MAX_SEGMENT_LENGTH: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
-/**
- * This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits.
- */
+/** This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits. */
 const PATTERN_COUNT: i32 = 25;
 /**
- * Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a
- * chunk that starts anywhere in its period.
+ * Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a chunk that starts
+ * anywhere in its period.
  */
 const CHUNK_BYTES: u32 = 1024;
 const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
-/** The other primes below this limit have many multiples, which are removed eight at a time. */
+/** Primes below this limit that have no pattern have many multiples, which are removed eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
 /** The full test is compiled into the same module, and has its constants at address 1024. */
@@ -46,15 +40,12 @@ const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
 /** For each prime r in use: two u32, which primeAt() and startAt() read. */
 const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
 const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
-/**
- * The loops also clear some bits before and after the flags, so there are unused bytes on both
- * sides.
- */
+/** The loops also clear some bits before and after the flags, so there are unused bytes on both sides. */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
 const BYTES_AFTER_FLAGS: i32 = 32768;
 /**
- * The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding,
- * because the test takes up to 64 at a time.
+ * The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes up
+ * to 64 at a time.
  */
 export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + BYTES_AFTER_FLAGS;
 const PADDING_COUNT: i32 = 64;
@@ -70,8 +61,8 @@ let usedCount: i32 = 0;
 
 /** Finds the first MAX_PRIMES odd primes. Must be called once before anything else. */
 export function makePrimes(): void {
-	// The area of the list serves as a byte for each number, which is 1 if the number is composite.
-	// The primes are below 2^18, whose root is 2^9.
+	// The area of the list serves as a byte for each number, which is 1 if the number is composite. The primes are below
+	// 2^18, whose root is 2^9.
 	const end: u32 = 1 << 18;
 	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
 		if (load<u8>(LIST + n) != 0) continue;
@@ -83,8 +74,8 @@ export function makePrimes(): void {
 }
 
 /**
- * Prepares the first `count` primes for p, except p itself, those that could be a q, and divisors
- * of the modulus, for which the caller skips classes.
+ * Prepares the first `count` primes for p, except p itself, those that could be a q, and divisors of the modulus, for
+ * which the caller skips classes.
  */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;
@@ -110,8 +101,7 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
 }
 
 /**
- * Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH. Returns the number of
- * remaining candidates.
+ * Sieves first <= j < first + length, where length <= MAX_SEGMENT_LENGTH. Returns the number of remaining candidates.
  */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
 	findStarts(residue, <f64>first);
@@ -119,8 +109,8 @@ export function sieve(residue: u32, first: u64, length: i32): i32 {
 	applyPatterns(length);
 	let i = min(PATTERN_COUNT, usedCount);
 	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
-	// Large primes clear floor(length / r) + 1 bits each. The last may be past the end, but a loop of
-	// predictable length is faster than an exact one.
+	// Large primes clear floor(length / r) + 1 bits each. The last may be past the end, but a loop of predictable length
+	// is faster than an exact one.
 	let multiples: u32 = i < usedCount ? length / primeAt(i) : 0;
 	for (; i < usedCount; i++) {
 		const r = primeAt(i);
@@ -146,8 +136,8 @@ function startAt(i: i32): u32 {
 }
 
 /**
- * Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. A
- * rounding error can only leave an extra candidate.
+ * Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. A rounding error can only
+ * leave an extra candidate.
  */
 function findStarts(residue: u32, first: f64): void {
 	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
@@ -179,8 +169,8 @@ function applyPatterns(length: i32): void {
 }
 
 /**
- * The address in prime i's pattern for the flags from byte `done` on. The pattern has zeros at the
- * multiples of r, and repeats after r bytes.
+ * The address in prime i's pattern for the flags from byte `done` on. The pattern has zeros at the multiples of r, and
+ * repeats after r bytes.
  */
 function patternAt(i: i32, done: usize): usize {
 	const r = primeAt(i);
@@ -191,13 +181,13 @@ function patternAt(i: i32, done: usize): usize {
 }
 
 /**
- * Clears every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit
- * positions, which depend only on r modulo 8. For r = 11, the flags 0, 11, 22 ... are the bits 0, 3,
- * 6 ... of the bytes 0, 1, 2 ..., and the flags 88, 99, 110 ... the same bits 11 bytes later.
+ * Clears every r-th bit, eight at a time. The next eight are r bytes further on, at the same bit positions, which
+ * depend only on r modulo 8. For r = 11, the flags 0, 11, 22 ... are the bits 0, 3, 6 ... of the bytes 0, 1, 2 ..., and
+ * the flags 88, 99, 110 ... the same bits 11 bytes later.
  */
 function clearByEights(r: u32, start: u32, length: i32): void {
-	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8
-	// steps, because r * r = 1 modulo 8.
+	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8 steps, because
+	// r * r = 1 modulo 8.
 	const from = FLAGS + ((<i32>start - <i32>(r * ((start * r) & 7))) >> 3);
 	const end = FLAGS + (length >> 3) + 1;
 	switch (r & 7) {
@@ -213,8 +203,8 @@ function clearByEights(r: u32, start: u32, length: i32): void {
 }
 
 /**
- * With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit k m modulo 8. After
- * inlining, m is a constant, and so are these bit positions.
+ * With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit k m modulo 8. After inlining, m is a constant,
+ * and so are these bit positions.
  */
 /* @inline */
 function clearEights(m: i32, r: usize, from: usize, end: usize): void {
@@ -244,10 +234,7 @@ function clearBit(byte: usize, bit: i32): void {
 	store<u8>(byte, load<u8>(byte) & ~((<u8>1) << (<u8>(bit & 7))));
 }
 
-/**
- * Lists the remaining candidates. It writes four entries at a time, which is faster; surplus ones
- * are overwritten.
- */
+/** Lists the remaining candidates. It writes four entries at a time, which is faster; surplus ones are overwritten. */
 function listCandidates(length: i32): i32 {
 	// The flags are read in words of 64 bits. Those past the end are cleared first.
 	const last = FLAGS + ((length >> 6) << 3);

@@ -1,10 +1,10 @@
-// Finds the parts of the FFT's matrix on which the column pass works, and their entries in the
-// tables, for the other files of the kernel (AssemblyScript). The host has filled the tables, and
-// set the g_ variables (engine/kernel/kernel.ts).
+// Finds the parts of the FFT's matrix on which the column pass works, and their entries in the tables, for the other
+// files of the kernel (AssemblyScript). The host has filled the tables, and set the g_ variables
+// (engine/kernel/kernel.ts).
 //
-// A group is a few neighbouring columns, and a segment is a range of groups that one thread takes at a
-// time. A first FFT stage of radix g_bands splits the rows into that many ranges, the bands. The matrix
-// begins at g_main, and its rows are g_pitch bytes apart. docs/design/arithmetic.md has a picture.
+// A group is a few neighbouring columns, and a segment is a range of groups that one thread takes at a time. A first
+// FFT stage of radix g_bands splits the rows into that many ranges, the bands. The matrix begins at g_main, and its
+// rows are g_pitch bytes apart. docs/design/arithmetic.md has a picture.
 import { FLAG_BYTES } from "../../engine/kernel/tables.ts";
 import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES } from "./target.ts";
 
@@ -31,8 +31,8 @@ export function columnWeightsOf(group: i32): usize {
 }
 
 /**
- * The flags tell the carry how to round each word. Their table is laid out like an array
- * flags[group][row in the band][column in the group][band].
+ * The flags tell the carry how to round each word. Their table is laid out like an array flags[group][row in the
+ * band][column in the group][band].
  */
 export function flagsOf(group: i32): usize {
 	return g_flags + group * rowsPerBand() * flagBytesPerRow();

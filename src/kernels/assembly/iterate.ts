@@ -1,5 +1,5 @@
-// The main loop of a kernel, the SIMD code that squares a number modulo 2^p - 1 (AssemblyScript).
-// The number is a matrix in memory, and an iteration, usually one squaring, goes through it twice:
+// The main loop of a kernel, the SIMD code that squares a number modulo 2^p - 1 (AssemblyScript). The number is a
+// matrix in memory, and an iteration, usually one squaring, goes through it twice:
 //
 //   row pass      for each pair of rows: the rest of the FFT, the squares, the start of the inverse FFT
 //   column pass   for each segment (range of columns): the rest of it, the carry, the start of the next FFT
@@ -13,8 +13,8 @@ import { processSpecialRows } from "./special-rows.ts";
 import { endPhase, itemOfTicket, roundUpToThreads, takeTicket } from "./threads.ts";
 
 /**
- * Each thread takes about this many batches of row pairs in an iteration, if there are enough
- * pairs. Small batches shorten the wait for the last one.
+ * Each thread takes about this many batches of row pairs in an iteration, if there are enough pairs. Small batches
+ * shorten the wait for the last one.
  */
 const BATCHES_PER_THREAD = 16;
 
@@ -36,10 +36,10 @@ export function runPass(pass: i32): void {
 }
 
 /**
- * The same as iterate() with several threads, all of which must call it. They take "tickets" 0, 1,
- * 2 ... from a shared counter, each for one item of work, and wait for each other in endPhase().
- * itemOfTicket() keeps a thread's items together: two threads take 8 in the order 0 4 1 5 2 6 3 7. That
- * needs a multiple of the number of threads, so the last items may be empty.
+ * Multithreaded iterate(), which every thread must call. The threads take "tickets" 0, 1,
+ * 2 ... from a shared counter, each for one item of work, and wait for each other in endPhase(). itemOfTicket() keeps a
+ * thread's items together: two threads take 8 in the order 0 4 1 5 2 6 3 7. That needs a multiple of the number of
+ * threads, so the last items may be empty.
  */
 export function iterateTogether(count: i32, operation: i32): void {
 	const batchSize: i32 = max(1, g_pairCount / (g_threads * BATCHES_PER_THREAD));
@@ -73,8 +73,8 @@ function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 }
 
 /**
- * turnSegment() does all that is possible without the carries out of the previous segment. Once these
- * are known, finishSegment() does the rest.
+ * turnSegment() does all that is possible without the carries out of the previous segment. Once these are known,
+ * finishSegment() does the rest.
  */
 function shareColumnPass(carryKind: i32, segments: i32): void {
 	for (let ticket = takeTicket(); ticket < segments; ticket = takeTicket()) {

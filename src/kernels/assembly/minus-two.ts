@@ -1,20 +1,20 @@
-// Finds the place in the FFT's matrix where a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1, must
-// subtract its 2 (AssemblyScript). The host sets the g_ variables (engine/kernel/kernel.ts).
+// Finds the place in the FFT's matrix where a Lucas-Lehmer step, s := s^2 - 2 modulo 2^p - 1, must subtract its 2
+// (AssemblyScript). The host sets the g_ variables (engine/kernel/kernel.ts).
 //
-// That place moves, because s is stored rotated left by `shift` bits, and each squaring doubles the
-// shift. For example, with p = 13 a shift of 9 becomes 18 mod 13 = 5, so the 2 is bit 6. If the
-// number is cut into 4 words, which begin at the bits 0, 4, 7 and 10, that is bit 2 of word 1.
+// That place moves, because s is stored rotated left by `shift` bits, and each squaring doubles the shift. For example,
+// with p = 13 a shift of 9 becomes 18 mod 13 = 5, so the 2 is bit 6. If the number is cut into 4 words, which begin at
+// the bits 0, 4, 7 and 10, that is bit 2 of word 1.
 //
-// An even and an odd word form a complex "point", and the matrix holds SIMD vectors of points. These
-// run along a row in lane 0, then in lane 1, and so on, and then along the next row. With 4 columns
-// and 2 lanes, word 27 is the odd word of point 13 = 8 + 4 + 1: second row, lane 1, column 1.
+// An even and an odd word form a complex "point", and the matrix holds SIMD vectors of points. These run along a row in
+// lane 0, then in lane 1, and so on, and then along the next row. With 4 columns and 2 lanes, word 27 is the odd word
+// of point 13 = 8 + 4 + 1: second row, lane 1, column 1.
 // The columns are divided into equal "groups", and the rows into equal "bands".
 import { OPERATION, SUBTRACTION } from "../../engine/kernel/kernel.ts";
 import { I32_BYTES, INDEPENDENT_LANES, LANES } from "./target.ts";
 
 /** How many numbers s the matrix holds. With INDEPENDENT_LANES, each lane runs a test of its own. */
 const RESIDUES = INDEPENDENT_LANES ? LANES : 1;
-/** log2 of the number of lanes that each of them has. */
+/** log2 of the number of lanes that each residue occupies. */
 declare const LANE_BITS: i32;
 
 /** Doubles the shift in each residue's SUBTRACTION record, and writes the new place there. */
@@ -27,8 +27,8 @@ export function locateTwo(operation: i32): void {
 
 		const p: i64 = load<i32>(record, SUBTRACTION.exponent);
 		const words: i64 = g_words;
-		// shift = 2 * shift mod p, without a branch, which the processor would often mispredict.
-		// `excess >> 63` has all bits set if the excess is negative, and then p is added back.
+		// shift = 2 * shift mod p, without a branch, which the processor would often mispredict. `excess >> 63` has all
+		// bits set if the excess is negative, and then p is added back.
 		const excess = i64(load<i32>(record, SUBTRACTION.shift)) * 2 - p;
 		const shift = excess + ((excess >> 63) & p);
 		store<i32>(record, i32(shift), SUBTRACTION.shift);

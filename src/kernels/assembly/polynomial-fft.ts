@@ -1,10 +1,10 @@
-// The FFT over the coefficients of polynomials, and its inverse, for polynomials.ts (AssemblyScript).
-// The data has `count` lines that are `lineBytes` apart, one for each coefficient. Every column in
-// the first `width` bytes of the lines is a polynomial of its own, and is transformed in place.
+// The FFT over the coefficients of polynomials, and its inverse, for polynomials.ts (AssemblyScript). The data has
+// `count` lines that are `lineBytes` apart, one for each coefficient. Every column in the first `width` bytes of the
+// lines is a polynomial of its own, and is transformed in place.
 //
-// Each stage splits every "node", a range of lines, into smaller ones. The first stage has the radix
-// `firstRadix`, and the others radix 4. So 48 lines become 3 nodes of 16, 12 nodes of 4, and 48 of 1.
-// g_polynomialRoots points to the twiddle factors of all nodes, stage by stage.
+// Each stage splits every "node", a range of lines, into smaller ones. The first stage has the radix `firstRadix`, and
+// the others radix 4. So 48 lines become 3 nodes of 16, 12 nodes of 4, and 48 of 1. g_polynomialRoots points to the
+// twiddle factors of all nodes, stage by stage.
 import { columnForwardStage16, columnForwardStage4, columnInverseStage16, columnInverseStage4 } from "./column-fft.ts";
 import { DOUBLE_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 

@@ -1,21 +1,20 @@
-// Multiplies two polynomials whose coefficients are numbers modulo 2^p - 1, for stage 2 of P-1
-// factoring (AssemblyScript). ../reference/polynomials.ts does the same in plain TypeScript.
+// Multiplies two polynomials whose coefficients are numbers modulo 2^p - 1, for stage 2 of P-1 factoring
+// (AssemblyScript). ../reference/polynomials.ts does the same in plain TypeScript.
 //
-// Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". Numbers in that
-// form are multiplied point by point. So the product falls apart into one small product for each
-// point, of two polynomials with complex coefficients. A second FFT, over the coefficients, does that.
+// Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". Numbers in that form are multiplied
+// point by point. So the product falls apart into one small product for each point, of two polynomials with complex
+// coefficients. A second FFT, over the coefficients, does that.
 //
-// As in any FFT of real data packed into complex numbers, the product at frequency k also needs the
-// point at -k, its "mirror". The mirrors of one row fill another row, in reverse order. So a piece of
-// both rows is copied from each slot into a work area, which fits the cache and has one line for each
-// coefficient:
+// As in any FFT of real data packed into complex numbers, the product at frequency k also needs the point at -k, its
+// "mirror". The mirrors of one row fill another row, in reverse order. So a piece of both rows is copied from each slot
+// into a work area, which fits the cache and has one line for each coefficient:
 //
 //     coefficient 0:   | piece | mirror piece |      |
 //     coefficient 1:   | piece | mirror piece |      |  second FFT
 //     ...                                            v
 //
-// The host sets the g_ variables (engine/kernel/kernel.ts). g_pitch is the bytes from one row to the next.
-// g_polynomial points to a record with an entry for each coefficient.
+// The host sets the g_ variables (engine/kernel/kernel.ts). g_pitch is the bytes from one row to the next. g_polynomial
+// points to a record with an entry for each coefficient.
 import { CONVOLVE_PARTS, NARROW_GROUP_BYTES, POLYNOMIAL } from "../../engine/kernel/kernel.ts";
 import { POLYNOMIAL_CACHE_BYTES, POLYNOMIAL_PIECE_BYTES } from "../../engine/kernel/kernel.ts";
 import { inverseTransformPolynomial, transformPolynomial } from "./polynomial-fft.ts";
@@ -27,14 +26,17 @@ import { COMPLEX_BYTES, ROW_TWIDDLES_BYTES } from "./target.ts";
 const FIRST_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.first;
 const SECOND_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.second;
 const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
-/** Likewise for the number of the line that has the opposite frequency after the second FFT. */
+/**
+ * The offset, in the record, of the first entry's mirror: the line that has the opposite frequency after the second
+ * FFT.
+ */
 const MIRROR_LINES = POLYNOMIAL.entries + POLYNOMIAL.mirror;
 /** A piece and a mirror piece, for each of the two factors. */
 const PIECES_PER_COEFFICIENT = 4;
 
 /**
- * Multiplies polynomials of `count` coefficients, in one of CONVOLVE_PARTS parts of the rows. `count`
- * is `firstRadix` times a power of 4. The results still lack their carries (settle.ts).
+ * Multiplies polynomials of `count` coefficients, in one of CONVOLVE_PARTS parts of the rows. `count` is `firstRadix`
+ * times a power of 4. The results still lack their carries (settle.ts).
  */
 export function convolve(count: i32, firstRadix: i32, part: i32): void {
 	let pieceBytes: usize = g_columns * COMPLEX_BYTES;
@@ -74,7 +76,7 @@ function convolveRowPair(pair: i32, count: i32, firstRadix: i32, pieceBytes: usi
 }
 
 /**
- * The same for a special row, one that contains its own mirror points. Its two halves are the pieces.
+ * Multiplies the polynomials in a special row, one that contains its own mirror points. Its two halves are the pieces.
  * The work area may then exceed the cache, so the FFTs go through it in narrow strips.
  */
 export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): void {
@@ -102,8 +104,8 @@ export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): v
 }
 
 /**
- * After the second FFT, lines a and b hold each other's mirror points. These are copied to four
- * spare rows behind the work areas, before the products overwrite them.
+ * After the second FFT, lines a and b hold each other's mirror points. These are copied to four spare rows behind the
+ * work areas, before the products overwrite them.
  */
 function multiplySpecialAreas(special: i32, first: usize, second: usize, count: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
@@ -147,11 +149,14 @@ declare function loadPoints(
 	lineBytes: usize,
 	count: i32,
 ): void;
-/** Copies them back, and divides by `count`, which completes the inverse FFT. */
+/**
+ * The reverse of loadPoints(): copies the pieces back to their slots, and divides by `count`, which completes the
+ * inverse FFT.
+ */
 declare const storePoints: typeof loadPoints;
 /**
- * Stores (1 + r) / 4 for the root of unity r of each point of a row, which the products need. `nodes`
- * is the row's length in units of four vectors. The roots come from the last two arguments.
+ * Stores (1 + r) / 4 for the root of unity r of each point of a row, which the products need. `nodes` is the row's
+ * length in units of four vectors. The roots come from the last two arguments.
  */
 declare function computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize): void;
 /** Multiplies the area, point by point, by the one that is `toSecond` bytes further on. */

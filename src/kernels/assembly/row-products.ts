@@ -1,6 +1,6 @@
-// Chooses the code for the middle of the row pass (AssemblyScript), according to the OPERATION: the
-// points of the FFT are squared, multiplied by those of the matrix g_multiplier, or multiplied by
-// the difference of the matrices g_multiplier and g_subtrahend (engine/kernel/kernel.ts).
+// Chooses the code for the middle of the row pass (AssemblyScript), according to the OPERATION: the points of the FFT
+// are squared, multiplied by those of the matrix g_multiplier, or multiplied by the difference of the matrices
+// g_multiplier and g_subtrahend (engine/kernel/kernel.ts).
 import { OPERATION } from "../../engine/kernel/kernel.ts";
 
 /** OPERATION lists all kinds of squaring before the multiplications. */
@@ -41,14 +41,14 @@ export function multiplierRow(row: i32, operation: i32, spareRow: usize): usize 
 // The vector code, from ../generator/row-stages.ts.
 
 /**
- * Does the last stage of the FFT, the squares, and the first inverse stage, in place. Each point is
- * processed together with its mirror point, which has the complex conjugate root of unity.
+ * Does the last stage of the FFT, the squares, and the first inverse stage, in place. Each point is processed together
+ * with its mirror point, which has the complex conjugate root of unity.
  */
 export declare function rowSquare(
 	data: usize,
 	/** The mirror points are in reverse order, and end here. */
 	mirrorEnd: usize,
-	/** The same two addresses in the multiplier. Squarings ignore them. */
+	/** The start of the row and the end of its mirror in the multiplier. Squarings ignore them. */
 	factor: usize,
 	factorEnd: usize,
 	/** The length, in nodes of four vectors. */
@@ -61,7 +61,7 @@ export declare function rowSquare(
 ): void;
 declare const rowMultiply: typeof rowSquare;
 declare const rowMultiplyDifference: typeof rowSquare;
-/** For a row whose second half has the mirror points of its first half. */
+/** Like rowSquare(), for a row whose second half has the mirror points of its first half. */
 export declare const rowSquareWithin: typeof rowSquare;
 
 declare function subtractRow(minuend: usize, subtrahend: usize, difference: usize): void;

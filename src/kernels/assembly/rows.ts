@@ -1,8 +1,8 @@
-// Finds the rows of the FFT's matrix and their entries in the tables, for the other files of the
-// kernel (AssemblyScript). The host has filled the tables, and set the g_ variables (engine/kernel/kernel.ts).
+// Finds the rows of the FFT's matrix and their entries in the tables, for the other files of the kernel
+// (AssemblyScript). The host has filled the tables, and set the g_ variables (engine/kernel/kernel.ts).
 //
-// A row can be squared only together with its mirror row, which has the complex conjugate roots of
-// unity. So the rows come in pairs, except for one or two special rows, which are their own mirrors.
+// A row can be squared only together with its mirror row, which has the complex conjugate roots of unity. So the rows
+// come in pairs, except for one or two special rows, which are their own mirrors.
 import { I32_BYTES, ROW_TWIDDLES_BYTES, TWIDDLES_BYTES } from "./target.ts";
 
 /** The size of a row's entry in g_laneRoots. */
@@ -39,14 +39,14 @@ export function laneRootsOf(row: i32): usize {
 }
 
 /**
- * To keep the tables small, a twiddle factor of a radix-4 stage is the product of two parts. This is
- * the address of the part that depends on the row, for its first stage. The other stages follow.
+ * To keep the tables small, a twiddle factor of a radix-4 stage is the product of two parts. This is the address of the
+ * part that depends on the row, for its first stage. The other stages follow.
  */
 export function rowTwiddlesOf(row: i32): usize {
 	return g_rowTwiddles + row * g_rowStages * ROW_TWIDDLES_BYTES;
 }
 
-/** The address of the other part, which depends on the index of the node (sub-FFT) in its row. */
+/** The address of the part of a twiddle factor that depends on the index of the node (sub-FFT) in its row. */
 export function nodeRootsOf(node: i32): usize {
 	return g_rowRoots + node * TWIDDLES_BYTES;
 }

@@ -1,9 +1,9 @@
-// Completes a product in stage 2 of P-1 factoring (AssemblyScript). The matrix at g_main holds the
-// FFT of the product, whose words are too large to be multiplied again. As in the second half of a
-// squaring, the rows are transformed back, and a column pass then propagates the carries.
+// Completes a product in stage 2 of P-1 factoring (AssemblyScript). The matrix at g_main holds the FFT of the product,
+// whose words are too large to be multiplied again. As in the second half of a squaring, the rows are transformed back,
+// and a column pass then propagates the carries.
 //
-// The rows come in pairs of a row and its mirror row, except for one or two special rows (rows.ts).
-// The host sets the g_ variables (engine/kernel/kernel.ts).
+// The rows come in pairs of a row and its mirror row, except for one or two special rows (rows.ts). The host sets the
+// g_ variables (engine/kernel/kernel.ts).
 import { OPERATION, POLYNOMIAL } from "../../engine/kernel/kernel.ts";
 import { columnPass, prepareCarry } from "./column-pass.ts";
 import { locateTwo } from "./minus-two.ts";
@@ -13,9 +13,9 @@ import { mirrorOfPair, pairAfter, rowAddress, rowOfPair, specialRow } from "./ro
 import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW } from "./target.ts";
 
 /**
- * If `multiplies` is 0, convolve() has left the product at g_main. If it is 1, this also computes
- * the product, of the two stored numbers ("slots") that g_polynomial names. Each row is then
- * multiplied just before it is transformed, while it is in the cache.
+ * If `multiplies` is 0, convolve() has left the product at g_main. If it is 1, this also computes the product, of the
+ * two stored numbers ("slots") that g_polynomial names. Each row is then multiplied just before it is transformed,
+ * while it is in the cache.
  */
 export function settle(multiplies: i32): void {
 	for (let special: i32 = 0; special < g_specialRows; special++) {

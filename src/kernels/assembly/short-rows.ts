@@ -1,7 +1,7 @@
-// Transforms each row of the FFT's matrix, squares its points and transforms it back, if the rows have
-// only 4 or 16 vectors. For these, the loops and calls of the general code (row-pass.ts) would cost too
-// much. This is AssemblyScript that is compiled to machine code, and the host sets the g_ variables
-// (engine/kernel/kernel.ts). A row of 16 goes through these steps:
+// Transforms each row of the FFT's matrix, squares its points and transforms it back, if the rows have only 4 or 16
+// vectors. For these, the loops and calls of the general code (row-pass.ts) would cost too much. This is AssemblyScript
+// that is compiled to machine code, and the host sets the g_ variables (engine/kernel/kernel.ts). A row of 16 goes
+// through these steps:
 //
 //   mixLanes()            the stage of the FFT that works across the lanes of each vector
 //   forwardOuterStage()   a radix-4 stage, which splits the row into 4 nodes of 4 vectors
@@ -10,9 +10,9 @@
 //
 // The steps are functions, because the code must fit the processor's cache of decoded instructions.
 //
-// A point is squared together with the one at the conjugate root of unity. For most rows, those lie in
-// reverse order in a "mirror row", so rows come in pairs. One or two "special" rows contain their own.
-// rowSquare() goes forward from `data` and backward from `mirrorEnd`; the zeros are unused here:
+// A point is squared together with the one at the conjugate root of unity. For most rows, those lie in reverse order in
+// a "mirror row", so rows come in pairs. One or two "special" rows contain their own. rowSquare() goes forward from
+// `data` and backward from `mirrorEnd`; the zeros are unused here:
 //
 //   rowSquare(data, mirrorEnd, 0, 0, nodes, twiddles of the nodes, twiddles of the row's inner stage, 0)
 import { mixLanes, mixLanesMirrored, unmixLanes, unmixLanesMirrored } from "./row-fft.ts";
@@ -82,7 +82,7 @@ function squareRowsOfSixteen(): void {
 // From ../generator/rows-of-sixteen.ts.
 declare function forwardOuterStage(data: usize, twiddles: usize): void;
 declare function inverseOuterStage(data: usize, twiddles: usize): void;
-/** What rowSquare() does for a pair, for row 0. */
+/** The equivalent of rowSquare() for row 0, which is not part of a pair. */
 declare function squareFirstRow(data: usize, spareRow: usize, twiddles: usize): void;
 
 // From ../generator/rows-of-four.ts: all steps for one special row, for two, and for all pairs.

@@ -1,9 +1,9 @@
-// Takes the place of special-rows.ts in the kernels that square a separate number in each lane
-// (AssemblyScript). It transforms the special rows of the FFT's matrix, squares or multiplies their
-// points, and transforms them back, in place. The host sets the g_ variables (engine/kernel/kernel.ts).
+// Takes the place of special-rows.ts in the kernels that square a separate number in each lane (AssemblyScript). It
+// transforms the special rows of the FFT's matrix, squares or multiplies their points, and transforms them back, in
+// place. The host sets the g_ variables (engine/kernel/kernel.ts).
 //
-// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is
-// usually in another row, but one or two "special" rows contain their own mirror points:
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is usually in another
+// row, but one or two "special" rows contain their own mirror points:
 //
 //   point                         0   1   2 3   4 5 6 7   8 ... 15
 //   its mirror in special row 0   0   1   3 2   7 6 5 4   15 ... 8     each "octave" is reversed
@@ -13,9 +13,9 @@
 //
 //   rowProduct(operation, start, end, factorStart, factorEnd, nodePairs, nodeRoots, twiddles, prefetchOffset)
 //
-// It takes one node from each end of a reversed range, and moves towards the middle. For each such pair
-// it does the last stage of the FFT, the squares or the products with the same range of the factor, and
-// the inverse stage. The stage's twiddle factors are products of `nodeRoots` and the row's `twiddles`.
+// It takes one node from each end of a reversed range, and moves towards the middle. For each such pair it does the
+// last stage of the FFT, the squares or the products with the same range of the factor, and the inverse stage. The
+// stage's twiddle factors are products of `nodeRoots` and the row's `twiddles`.
 import { forwardRow, inverseRow } from "./row-fft.ts";
 import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
 import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
@@ -30,8 +30,8 @@ export function processSpecialRows(operation: i32): void {
 		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
-		// PLAIN_ROW: it is not the mirror of another row. The last argument is an address to prefetch,
-		// and `data` means none. g_rowRoots are the roots from node 0 on.
+		// PLAIN_ROW: it is not the mirror of another row. The last argument is an address to prefetch, and `data` means
+		// none. g_rowRoots are the roots from node 0 on.
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
 		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
@@ -41,8 +41,8 @@ export function processSpecialRows(operation: i32): void {
 
 /** After node 0, the octaves of row 0 are node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
 function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
-	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation,
-	// multiplierRow() computes the difference in g_scratch. Otherwise it returns `factor`.
+	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation, multiplierRow()
+	// computes the difference in g_scratch. Otherwise it returns `factor`.
 	const firstFactor = multiplierRow(0, operation, g_scratch);
 	if (isSquaring(operation)) squareFirstNode(data, 0);
 	else multiplyFirstNode(data, firstFactor);

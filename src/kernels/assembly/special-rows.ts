@@ -1,9 +1,8 @@
-// The row pass (row-pass.ts) for the special rows, in AssemblyScript: transforms each of them,
-// squares or multiplies its points, and transforms it back, in place. The host sets the g_
-// variables (engine/kernel/kernel.ts).
+// The row pass (row-pass.ts) for the special rows, in AssemblyScript: transforms each of them, squares or multiplies
+// its points, and transforms it back, in place. The host sets the g_ variables (engine/kernel/kernel.ts).
 //
-// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is
-// usually in another row, but one or two "special" rows contain their own mirror points:
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is usually in another
+// row, but one or two "special" rows contain their own mirror points:
 //
 //   point                         0   1   2 3   4 5 6 7   8 ... 15
 //   its mirror in special row 0   0   1   3 2   7 6 5 4   15 ... 8     each range is reversed
@@ -14,9 +13,9 @@ import { rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { COMPLEX_BYTES, PLAIN_ROW, PROCESSOR, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /**
- * The points fill lane 0 of a row's vectors, then lane 1, and so on, so a mirror point may be in
- * another lane. The mirror points are therefore copied first. g_scratch has three spare rows: for the
- * mirrors of the data, for those of the other factor, and for that factor if it must be computed.
+ * The points fill lane 0 of a row's vectors, then lane 1, and so on, so a mirror point may be in another lane. The
+ * mirror points are therefore copied first. g_scratch has three spare rows: for the mirrors of the data, for those of
+ * the other factor, and for that factor if it must be computed.
  */
 export function processSpecialRows(operation: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
@@ -51,7 +50,7 @@ function squareHalves(): void {
 	// Half a row, in nodes of four vectors.
 	const nodes = g_columns / 8;
 	forwardRow(data, row, stages, PLAIN_ROW, data);
-	// It works inwards from both ends of the row. The zeros mean no second factor and no prefetch offset.
+	// rowSquareWithin() works inwards from both ends of the row. The zeros mean no second factor and no prefetch offset.
 	rowSquareWithin(data, data + g_columns * COMPLEX_BYTES, 0, 0, nodes, g_rowRoots, lastTwiddles, 0);
 	inverseRow(data, row, stages, PLAIN_ROW, data);
 }

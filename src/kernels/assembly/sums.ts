@@ -1,12 +1,11 @@
-// Computes sums of products of residues, such as a (b + c) + d e - f, for stage 2 of P-1 factoring
-// (AssemblyScript). The list of sums is at g_sums; the host sets the g_ variables (engine/kernel/kernel.ts).
+// Computes sums of products of residues, such as a (b + c) + d e - f, for stage 2 of P-1 factoring (AssemblyScript).
+// The list of sums is at g_sums; the host sets the g_ variables (engine/kernel/kernel.ts).
 //
-// Each residue is stored in a slot, a matrix with its complete FFT. The FFT is linear, so the
-// products can be added point by point. Only the first sum, whose slot is g_main, is then
-// transformed back, carried, and transformed again.
+// Each residue is stored in a slot, a matrix with its complete FFT. The FFT is linear, so the products can be added
+// point by point. Only the first sum, whose slot is g_main, is then transformed back, carried, and transformed again.
 //
-// A product needs each row together with its mirror row, which has the matching points in reverse
-// order. One or two special rows are their own mirrors (rows.ts).
+// A product needs each row together with its mirror row, which has the matching points in reverse order. One or two
+// special rows are their own mirrors (rows.ts).
 import { OPERATION, SUM_PHASE } from "../../engine/kernel/kernel.ts";
 import { finishSegment, prepareCarry, turnSegment } from "./column-pass.ts";
 import { locateTwo } from "./minus-two.ts";
@@ -15,14 +14,14 @@ import { mirrorOfPair, pairAfter, rowAddress, rowOfPair, rowTwiddlesOf, specialR
 import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /**
- * The slots are prefetched one after another, in pieces of this size. The memory is much slower if
- * it has to deliver from all of them in turns.
+ * The slots are prefetched one after another, in pieces of this size. The memory is much slower if it has to deliver
+ * from all of them in turns.
  */
 const PIECE_BYTES = 1024;
 
 /**
- * Does one of the g_segments parts of a phase. Threads can do different parts at the same time. The
- * host runs the phases in this order:
+ * Does one of the g_segments parts of a phase. Threads can do different parts at the same time. The host runs the
+ * phases in this order:
  *
  *   add       computes all sums, and the inverse FFT of the first one's rows
  *   turn      the inverse FFT of its columns, the carry, and their forward FFT (column-pass.ts)
@@ -58,7 +57,7 @@ function specialRowsPhase(phase: i32): void {
 	}
 }
 
-/** The same for a pair of rows. The last argument of a row's FFT is only an address to prefetch. */
+/** The phase `add` or `prepare` for a pair of rows. The last argument of a row's FFT is only an address to prefetch. */
 function pairPhase(phase: i32, pair: i32): void {
 	const row = rowOfPair(pair);
 	const mirror = mirrorOfPair(pair);
@@ -78,8 +77,8 @@ function pairPhase(phase: i32, pair: i32): void {
 }
 
 /**
- * Computes all sums for a pair of rows, piece by piece: with four pieces, 0 1 2 3 of the row meet
- * 3 2 1 0 of the mirror row. The addresses are those in slot 0, whose rows are g_pitch bytes apart.
+ * Computes all sums for a pair of rows, piece by piece: with four pieces, 0 1 2 3 of the row meet 3 2 1 0 of the mirror
+ * row. The addresses are those in slot 0, whose rows are g_pitch bytes apart.
  */
 function sumRowPair(row: i32, mirror: i32, nextRow: i32, nextMirror: i32): void {
 	// Fills the spare row g_scratch, from the twiddle factors of the last stage of the row's FFT.
@@ -101,16 +100,16 @@ function sumRowPair(row: i32, mirror: i32, nextRow: i32, nextMirror: i32): void 
 }
 
 /**
- * From ../generator/polynomials.ts. Stores the "weight" of each point of a row, the constant in the
- * formula that multiplies it together with its mirror point. `nodes` counts groups of four vectors.
+ * From ../generator/polynomials.ts. Stores the "weight" of each point of a row, the constant in the formula that
+ * multiplies it together with its mirror point. `nodes` counts groups of four vectors.
  */
 declare function computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize): void;
 
 // From ../generator/sums.ts.
 declare function sumSpecialRow(special: i32): void;
 /**
- * Computes all sums for the `bytes` bytes from `data` on and for those before `mirrorEnd`. It also
- * prefetches the pieces at `next` and at `next + toMirror`.
+ * Computes all sums for the `bytes` bytes from `data` on and for those before `mirrorEnd`. It also prefetches the
+ * pieces at `next` and at `next + toMirror`.
  */
 declare function sumPieces(
 	data: usize,

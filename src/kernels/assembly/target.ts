@@ -1,7 +1,6 @@
-// The constants that describe the kernel for which the files in this folder are being compiled.
-// These files are the handwritten part of the SIMD code that squares. The build compiles them once
-// for each kernel, and ../generator/include.ts supplies the values. An `if` on a constant costs
-// nothing at run time.
+// The constants that describe the kernel for which the files in this folder are being compiled. These files are the
+// handwritten part of the SIMD code that squares. The build compiles them once for each kernel, and
+// ../generator/include.ts supplies the values. An `if` on a constant costs nothing at run time.
 import type { Processor } from "../generator/processors.ts";
 
 export declare const PROCESSOR: Processor;
@@ -19,7 +18,7 @@ export declare const COMPLEX_BYTES: i32;
 export declare const NODE_BYTES: i32;
 /** The twiddle factors w, w^2, w^3 of a radix-4 butterfly, as three complex numbers. */
 export declare const TWIDDLES_BYTES: i32;
-/** The same as three complex vectors, for twiddle factors that differ from lane to lane. */
+/** The size of w, w^2, w^3 as three complex vectors, for twiddle factors that differ from lane to lane. */
 export declare const ROW_TWIDDLES_BYTES: i32;
 /** The size of one column's entry in the table of the columns' weights. */
 export declare const COLUMN_WEIGHTS_BYTES: i32;

@@ -1,14 +1,14 @@
-// Divides the work of a squaring among threads (AssemblyScript). The work comes in phases. In each,
-// the threads take tickets 0, 1, 2 ... from a shared counter, one for each work item, so a thread
-// that is delayed does less. They then wait for each other at a barrier.
+// Divides the work of a squaring among threads (AssemblyScript). The work comes in phases. In each, the threads take
+// tickets 0, 1, 2 ... from a shared counter, one for each work item, so a thread that is delayed does less. They then
+// wait for each other at a barrier.
 //
-// g_threads is their number, and g_counters the address of the shared COUNTERS. Global variables
-// are private to each thread.
+// g_threads is their number, and g_counters the address of the shared COUNTERS. Global variables are private to each
+// thread.
 import { COUNTERS } from "../../engine/kernel/kernel.ts";
 
 /**
- * How often a thread polls the barrier before it sleeps. This takes some 40 us; the others often
- * arrive sooner than it could sleep and wake up.
+ * How often a thread polls the barrier before it sleeps. This takes some 40 us; the others often arrive sooner than it
+ * could sleep and wake up.
  */
 const MAX_SPINS = 20_000;
 /** Arguments of WebAssembly's atomic.notify and atomic.wait. */
@@ -23,9 +23,9 @@ export function takeTicket(): i32 {
 }
 
 /**
- * Orders the items so that threads of equal speed each get a contiguous range: two threads take 8
- * items in the order 0 4 1 5 2 6 3 7. Otherwise a core would prefetch data that another is using.
- * `items` must be a multiple of the number of threads.
+ * Orders the items so that threads of equal speed each get a contiguous range: two threads take 8 items in the order
+ * 0 4 1 5 2 6 3 7. Otherwise a core would prefetch data that another is using. `items` must be a multiple of the number
+ * of threads.
  */
 export function itemOfTicket(ticket: i32, items: i32): i32 {
 	return (ticket % g_threads) * (items / g_threads) + ticket / g_threads;

@@ -1,10 +1,10 @@
-// Declares the vector code in the middle of the column pass (column-pass.ts), which
-// ../generator/turn.ts generates. The "turn" is where one squaring ends and the next begins. It has
-// three steps: the last stage of the inverse FFT, the carry, and the first stage of the forward FFT.
+// Declares the vector code in the middle of the column pass (column-pass.ts), which ../generator/turn.ts generates. The
+// "turn" is where one squaring ends and the next begins. It has three steps: the last stage of the inverse FFT, the
+// carry, and the first stage of the forward FFT.
 //
-// The number's digits, or "words", run along the rows of a matrix of SIMD vectors. So carries pass from
-// column to column, while the two stages combine different rows. The first column of a thread's range
-// gets its carries last, so its turn is "suspended" halfway and "resumed" when they are known.
+// The number's digits, or "words", run along the rows of a matrix of SIMD vectors. So carries pass from column to
+// column, while the two stages combine different rows. The first column of a thread's range gets its carries last, so
+// its turn is "suspended" halfway and "resumed" when they are known.
 
 /** A function that works in place on some neighbouring columns of the matrix, in all rows. */
 declare type ColumnsFunction = (
@@ -19,7 +19,10 @@ declare type ColumnsFunction = (
 	carries: usize,
 	/** The address of the first column's weights, by which words are multiplied for the FFT. */
 	columnWeights: usize,
-	/** The address of its flags: bits that give each word's exact weight and size (engine/kernel/tables.ts). */
+	/**
+	 * The address of the first column's flags: bits that give each word's exact weight and size
+	 * (engine/kernel/tables.ts).
+	 */
 	flags: usize,
 	/** The bytes from the flags of one row to those of the next. */
 	flagPitch: usize,
@@ -27,14 +30,14 @@ declare type ColumnsFunction = (
 	triples?: i32,
 ) => void;
 
-/** The whole turn. */
+/** The whole turn: the last inverse stage, the carry and the first forward stage. */
 export declare const turnColumns: ColumnsFunction;
 /** The inverse stage and the carry, for a column whose incoming carries are not known yet. */
 export declare const suspendColumns: ColumnsFunction;
-/** Adds those carries, and does the forward stage. */
+/** Completes a suspended column: adds its incoming carries, and does the forward stage. */
 export declare const resumeColumns: ColumnsFunction;
 
-/** These also measure the round-off error of every word. */
+/** The ...Checked variants also measure the round-off error of every word. */
 export declare const turnColumnsChecked: ColumnsFunction;
 export declare const suspendColumnsChecked: ColumnsFunction;
 

@@ -1,15 +1,15 @@
 // Turns pointer expressions into x86-64 memory operands, for the compiler in module.ts.
 //
-// An instruction can address base + index * scale + constant, where base and index are registers and
-// the scale is 1, 2, 4 or 8. So `p + 4 * d + 64` needs no code if p and d have registers. A variable
-// on the stack is first loaded into a scratch register, and stays there for the next addresses.
+// An instruction can address base + index * scale + constant, where base and index are registers and the scale is 1, 2,
+// 4 or 8. So `p + 4 * d + 64` needs no code if p and d have registers. A variable on the stack is first loaded into a
+// scratch register, and stays there for the next addresses.
 import type { Register } from "iced-x86";
 import { type Address, type Assembler, isRegister, rax, rcx, rdx } from "./assembler.ts";
 import type { Frame } from "./frame.ts";
 import { evictOldest } from "./storage.ts";
 import type { Expression } from "./syntax-tree.ts";
 
-/** They are taken in this order, so the first address after forget() leaves rdx alone. */
+/** Scratch registers are taken in this order, so the first address after forget() leaves rdx alone. */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
 const MAX_SCALE = 8;
 

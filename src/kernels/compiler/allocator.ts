@@ -1,7 +1,7 @@
-// The register allocator for vectors, in the compiler for machine code (module.ts). vector-code.ts
-// goes through a basic block, a list of steps such as "t3 = t1 + t2", and asks this class for the
-// registers of each step. The class tracks where every named value is: in a register, in memory, or
-// in both. It emits the loads and stores that move them, by three rules:
+// The register allocator for vectors, in the compiler for machine code (module.ts). vector-code.ts goes through a basic
+// block, a list of steps such as "t3 = t1 + t2", and asks this class for the registers of each step. The class tracks
+// where every named value is: in a register, in memory, or in both. It emits the loads and stores that move them, by
+// three rules:
 //
 //   1. A load is delayed until the value is used.
 //   2. When registers run out, the value whose next use is furthest away is evicted (L. A. Belady
@@ -61,7 +61,7 @@ export class Allocator {
 		return register;
 	}
 
-	/** The same for the last operand of an instruction, which may be in memory. */
+	/** Like toRegister(), but for the last operand of an instruction, which may be in memory. */
 	toRegisterOrMemory(name: string): Place {
 		return this.mayStayInMemory(name) ? this.#locationOf(name) : this.toRegister(name);
 	}
@@ -136,7 +136,7 @@ export class Allocator {
 		return this.#freeRegisters.pop() ?? this.#evict(this.#furthestValue());
 	}
 
-	/** Takes a value's register away from it, so that the caller can overwrite that. */
+	/** Detaches a value from its register, so that the caller can overwrite the register. */
 	takeRegisterOf(name: string): number {
 		const register = this.#inRegisters.get(name);
 		if (register === undefined) throw new RangeError(`${name} is in no register`);

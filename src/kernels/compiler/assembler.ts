@@ -1,8 +1,7 @@
-// The assembler of the compiler that translates kernels into machine code (module.ts). Most methods
-// append one x86-64 instruction: on 64-bit integers, or on vectors of doubles for AVX2 (4 lanes) or
-// AVX-512 (8 lanes, with masks). The library iced-x86 does the encoding, and its `Code` names an
-// instruction with the kinds of its operands. This module adds labels, and one interface for both
-// vector instruction sets.
+// The assembler of the compiler that translates kernels into machine code (module.ts). Most methods append one x86-64
+// instruction: on 64-bit integers, or on vectors of doubles for AVX2 (4 lanes) or AVX-512 (8 lanes, with masks). The
+// library iced-x86 does the encoding, and its `Code` names an instruction with the kinds of its operands. This module
+// adds labels, and one interface for both vector instruction sets.
 import { Code, Encoder, Instruction, MemoryOperand, Register } from "iced-x86";
 import type { PrefetchUse } from "../description.ts";
 import { instructionFor, type VectorSet } from "./vector-sets.ts";
@@ -26,9 +25,7 @@ export interface Address {
 	readonly displacement: number;
 }
 
-/**
- * The address `displacement` bytes after a label. Instructions encode it relative to their own end.
- */
+/** The address `displacement` bytes after a label. Instructions encode it relative to their own end. */
 interface LabelAddress {
 	readonly label: Label;
 	readonly displacement: number;
@@ -58,8 +55,8 @@ const JUMPS = {
 export type Condition = keyof typeof JUMPS;
 
 /**
- * Three forms of each instruction: with a register or memory as its second operand, with an 8-bit
- * constant, and with a 32-bit constant.
+ * Three forms of each instruction: with a register or memory as its second operand, with an 8-bit constant, and with a
+ * 32-bit constant.
  */
 const ARITHMETIC = {
 	add: [Code.Add_r64_rm64, Code.Add_rm64_imm8, Code.Add_rm64_imm32],
@@ -80,10 +77,7 @@ export class Assembler {
 	length = 0;
 	#vectorStores = 0;
 	readonly #encoder = new Encoder(64);
-	/**
-	 * 32-bit fields that finish() fills with the distance from the end of their instruction to a
-	 * label.
-	 */
+	/** 32-bit fields that finish() fills with the distance from the end of their instruction to a label. */
 	readonly #fixups: { readonly offset: number; readonly to: LabelAddress; readonly end: number }[] = [];
 
 	constructor(vectors: VectorSet) {
@@ -102,14 +96,14 @@ export class Assembler {
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
 		if (mask !== ALL_LANES) instruction.opMask = MASK_REGISTERS[mask]!;
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
-		// The distance to a label is the last field of the instruction, unless a one-byte constant that
-		// selects lanes follows.
+		// The distance to a label is the last field of the instruction, unless a one-byte constant that selects lanes
+		// follows.
 		this.#append(instruction, to, kinds.at(-1) === "I32" ? 1 : 0);
 	}
 
 	/**
-	 * If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends
-	 * `bytesAfter` bytes before the instruction does.
+	 * If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends `bytesAfter` bytes
+	 * before the instruction does.
 	 */
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
@@ -236,8 +230,8 @@ export class Assembler {
 	}
 
 	/**
-	 * Loads one byte into mask register 1 to 7. It keeps the longer, 3-byte VEX prefix, because the
-	 * kernels were measured with that encoding.
+	 * Loads one byte into mask register 1 to 7. It keeps the longer, 3-byte VEX prefix, because the kernels were measured
+	 * with that encoding.
 	 */
 	loadMask(mask: number, memory: Memory): void {
 		this.#encoder.preventVEX2 = true;

@@ -1,12 +1,12 @@
-// Emits x86-64 code for the atomic operations with which the threads of a kernel cooperate. They mean
-// the same as in WebAssembly:
+// Emits x86-64 code for the atomic operations with which the threads of a kernel cooperate. They mean the same as in
+// WebAssembly:
 //
 //     atomic.add(address, value)    adds the value, and returns the old contents
 //     atomic.wait(address, value)   sleeps if the 32-bit word at the address equals the value
 //     atomic.notify(address)        wakes all threads that sleep there
 //
-// The last two need the operating system. The same code runs on Linux and Windows, so it has both
-// calls, and chooses by a global variable: the address of the Windows function, which is 0 on Linux.
+// The last two need the operating system. The same code runs on Linux and Windows, so it has both calls, and chooses by
+// a global variable: the address of the Windows function, which is 0 on Linux.
 import { Code } from "iced-x86";
 import { SYSTEM_FUNCTIONS } from "../../engine/native/native-library.ts";
 import { type Assembler, type Constant, Label, type Operand, WORD_BYTES } from "./assembler.ts";
@@ -19,7 +19,7 @@ const VALUE = rax;
 
 /** Makes the next instruction atomic. */
 const LOCK_PREFIX = 0xf0;
-/** The registers of variables that a call of the system may overwrite. */
+/** The registers of variables that a system call may overwrite. */
 const OVERWRITTEN = [rsi, rdi, r8, r9, r10, r11];
 
 const FUTEX = { systemCall: 202, wait: 128, wake: 129, allThreads: 0x7fff_ffff, noTimeout: 0 } as const;
@@ -42,7 +42,7 @@ const SYSTEM_CALLS: Readonly<Record<string, SystemCall>> = {
 	},
 };
 
-/** The address must be in rax, which also gets the result. */
+/** Emits an atomic operation. The address must be in rax, which also gets the result. */
 export function emitAtomic(asm: Assembler, name: string, value: Operand | Constant): void {
 	asm.mov(ADDRESS, rax);
 	asm.mov(VALUE, value);
@@ -67,8 +67,8 @@ export function emitAtomic(asm: Assembler, name: string, value: Operand | Consta
 }
 
 /**
- * WaitOnAddress(rcx: address, rdx: pointer to the value, r8: its size, r9: timeout).
- * WakeByAddressAll() reads only the first of these.
+ * WaitOnAddress(rcx: address, rdx: pointer to the value, r8: its size, r9: timeout). WakeByAddressAll() reads only the
+ * first of these.
  */
 function emitWindowsCall(asm: Assembler, target: Operand): void {
 	asm.push(VALUE);

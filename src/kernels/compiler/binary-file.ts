@@ -1,5 +1,5 @@
-// What the writers of shared libraries for Linux (elf-file.ts) and Windows (pe-file.ts) have in
-// common: encoding integers, records and names, and placing them in a file.
+// What the writers of shared libraries for Linux (elf-file.ts) and Windows (pe-file.ts) have in common: encoding
+// integers, records and names, and placing them in a file.
 
 export const PAGE_BYTES = 4096;
 
@@ -43,8 +43,7 @@ export function zeros(bytes: number): Uint8Array {
 	return new Uint8Array(bytes);
 }
 
-// Integers in the byte order of the machine that builds, which must be little-endian, as both
-// formats are.
+// Integers in the byte order of the machine that builds, which must be little-endian, as both formats are.
 
 export function u8(...values: readonly number[]): Uint8Array {
 	return Uint8Array.from(values);

@@ -1,6 +1,6 @@
-// Basic blocks, for the compiler that generates machine code (module.ts). A basic block is a piece of
-// code without jumps or calls, and its statements are called steps. Vector registers are allocated
-// for one block at a time, and BlockUses lets the allocator look ahead in it.
+// Basic blocks, for the compiler that generates machine code (module.ts). A basic block is a piece of code without
+// jumps or calls, and its statements are called steps. Vector registers are allocated for one block at a time, and
+// BlockUses lets the allocator look ahead in it.
 import type { Broadcast } from "../description.ts";
 import {
 	type Assignment,
@@ -17,10 +17,7 @@ export type Step = Assignment | VectorNode;
 /** A step that loads a vector or a mask. */
 export type Load = Extract<Step, { kind: "load" | "mask" }>;
 
-/**
- * Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the
- * store of an integer.
- */
+/** Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the store of an integer. */
 export interface BasicBlock {
 	readonly steps: readonly Step[];
 	/** Undefined for the last block of a list of statements. */
@@ -43,8 +40,8 @@ export function basicBlocksOf(statements: Body): readonly BasicBlock[] {
 }
 
 /**
- * The address pointer + offset, which a step loads from or stores to. Without a pointer, the offset
- * is relative to the kernel's constants.
+ * The address pointer + offset, which a step loads from or stores to. Without a pointer, the offset is relative to the
+ * kernel's constants.
  */
 export interface MemoryLocation {
 	readonly pointer: Expression | undefined;
@@ -67,12 +64,12 @@ export function targetOf(step: Statement): string | undefined {
 	return "target" in step ? step.target : undefined;
 }
 
-/** Its methods take and return the indices of steps in the block. */
+/**
+ * Tracks where a basic block reads and writes each value. The methods take and return the indices of steps in the
+ * block.
+ */
 export class BlockUses {
-	/**
-	 * The indices of the steps that read a vector or mask, that assign to a scalar variable, and that
-	 * store.
-	 */
+	/** The indices of the steps that read a vector or mask, that assign to a scalar variable, and that store. */
 	readonly #reads = new Map<string, number[]>();
 	readonly #assignments = new Map<string, number[]>();
 	readonly #stores: number[] = [];
@@ -98,8 +95,8 @@ export class BlockUses {
 	}
 
 	/**
-	 * Returns the last step to which a load at `step` can be delayed: until a variable in its pointer
-	 * changes, or a store may change the value.
+	 * Returns the last step to which a load at `step` can be delayed: until a variable in its pointer changes, or a store
+	 * may change the value.
 	 */
 	validUntil(load: Load, step: number): number {
 		const { pointer, broadcast } = locationOf(load);
@@ -108,8 +105,7 @@ export class BlockUses {
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
 		// Kernels never overwrite a mask or a broadcast double before its last use.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
-		// The load is still possible at the store's own step, because a store reads its operand before
-		// it writes.
+		// The load is still possible at the store's own step, because a store reads its operand before it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);
 	}
 }

@@ -1,13 +1,12 @@
-// Wraps machine code in a minimal shared library for Linux, in the ELF format (`man 5 elf`). It has no
-// relocations, initialisation or dependencies. It is mapped into memory as it is, so an address in
-// the library is the same as an offset in the file. Each of its three parts begins a new page:
+// Wraps machine code in a minimal shared library for Linux, in the ELF format (`man 5 elf`). It has no relocations,
+// initialisation or dependencies. It is mapped into memory as it is, so an address in the library is the same as an
+// offset in the file. Each of its three parts begins a new page:
 //
 //     read-only    file header, segment headers, symbols, their hash table, their names
 //     executable   the code
 //     writable     the dynamic table, which leads the loader to the symbols
 //
-// Segments tell the loader what to map. The section headers at the end are only for disassemblers
-// and profilers.
+// Segments tell the loader what to map. The section headers at the end are only for disassemblers and profilers.
 import { alignToPage, assembleFile, type ExportedFunction, PAGE_BYTES, type StringTable } from "./binary-file.ts";
 import { stringTable, struct, u16, u32, u64, u8, zeros } from "./binary-file.ts";
 
@@ -35,7 +34,7 @@ interface Area {
 
 type Layout = Readonly<Record<"symbols" | "hash" | "names" | "code" | "dynamic" | "sections", Area>>;
 
-/** The functions must be in the order of their offsets. */
+/** Builds the shared library. The functions must be in the order of their offsets. */
 export function sharedObject(machineCode: Uint8Array, functions: readonly ExportedFunction[]): Uint8Array {
 	const strings = stringTable([...functions.map(({ name }) => name), ".text", ".dynsym", ".dynstr"]);
 	const symbolCount = FIRST_SYMBOL + functions.length;

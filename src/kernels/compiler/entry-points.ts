@@ -1,11 +1,10 @@
-// Emits the wrappers through which Node calls a function of the generated x86-64 code (module.ts).
-// They translate between calling conventions: the rules on where the arguments are, and which
-// registers a function must preserve.
+// Emits the wrappers through which Node calls a function of the generated x86-64 code (module.ts). They translate
+// between calling conventions: the rules on where the arguments are, and which registers a function must preserve.
 //
 //     Windows entry point  ->  Linux entry point  ->  the function
 //
-// Node passes the address of the global variables, followed by the function's own arguments. The
-// function expects that address in GLOBALS_REGISTER, and the others on the stack.
+// Node passes the address of the global variables, followed by the function's own arguments. The function expects that
+// address in GLOBALS_REGISTER, and the others on the stack.
 import { Code } from "iced-x86";
 import { type Assembler, type Label, WORD_BYTES } from "./assembler.ts";
 import { r12, r13, r14, r15, r8, r9, rbp, rbx, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
@@ -17,7 +16,7 @@ const CONVENTIONS = {
 	windows: {
 		globals: rcx,
 		arguments: [rdx, r8, r9],
-		/** In addition to those of Linux. */
+		/** The registers that Windows preserves in addition to those that Linux does. */
 		preserved: [rdi, rsi],
 		preservedVectors: [6, 7, 8, 9, 10, 11, 12, 13, 14, 15],
 	},

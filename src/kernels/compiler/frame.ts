@@ -1,6 +1,6 @@
-// Decides where a function of the generated x86-64 code (module.ts) keeps its integers, and emits its
-// prologue and epilogue. The most used variables have a register each, which the function saves and
-// restores. Everything else is on the stack. From high addresses down to the stack pointer:
+// Decides where a function of the generated x86-64 code (module.ts) keeps its integers, and emits its prologue and
+// epilogue. The most used variables have a register each, which the function saves and restores. Everything else is on
+// the stack. From high addresses down to the stack pointer:
 //
 //     the function's own arguments
 //     the return address
@@ -17,9 +17,9 @@ import type { FunctionUsage } from "./usage.ts";
 
 /** Holds the address of the global variables in all functions. */
 export const GLOBALS_REGISTER = r15;
-/** All other registers, except the stack pointer and the three for computing expressions. */
+/** The registers for variables: all but GLOBALS_REGISTER, the stack pointer and the three for computing expressions. */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
-/** One for each level of an expression. */
+/** Each nesting level of an expression needs one temporary. */
 const MAX_TEMPORARIES = 16;
 const STACK_PAGE_BYTES = 4096;
 

@@ -1,6 +1,5 @@
-// The inlining pass of the compiler that translates kernels into machine code (module.ts). Without
-// it, calls would take a third of the time of a short squaring. It works on the syntax tree, and
-// handles two cases:
+// The inlining pass of the compiler that translates kernels into machine code (module.ts). Without it, calls would take
+// a third of the time of a short squaring. It works on the syntax tree, and handles two cases:
 //
 // 1. A function that only returns an expression is substituted for a call whose arguments are
 //    constants or local variables: `square(a)` becomes `a * a`.
@@ -19,8 +18,8 @@ const MAX_INLINED_STATEMENTS = 16;
 type Substitutions = ReadonlyMap<string, Expression>;
 
 /**
- * Returns the functions of the module after inlining. A function is dropped if it is not exported
- * and all calls to it were inlined.
+ * Returns the functions of the module after inlining. A function is dropped if it is not exported and all calls to it
+ * were inlined.
  */
 export function inlineShortFunctions({ functions, globals }: Module): FunctionNode[] {
 	const pending = new Map(functions.map((node) => [node.name, node]));
@@ -31,8 +30,8 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 	return all.filter(({ name, exported }) => exported || stillCalled.has(name));
 
 	/**
-	 * Returns the function after inlining the calls in it. Returns undefined for a built-in function,
-	 * and for a recursive call.
+	 * Returns the function after inlining the calls in it. Returns undefined for a built-in function, and for a recursive
+	 * call.
 	 */
 	function processFunction(name: string): FunctionNode | undefined {
 		const node = pending.get(name);
@@ -90,7 +89,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		const ownVariables = new Set(assigned.filter((name) => !globals.includes(name)));
 		const copies: Statement[] = [];
 		for (const [parameter, argument] of substitutions) {
-			// A stable argument can stand for its parameter, unless the function assigns to that.
+			// A stable argument can stand for its parameter, unless the function assigns to the parameter.
 			if (isStable(argument) && !ownVariables.has(parameter)) continue;
 			ownVariables.add(parameter);
 			copies.push({ kind: "set", name: `${parameter}_${suffix}`, parts: [argument] });
@@ -100,8 +99,8 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 	}
 
 	/**
-	 * Whether the value is a constant or a variable of the caller: it is free to evaluate, and the
-	 * called function cannot change it.
+	 * Whether the value is a constant or a variable of the caller: it is free to evaluate, and the called function cannot
+	 * change it.
 	 */
 	function isStable(value: Expression): boolean {
 		return value.kind === "number" || (value.kind === "variable" && !globals.includes(value.name));
@@ -119,8 +118,8 @@ function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<str
 }
 
 /**
- * The function must be short, and must neither contain a return nor call itself. It must not use
- * vectors, which the caller's other calls would destroy.
+ * The function must be short, and must neither contain a return nor call itself. It must not use vectors, which the
+ * caller's other calls would destroy.
  */
 function canBeInlined({ name, body }: FunctionNode): boolean {
 	const all = flatten(body);

@@ -1,8 +1,8 @@
-// Compiles integer expressions, assignments and conditions to x86-64 machine code (see module.ts).
-// The code is simple rather than fast, because nearly all of a kernel's time goes into vectors.
+// Compiles integer expressions, assignments and conditions to x86-64 machine code (see module.ts). The code is simple
+// rather than fast, because nearly all of a kernel's time goes into vectors.
 //
-// Every expression is computed in the register rax; shifts and divisions also use rcx and rdx. If the
-// right operand needs computing too, it comes first and waits on the stack. `a - b * c` becomes:
+// Every expression is computed in the register rax; shifts and divisions also use rcx and rdx. If the right operand
+// needs computing too, it comes first and waits on the stack. `a - b * c` becomes:
 //
 //     mov rax, b;  imul rax, c;  mov [temporary], rax;  mov rax, a;  sub rax, [temporary]
 import { Code, Register } from "iced-x86";

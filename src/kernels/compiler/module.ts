@@ -1,5 +1,5 @@
-// The main file of a small compiler that translates a kernel, the generated SIMD code for squaring
-// or factoring, into x86-64 machine code. It runs at build time, in these steps:
+// The main file of a small compiler that translates a kernel, the generated SIMD code for squaring or factoring, into
+// x86-64 machine code. It runs at build time, in these steps:
 //
 //     parser.ts                 builds the syntax tree
 //     inline.ts                 inlines short functions
@@ -18,16 +18,13 @@ import { emitProcessorCheck } from "./processor-check.ts";
 import { flatten, type FunctionNode, type Module } from "./syntax-tree.ts";
 import type { VectorSet } from "./vector-sets.ts";
 
-/**
- * Functions start at multiples of this, so that a change to one hardly affects the speed of the
- * others.
- */
+/** Functions start at multiples of this, so that a change to one hardly affects the speed of the others. */
 const CODE_ALIGNMENT = 128;
 /**
- * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few
- * thousand words need in addition. Placed next to each other, they stay in the processor's cache of
- * decoded instructions; otherwise a squaring takes a tenth longer. The first one, which only
- * AVX-512 has, starts at a page boundary, because some other offsets cost 3 %.
+ * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few thousand words need in
+ * addition. Placed next to each other, they stay in the processor's cache of decoded instructions; otherwise a squaring
+ * takes a tenth longer. The first one, which only AVX-512 has, starts at a page boundary, because some other offsets
+ * cost 3 %.
  */
 const ADJACENT_FUNCTIONS = [
 	"squarePairsOfFour",
@@ -52,8 +49,8 @@ const ADJACENT_FUNCTIONS = [
 ] as const;
 
 /**
- * The module's exported functions can be called from C, with the address of the globals as an
- * additional first argument.
+ * The module's exported functions can be called from C, with the address of the globals as an additional first
+ * argument.
  */
 export function compileModule(
 	module: Module,

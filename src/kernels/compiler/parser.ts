@@ -1,15 +1,15 @@
 // The front end of the compiler that translates kernels into x86-64 machine code (module.ts).
 //
-// The input (../description.ts) is a list of items of two kinds: lines of scalar code, in a
-// small subset of AssemblyScript, and objects that describe statements on vectors. To parse both at
-// once, each object is replaced by a placeholder call with its index, and its pointer if it has one:
+// The input (../description.ts) is a list of items of two kinds: lines of scalar code, in a small subset of
+// AssemblyScript, and objects that describe statements on vectors. To parse both at once, each object is replaced by a
+// placeholder call with its index, and its pointer if it has one:
 //
 //     "while (p < end) {"                   while (p < end) {
 //     { kind: "load", pointer: "p" }   ->   vector(1, p);
 //     "p += 64; }"                          p += 64; }
 //
-// A TypeScript parser reads that text, and this file converts its nodes (named Ast...) into those of
-// syntax-tree.ts. It throws on unsupported syntax.
+// A TypeScript parser reads that text, and this file converts its nodes (named Ast...) into those of syntax-tree.ts. It
+// throws on unsupported syntax.
 import { parseAst } from "rolldown/parseAst";
 import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } from "../description.ts";
 import type { Body, Expression, FunctionNode, Module, Operator, Statement } from "./syntax-tree.ts";
@@ -24,8 +24,7 @@ type Span = Pick<AstStatement, "start" | "end">;
 
 const PLACEHOLDER = "vector";
 /**
- * Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4
- * bytes are sign-extended.
+ * Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended.
  */
 const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4 };
 /** Conversions between integer types, which have no effect here. */
@@ -235,8 +234,8 @@ function constant(value: Expression = number(0)): number {
 }
 
 /**
- * Creates an operation, simplified for some constant operands. A division by a power of 2 becomes a
- * shift, as kernels never divide negative numbers.
+ * Creates an operation, simplified for some constant operands. A division by a power of 2 becomes a shift, as kernels
+ * never divide negative numbers.
  */
 function operation(operator: string, left: Expression, right: Expression): Expression {
 	if (operator === "&&") return { kind: "choice", parts: [left, right, number(0)] };

@@ -1,6 +1,6 @@
-// Wraps machine code in a minimal DLL for Windows, as Microsoft's document "PE Format" specifies. It
-// has no relocations, initialisation or dependencies. It is mapped into memory as it is, so an address
-// in the library is the same as an offset in the file. Each of its three parts begins a new page:
+// Wraps machine code in a minimal DLL for Windows, as Microsoft's document "PE Format" specifies. It has no
+// relocations, initialisation or dependencies. It is mapped into memory as it is, so an address in the library is the
+// same as an offset in the file. Each of its three parts begins a new page:
 //
 //     headers
 //     .text     the code
@@ -104,8 +104,8 @@ function sectionHeader(name: string, section: Section, flags: number): Uint8Arra
 }
 
 /**
- * A directory, three tables and the names. The loader finds a name by binary search, and the entry
- * at the same position among the "ordinals" is the index of its function's address.
+ * A directory, three tables and the names. The loader finds a name by binary search, and the entry at the same position
+ * among the "ordinals" is the index of its function's address.
  */
 function exportSection(functions: readonly ExportedFunction[], code: Section): Section {
 	const sorted = functions.toSorted((a, b) => (a.name < b.name ? -1 : 1));

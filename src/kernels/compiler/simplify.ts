@@ -38,7 +38,7 @@ function withoutCopyAt(copyAt: number, steps: readonly Step[], shared: ReadonlyS
 	// The variable will change earlier than before, so nothing may use it in between.
 	const between = steps.slice(definedAt + 1, copyAt);
 	if (between.some((step) => readsOf(step).includes(variable) || targetOf(step) === variable)) return undefined;
-	// It can stand for the temporary only until it changes again.
+	// The variable can stand for the temporary only until it changes again.
 	const after = steps.slice(copyAt + 1);
 	const changedAt = after.findIndex((step) => targetOf(step) === variable);
 	if (changedAt >= 0 && after.slice(changedAt + 1).some((step) => readsOf(step).includes(temporary))) return undefined;

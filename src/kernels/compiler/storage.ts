@@ -1,8 +1,8 @@
-// The places where a function of the generated machine code (module.ts) can keep its vectors:
-// registers, and "spill slots" on the stack. AVX-512 also has registers for masks, which select lanes.
+// The places where a function of the generated machine code (module.ts) can keep its vectors: registers, and "spill
+// slots" on the stack. AVX-512 also has registers for masks, which select lanes.
 //
-// Registers are allocated for one basic block, a run of code without jumps, at a time. So a value
-// that several blocks use needs a fixed place, its "home", where each block finds and leaves it.
+// Registers are allocated for one basic block, a run of code without jumps, at a time. So a value that several blocks
+// use needs a fixed place, its "home", where each block finds and leaves it.
 import type { Memory } from "./assembler.ts";
 import type { MemoryLocation } from "./block.ts";
 import type { Assignment } from "./syntax-tree.ts";
@@ -34,8 +34,8 @@ export interface ScalarCode {
 const MASK_REGISTERS = [1, 2, 3, 4, 5, 6, 7];
 
 /**
- * Assigns the homes. Of the vectors that several blocks share, the `pinned` most used get the highest
- * registers, and the others get spill slots. Constant masks always get registers.
+ * Assigns the homes. Of the vectors that several blocks share, the `pinned` most used get the highest registers, and
+ * the others get spill slots. Constant masks always get registers.
  */
 export function storageFor(usage: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const registers = Array.from({ length: registerCount }, (_, i) => i);

@@ -1,6 +1,6 @@
-// The syntax tree of the compiler that translates kernels, the generated SIMD code, into x86-64
-// machine code (module.ts). parser.ts builds it. The language has functions, loops and branches,
-// integer expressions, and statements on vectors. All integers have 64 bits, so there are no types.
+// The syntax tree of the compiler that translates kernels, the generated SIMD code, into x86-64 machine code
+// (module.ts). parser.ts builds it. The language has functions, loops and branches, integer expressions, and statements
+// on vectors. All integers have 64 bits, so there are no types.
 //
 // For example, `p += 64` is a "set" of p, whose one part is the "operation" + with the parts p and 64.
 import type { VectorStatement } from "../description.ts";
@@ -45,10 +45,7 @@ export type Statement =
 			readonly parts: readonly [pointer: Expression, value: Expression];
 	  }
 	| { readonly kind: "call"; readonly parts: readonly [call: Call] }
-	/**
-	 * A for or while loop. `step` is what a for statement does after each iteration, and where
-	 * "continue" jumps to.
-	 */
+	/** A for or while loop. `step` is what a for statement does after each iteration, and where "continue" jumps to. */
 	| {
 			readonly kind: "loop";
 			readonly parts: readonly [condition: Expression];
@@ -63,10 +60,7 @@ export type Statement =
 	| { readonly kind: "continue"; readonly parts: readonly [] }
 	| VectorNode;
 
-/**
- * A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the
- * kernel's constants.
- */
+/** A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the kernel's constants. */
 export type VectorNode = VectorStatement & { readonly parts: readonly Expression[] };
 
 export type Assignment = Extract<Statement, { kind: "set" }>;
@@ -74,7 +68,7 @@ export type Body = readonly Statement[];
 
 export interface FunctionNode {
 	readonly name: string;
-	/** Whether it gets entry points for the host (entry-points.ts). */
+	/** Whether the function gets entry points for the host (entry-points.ts). */
 	readonly exported: boolean;
 	/** is32Bit: the parameter has the type i32, so the host passes only 32 bits. */
 	readonly parameters: readonly { readonly name: string; readonly is32Bit: boolean }[];

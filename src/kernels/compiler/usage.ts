@@ -1,12 +1,12 @@
-// Counts how often a function uses each of its variables, so that the compiler for machine code
-// (module.ts) can give its registers to the most used ones.
+// Counts how often a function uses each of its variables, so that the compiler for machine code (module.ts) can give
+// its registers to the most used ones.
 import { type BasicBlock, basicBlocksOf, readsOf, targetOf } from "./block.ts";
 import type { Body, Expression, Statement } from "./syntax-tree.ts";
 
 export interface FunctionUsage {
 	/** The local integer variables, the most used first. */
 	readonly variables: readonly string[];
-	/** The vectors that occur in several basic blocks (runs of code without jumps), likewise. */
+	/** The vectors that occur in several basic blocks (runs of code without jumps), the most used first. */
 	readonly sharedVectors: readonly string[];
 	/** The AVX-512 masks that are loaded from the kernel's constants. */
 	readonly constantMasks: readonly string[];

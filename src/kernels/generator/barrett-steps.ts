@@ -1,17 +1,17 @@
-// Generates x := x^2 mod q in floating point, for the SIMD code of trial factoring (double-powers.ts).
-// That code tests whether a candidate q divides 2^p - 1, by computing 2^p mod q from a smaller power
-// of 2, `start`. The caller gives the candidates as q = first + distance * j, with first = high + low.
+// Generates x := x^2 mod q in floating point, for the SIMD code of trial factoring (double-powers.ts). That code tests
+// whether a candidate q divides 2^p - 1, by computing 2^p mod q from a smaller power of 2, `start`. The caller gives
+// the candidates as q = first + distance * j, with first = high + low.
 //
-// It uses Barrett's reduction, x := x^2 - n q, where n is x^2 times 1/q, rounded to an integer. An n
-// that is slightly wrong only leaves a larger x. Everything else must be exact, although the products
-// have more than the 53 bits of a double. Two idioms achieve that:
+// It uses Barrett's reduction, x := x^2 - n q, where n is x^2 times 1/q, rounded to an integer. An n that is slightly
+// wrong only leaves a larger x. Everything else must be exact, although the products have more than the 53 bits of a
+// double. Two idioms achieve that:
 //
 //   Rounding        (y + R) - R rounds y to a multiple of 2^i, if R is 1.5 * 2^(52 + i).
 //   Exact errors    A fused multiply-add rounds only once. So if u is s + a b, rounded, then
 //                   (s - u) + a b gives exactly what was lost.
 //
-// For example, with three decimal digits, 123 * 456 is rounded to 56100, and the error is -12.
-// The end of this file proves that each operation is exact.
+// For example, with three decimal digits, 123 * 456 is rounded to 56100, and the error is -12. The end of this file
+// proves that each operation is exact.
 //
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
 // e.subProduct(s, a, b) is s - a b.
@@ -37,7 +37,7 @@ export interface PowerSteps {
 	minusOne(state: State): Vector;
 }
 
-/** For q < 2^49, which fits into one double. x0 and q0 are not used. */
+/** The steps for q < 2^49, which fits into one double. x0 and q0 are not used. */
 export function oneDoubleSteps(e: Emitter): PowerSteps {
 	const roundToInteger = e.constant(ROUNDING);
 	return {
@@ -64,14 +64,14 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 }
 
 /**
- * The constants R of the rounding idiom, for integers and for multiples of W (see below). `belowW` is
+ * The constants R of the rounding idiom, for integers and for multiples of W (see twoDoublesSteps()). `belowW` is
  * `toW` - 5 W, so (y + belowW) - toW rounds y and also subtracts 5 W.
  */
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
 /**
- * For larger q, each number has two parts. The large ones, q1, x1 and n1, are multiples of a power
- * of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
+ * For a q that does not fit into one double, each number has two parts. The large ones, q1, x1 and n1, are multiples of
+ * a power of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
  */
 export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boolean }): PowerSteps {
 	const rounding: Rounding = {
@@ -91,8 +91,8 @@ export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boole
  *
  *     f x^2 - n q = (f x1^2 - n1 q1) + (2 f x1 x0 - n1 q0 - n0 q1) + (f x0^2 - n0 q0)
  *
- * As in long division, n1 is estimated from the first bracket, and n0 from what then remains. In
- * decimal, with W = 100, q = 9700 + 13, x = 4200 + 31 and f = 1:
+ * As in long division, n1 is estimated from the first bracket, and n0 from what then remains. In decimal, with W = 100,
+ * q = 9700 + 13, x = 4200 + 31 and f = 1:
  *
  *     n1 = 1800 - 5 W = 1300    s     = 4200^2 - 1300 * 9700          = 5030000
  *                               u2    = s + 2 * 4200 * 31 - 1300 * 13 = 5273500
@@ -107,9 +107,9 @@ function squareInTwoParts(
 	rounding: Rounding,
 	{ isDoubled, isLong }: { readonly isDoubled: boolean; readonly isLong: boolean },
 ): void {
-	// s := f x1^2 - n1 q1. n1 is a little too small, so that s is larger than the next two products.
-	// Only then are their rounding errors exact. In units of q W, s is 5 +- 0.63 and the products are
-	// below 2.04 and 0.26, so the sums stay above 2, and below 8, up to which 53 bits suffice.
+	// s := f x1^2 - n1 q1. n1 is a little too small, so that s is larger than the next two products. Only then are their
+	// rounding errors exact. In units of q W, s is 5 +- 0.63 and the products are below 2.04 and 0.26, so the sums stay
+	// above 2, and below 8, up to which 53 bits suffice.
 	const x1 = state.load("x1");
 	const twiceX1 = e.add(x1, x1);
 	const fx1 = isDoubled ? twiceX1 : x1;
@@ -127,8 +127,8 @@ function squareInTwoParts(
 	const n0 = roundedProduct(e, u2.rounded, state.load("inverse"), rounding.toInteger);
 	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), errors);
 
-	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0. Adding
-	// the products to `toW` rounds them to such a multiple.
+	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0. Adding the products to
+	// `toW` rounds them to such a multiple.
 	const q0 = state.load("q0");
 	if (isLong) {
 		const first = addWithError(e, rounding.toW, x0, fx0);
@@ -147,8 +147,8 @@ function squareInTwoParts(
 }
 
 /**
- * The same steps for start - n q = (start - n1 q1) - (n1 q0 + n0 q1) - n0 q0. This quotient can be
- * longer, so n1 is rounded to a multiple of V, a power of 2 that is at least W.
+ * Applies the steps of squareInTwoParts() to start - n q = (start - n1 q1) - (n1 q0 + n0 q1) - n0 q0. This quotient can
+ * be longer, so n1 is rounded to a multiple of V, a power of 2 that is at least W.
  */
 function startInTwoParts(e: Emitter, state: State, rounding: Rounding, j: Vector): void {
 	const { q1, q0 } = splitCandidate(e, rounding, j);
@@ -201,18 +201,16 @@ function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 
 // Proof of exactness. It writes a and c for x1 and x0.
 //
-// A double has 53 bits, and an operation on doubles is exact if its result is a multiple of some
-// 2^i and at most 2^(i + 53). No factor is missed, because every operation is exact except those
-// that compute n, and a wrong n only leaves a larger x. Let f be 1 or 2, depending on the
-// exponent's next bit.
+// A double has 53 bits, and an operation on doubles is exact if its result is a multiple of some 2^i and at most
+// 2^(i + 53). No factor is missed, because every operation is exact except those that compute n, and a wrong n only
+// leaves a larger x. Let f be 1 or 2, depending on the exponent's next bit.
 //
-// One double, q < 2^49. Suppose |x| < 0.6 q. Then f x^2 / q < 0.72 * 2^49. The product and 1/q are
-// rounded, each with a relative error of at most 2^-53, and n is rounded to an integer. So the next
-// x is below (1/2 + 2 * 0.72 / 16) q = 0.59 q. It is an integer below 2^53.
+// One double, q < 2^49. Suppose |x| < 0.6 q. Then f x^2 / q < 0.72 * 2^49. The product and 1/q are rounded, each with a
+// relative error of at most 2^-53, and n is rounded to an integer. So the next x is below
+// (1/2 + 2 * 0.72 / 16) q = 0.59 q. It is an integer below 2^53.
 //
-// Two doubles, 2^(m - 2) < q < 2^m. With W = 2^(m - 50), let q = q1 + q0, x = a + c and n = n1 +
-// n0, where q1, a and n1 are multiples of W, and |q0| <= W/2. Suppose |a| < 0.51 q and |c| <= W. A
-// step computes f x^2 - n q in three parts:
+// Two doubles, 2^(m - 2) < q < 2^m. With W = 2^(m - 50), let q = q1 + q0, x = a + c and n = n1 + n0, where q1, a and n1
+// are multiples of W, and |q0| <= W/2. Suppose |a| < 0.51 q and |c| <= W. A step computes f x^2 - n q in three parts:
 //
 //   - s = f a^2 - n1 q1, where n1 is f a^2 / q1 rounded to a multiple of W, minus 5 W.
 //     Size: (5 ± 0.63) q W: 1/2 from that rounding, and 0.13 from two others.
@@ -232,7 +230,7 @@ function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 //     Why it is exact: the remainders, up to W/2 each, are the next c. For m <= 75, 2 W^2 + W <
 //     2^53, so one subtraction serves both products.
 //
-// So the next |a| is below (1/2 + 2^-14) q + 8 W^2 + W, which is less than 0.51 q for m <= 85. The
-// first x is 2^e, reduced in the same way, except that n1 is a multiple of V = max(W, 2^(e - 50) /
-// 2^floor(log2 q)). For V <= 2^38 the remainders of 5 V W stay below 0.005 q. So e can be 87 more
-// than the bits of q, which saves one squaring in 21 at record size.
+// So the next |a| is below (1/2 + 2^-14) q + 8 W^2 + W, which is less than 0.51 q for m <= 85. The first x is 2^e,
+// reduced in the same way, except that n1 is a multiple of V = max(W, 2^(e - 50) / 2^floor(log2 q)). For V <= 2^38 the
+// remainders of 5 V W stay below 0.005 q. So e can be 87 more than the bits of q, which saves one squaring in 21 at
+// record size.

@@ -1,13 +1,13 @@
 // Generates the butterflies of the FFT: small DFTs (dft.ts) together with their twiddle factors.
 //
-// The FFT is organised as a tree of remainders. A node is a polynomial modulo y^n - w^4, for some root
-// of unity w. A stage of radix 4 splits it into its remainders modulo
+// The FFT is organised as a tree of remainders. A node is a polynomial modulo y^n - w^4, for some root of unity w. A
+// stage of radix 4 splits it into its remainders modulo
 //
 //   y^(n/4) - w,   y^(n/4) + w,   y^(n/4) - i w,   y^(n/4) + i w.
 //
-// Each butterfly takes one coefficient from each quarter of the node, multiplies them by 1 and the
-// twiddle factors w, w^2, w^3, and does a DFT of 4 points. So all butterflies of a node have the same
-// twiddle factors. Other radices work in the same way.
+// Each butterfly takes one coefficient from each quarter of the node, multiplies them by 1 and the twiddle factors w,
+// w^2, w^3, and does a DFT of 4 points. So all butterflies of a node have the same twiddle factors. Other radices work
+// in the same way.
 import { mul, mulConjugate, swapParts } from "./complex.ts";
 import { forward, inverse } from "./dft.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
@@ -19,8 +19,8 @@ export type Direction = (typeof DIRECTIONS)[number];
 export const ROOT_BYTES: number = 2 * BYTES_PER_DOUBLE;
 
 /**
- * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and
- * does a DFT. Inverse: undoes this, times the radix. Without twiddles, w is 1.
+ * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and does a DFT. Inverse:
+ * undoes this, times the radix. Without twiddles, w is 1.
  */
 export function transformNode(
 	e: Emitter,
@@ -53,9 +53,9 @@ export function transformAt(
 }
 
 /**
- * Two radix-4 stages for the 16 complex vectors at the addresses. These nearly fit the registers of
- * AVX-512, which saves half of the loads and stores. A butterfly of the inner stage works on a
- * quarter of them, and one of the outer stage across the quarters.
+ * Two radix-4 stages for the 16 complex vectors at the addresses. These nearly fit the registers of AVX-512, which
+ * saves half of the loads and stores. A butterfly of the inner stage works on a quarter of them, and one of the outer
+ * stage across the quarters.
  */
 export function transformSixteen(
 	e: Emitter,
@@ -95,8 +95,8 @@ export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
 }
 
 /**
- * Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at
- * the pointer `roots`, and one for the row (f1 to f3).
+ * Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at the pointer `roots`,
+ * and one for the row (f1 to f3).
  */
 export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles): Twiddles {
 	const root = (power: number): Complex => e.broadcastComplex(roots, 2 * (power - 1));
@@ -104,9 +104,9 @@ export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles):
 }
 
 /**
- * transformNode() for the mirror node, whose roots of unity are the complex conjugates of those of
- * the node with these twiddles, in reverse order. Swapping the real and imaginary parts before and
- * after conjugates the transform, so the two nodes can share their twiddles.
+ * transformNode() for the mirror node, whose roots of unity are the complex conjugates of those of the node with these
+ * twiddles, in reverse order. Swapping the real and imaginary parts before and after conjugates the transform, so the
+ * two nodes can share their twiddles.
  */
 export function transformMirrorNode(
 	e: Emitter,

@@ -1,30 +1,28 @@
-// Generates the carry for one vector of words, the last step of a squaring by the weighted FFT of
-// Crandall and Fagin (1994). The inverse FFT yields x, which is the word's weight times nearly an
-// integer. For a word of b bits and an incoming carry c, the result is:
+// Generates the carry for one vector of words, the last step of a squaring by the weighted FFT of Crandall and Fagin
+// (1994). The inverse FFT yields x, which is the word's weight times nearly an integer. For a word of b bits and an
+// incoming carry c, the result is:
 //
 //   v        = round(x / weight) + c          for example 1234, with b = 8
 //   c'       = round(v / 2^b)                 5, the outgoing carry
 //   fraction = v / 2^b - c'                   -46 / 256, the new word divided by 2^b
 //
-// Rounding: adding M = 1.5 * 2^52 ("magic") rounds a double to an integer, because the sum has no
-// bits left for a fraction. A carry is stored as M - c, so one fused multiply-add both adds and
-// rounds: (M - c) - x / weight = M - v.
+// Rounding: adding M = 1.5 * 2^52 ("magic") rounds a double to an integer, because the sum has no bits left for a
+// fraction. A carry is stored as M - c, so one fused multiply-add both adds and rounds: (M - c) - x / weight = M - v.
 //
-// Overflow: a true weight is between 1 and 2, but is usually computed as the product of two such
-// numbers. If that reaches 2, it is twice the true weight, and v comes out halved. This is not
-// corrected. Instead, the word is taken to begin one bit higher, with one bit after the binary point:
-// 1235 in 8 bits becomes 617.5 in 7 bits, with the same c' and fraction. Such a word has M / 2 as its
-// magic number, which rounds to multiples of 1/2.
+// Overflow: a true weight is between 1 and 2, but is usually computed as the product of two such numbers. If that
+// reaches 2, it is twice the true weight, and v comes out halved. This is not corrected. Instead, the word is taken to
+// begin one bit higher, with one bit after the binary point: 1235 in 8 bits becomes 617.5 in 7 bits, with the same c'
+// and fraction. Such a word has M / 2 as its magic number, which rounds to multiples of 1/2.
 //
-// Splitter: if a table has S = M' - M / 2^b, where M' is the magic number of the next word, then
-// (M - v) / 2^b + S rounds to M' - c'. That saves the subtraction of M.
+// Splitter: if a table has S = M' - M / 2^b, where M' is the magic number of the next word, then (M - v) / 2^b + S
+// rounds to M' - c'. That saves the subtraction of M.
 //
 // The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, and
 // e.subProduct(s, a, b) is s - a b.
 import { CONSTANTS } from "../../engine/kernel/tables.ts";
 import type { Emitter, Vector } from "./emitter.ts";
 
-/** M, a mask that clears the sign of a double, and a scale that only turn-column.ts uses. */
+/** The rounding constant M, a mask that clears the sign of a double, and a scale that only turn-column.ts uses. */
 export type CarryConstants = Readonly<Record<"magic" | "absoluteMask" | "readScale", Vector>>;
 
 export function loadCarryConstants(e: Emitter): CarryConstants {
@@ -51,7 +49,7 @@ export interface Words {
 
 export interface Carried {
 	readonly fraction: Vector;
-	/** nextMagic - c' */
+	/** The outgoing carry c', stored as nextMagic - c'. */
 	readonly carry: Vector;
 	/** The magic number of the next words if it has been loaded, so that they need not load it again. */
 	readonly nextMagic?: Vector;
@@ -70,8 +68,8 @@ export class WordCarry {
 	}
 
 	/**
-	 * The three lines at the top of the file. The variable `roundOff`, if any, collects the largest
-	 * distance of x / weight from an integer. That integer is multiplied by `factor`, if any.
+	 * Emits the three formulas in the file header. The variable `roundOff`, if any, collects the largest distance of
+	 * x / weight from an integer. That integer is multiplied by `factor`, if any.
 	 */
 	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): Carried {
 		const e = this.#e;
@@ -143,8 +141,8 @@ export class WordCarry {
 }
 
 /**
- * As bit patterns, M and M / 2 differ by 1 in the exponent. So adding this difference to a vector, as
- * integers, doubles the lanes that overflow, and subtracting it halves them.
+ * As bit patterns, M and M / 2 differ by 1 in the exponent. So adding this difference to a vector, as integers, doubles
+ * the lanes that overflow, and subtracting it halves them.
  */
 function exponentSteps(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
 	return e.operation("subIntegers", constants.magic, magic);
@@ -172,8 +170,8 @@ export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
 }
 
 /**
- * With lane weights (engine/kernel/tables.ts), even the first column can overflow. This gives a carry the exponent
- * of its word's magic number.
+ * With lane weights (engine/kernel/tables.ts), even the first column can overflow. This gives a carry the exponent of
+ * its word's magic number.
  */
 export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
 	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));

@@ -1,5 +1,5 @@
-// Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append
-// their operations to it, and return the names of the results.
+// Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append their operations to it,
+// and return the names of the results.
 import type { Operation } from "../description.ts";
 import type { Complex, Emitter, Vector } from "./emitter.ts";
 
@@ -36,8 +36,8 @@ export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 }
 
 /**
- * Multiplies the real parts, and the imaginary parts. If butterfly() gets the result, it can use
- * `butterflyWith`, in which each multiplication is fused with an addition, and so costs nothing.
+ * Multiplies the real parts, and the imaginary parts. If butterfly() gets the result, it can use `butterflyWith`, in
+ * which each multiplication is fused with an addition, and so costs nothing.
  */
 export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
 	const butterflyWith = (a: Complex): [Complex, Complex] => {

@@ -1,6 +1,6 @@
-// Generates the building block of the FFT: a discrete Fourier transform (DFT) of a few complex
-// vectors in registers, separately in each lane. Its number of points, T, is 4, 8, odd, or twice an
-// odd number. This file has the code for 4 and 8, and odd-dft.ts for the others.
+// Generates the building block of the FFT: a discrete Fourier transform (DFT) of a few complex vectors in registers,
+// separately in each lane. Its number of points, T, is 4, 8, odd, or twice an odd number. This file has the code for 4
+// and 8, and odd-dft.ts for the others.
 //
 // The outputs are called bins. They come in the order of binOrder(T), such as 0 2 1 3.
 import { binOrder } from "../../engine/kernel/points.ts";
@@ -18,8 +18,8 @@ function inBinOrder(bins: readonly Complex[]): Complex[] {
 }
 
 /**
- * The rest of a DFT that has begun with butterflies(). Each pair is the sum and the difference of the
- * points k and k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
+ * The rest of a DFT that has begun with butterflies(). Each pair is the sum and the difference of the points k and
+ * k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
  */
 export function forwardFromPairs(e: Emitter, pairs: readonly Pair[], unpaired?: Complex): Complex[] {
 	if (unpaired !== undefined) return inBinOrder(oddDft(e, unpaired, pairs));
@@ -38,8 +38,8 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 }
 
 /**
- * The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02
- * their difference, and so on.
+ * The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02 their difference, and so
+ * on.
  */
 function forward4(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const [[s02, d02], [s13, d13]] = pairs as [Pair, Pair];
@@ -55,16 +55,16 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
 }
 
 /**
- * The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each
- * multiplied by exp(2 pi i k / 8).
+ * The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each multiplied by
+ * exp(2 pi i k / 8).
  */
 function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const sums = pairs.map(([sum]) => sum);
 	const even = forward(e, sums);
 	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1
-	// and 3 is sqrtHalf (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
+	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1 and 3 is sqrtHalf
+	// (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
 	const [s02, d02] = butterflyTimesI(e, d0, d2);
 	const [u, v] = butterflyTimesI(e, d1, d3);
 	const s13 = scaled(e, sqrtHalf, { re: e.sub(u.re, u.im), im: e.add(u.re, u.im) });

@@ -1,5 +1,5 @@
-// Generates the loops of the SIMD code for trial factoring with fused multiply-add. That code tests
-// many candidates q for whether they divide 2^p - 1. Each lane of a vector has its own q:
+// Generates the loops of the SIMD code for trial factoring with fused multiply-add. That code tests many candidates q
+// for whether they divide 2^p - 1. Each lane of a vector has its own q:
 //
 //     for each batch of candidates:
 //         for each q:  x := start mod q                     start is 2^(the leading bits of p)
@@ -7,9 +7,9 @@
 //             for each q:  x := x^2 mod q, or 2 x^2 mod q if the bit is 1
 //         for each q:  result := max(result, -(x - 1)^2)    so 0 means that there is a factor
 //
-// The loops over q are innermost, so that no operation waits for the one before it.
-// barrett-steps.ts supplies the arithmetic, and engine/kernel/factor-parameters.ts describes the arguments.
-// This file runs at build time: the methods of the emitter `e` append code and compute nothing.
+// The loops over q are innermost, so that no operation waits for the one before it. barrett-steps.ts supplies the
+// arithmetic, and engine/kernel/factor-parameters.ts describes the arguments. This file runs at build time: the methods
+// of the emitter `e` append code and compute nothing.
 import type { Description } from "../description.ts";
 import { DOUBLE_PARAMETERS, GROUP_SIZE, LIST_OFFSET } from "../../engine/kernel/factor-parameters.ts";
 import { isNative, type Variant } from "../../engine/kernel/variants.ts";

@@ -1,9 +1,9 @@
-// Generates exact products of doubles for processors without fused multiply-add (T. J. Dekker, A
-// floating-point technique for extending the available precision, 1971). Trial factoring needs them.
+// Generates exact products of doubles for processors without fused multiply-add (T. J. Dekker, A floating-point
+// technique for extending the available precision, 1971). Trial factoring needs them.
 //
-// Each factor is split into two halves of 26 bits. The four products of the halves fit into doubles,
-// and their sum tells what the rounded product has lost. The emitter `e` appends operations on
-// vectors to the code; nothing is computed here.
+// Each factor is split into two halves of 26 bits. The four products of the halves fit into doubles, and their sum
+// tells what the rounded product has lost. The emitter `e` appends operations on vectors to the code; nothing is
+// computed here.
 import type { Vector } from "../description.ts";
 import type { Emitter } from "./emitter.ts";
 
@@ -34,8 +34,8 @@ export class ExactProducts {
 	}
 
 	/**
-	 * Returns sum - a * b exactly, provided that the sum cancels the lower bits of the product.
-	 * Likewise: 16 - 32 * 38 = (16 - 16) - 1200.
+	 * Returns sum - a * b exactly, provided that the sum cancels the lower bits of the product. In decimal, with two
+	 * digits of precision: 16 - 32 * 38 = (16 - 16) - 1200.
 	 */
 	subProduct(sum: Vector, a: Vector, b: Vector): Vector {
 		const { rounded, error } = this.#multiply(a, b);

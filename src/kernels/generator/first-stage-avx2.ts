@@ -1,16 +1,16 @@
-// Generates the first two stages of a long row for AVX2: the one across the lanes of each vector
-// (lane-mixing-avx2.ts), and a radix-4 butterfly of one vector from each quarter of the row.
+// Generates the first two stages of a long row for AVX2: the one across the lanes of each vector (lane-mixing-avx2.ts),
+// and a radix-4 butterfly of one vector from each quarter of the row.
 //
-// Between the two, the vector from quarter q is multiplied by twiddle factors. Those of two neighbouring
-// lanes are q eighths of a circle apart. So if m is their mean, they are
+// Between the two, the vector from quarter q is multiplied by twiddle factors. Those of two neighbouring lanes are q
+// eighths of a circle apart. So if m is their mean, they are
 //
 //   m (1 + i t)   and   m (1 - i t),       where t = tan(q pi / 8) or its negative.
 //
-// Both lanes share m, so it can be merged with a factor that mixing or unmixing needs anyway. That
-// leaves a plain butterfly between the neighbours, and two operations for 1 + i t.
+// Both lanes share m, so it can be merged with a factor that mixing or unmixing needs anyway. That leaves a plain
+// butterfly between the neighbours, and two operations for 1 + i t.
 //
-// The emitter `e` appends code, in which the pointers `laneRoots` and `twiddles` must lead to the row's
-// entries in the tables laneRoots and quarterRoots (engine/kernel/tables.ts).
+// The emitter `e` appends code, in which the pointers `laneRoots` and `twiddles` must lead to the row's entries in the
+// tables laneRoots and quarterRoots (engine/kernel/tables.ts).
 import { FOUR_LANE_ROOTS, QUARTER_ROOTS } from "../../engine/kernel/tables.ts";
 import { addMul, mapParts, mul, shuffle } from "./complex.ts";
 import { forward, inverse } from "./dft.ts";

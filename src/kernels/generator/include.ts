@@ -1,9 +1,9 @@
-// Adds a handwritten file from ../assembly/ to a kernel, the SIMD code that squares. Those files
-// contain the loops and the address arithmetic, and call the vector code that this folder generates.
+// Adds a handwritten file from ../assembly/ to a kernel, the SIMD code that squares. Those files contain the loops and
+// the address arithmetic, and call the vector code that this folder generates.
 //
-// They are written in the part of AssemblyScript (TypeScript with integer types) that the compiler
-// for machine code also accepts. It has no booleans at run time, no `||`, and no `break` in loops,
-// and only the first argument of a call may contain a call that is not inlined.
+// They are written in the part of AssemblyScript (TypeScript with integer types) that the compiler for machine code
+// also accepts. It has no booleans at run time, no `||`, and no `break` in loops, and only the first argument of a call
+// may contain a call that is not inlined.
 import { readFileSync } from "node:fs";
 import * as kernel from "../../engine/kernel/kernel.ts";
 import * as tables from "../../engine/kernel/tables.ts";

@@ -1,18 +1,18 @@
-// Types and helpers for the generators of "lane mixing" in WebAssembly, AVX2 and AVX-512 (lane-mixing.ts).
-// Mixing is the stage of the FFT that works across the lanes of a SIMD vector, and unmixing is its
-// inverse. With two lanes and the twiddle factor w, it turns (a, b) into (a + b w, a - b w).
+// Types and helpers for the generators of "lane mixing" in WebAssembly, AVX2 and AVX-512 (lane-mixing.ts). Mixing is
+// the stage of the FFT that works across the lanes of a SIMD vector, and unmixing is its inverse. With two lanes and
+// the twiddle factor w, it turns (a, b) into (a + b w, a - b w).
 //
-// The data is a matrix of complex vectors, each a vector of real parts followed by one of imaginary
-// parts. Its rows are squared in pairs, and the second, the "mirror row", needs its mixed lanes in
-// reverse order. The emitter `e` appends code, and strings are names in that code.
+// The data is a matrix of complex vectors, each a vector of real parts followed by one of imaginary parts. Its rows are
+// squared in pairs, and the second, the "mirror row", needs its mixed lanes in reverse order. The emitter `e` appends
+// code, and strings are names in that code.
 import type { Complex, Emitter } from "./emitter.ts";
 
 /** The names of the generated functions that mix and unmix a whole row. */
 export const MIXING_FUNCTIONS = { forward: "mixLanes", inverse: "unmixLanes" } as const;
 
 /**
- * These functions work on the `columns` complex vectors at `data`. `roots` points to the row's
- * twiddle factors. Machine code meanwhile prefetches half a row at `nextRow`.
+ * The mixing functions work on the `columns` complex vectors at `data`. `roots` points to the row's twiddle factors.
+ * Machine code meanwhile prefetches half a row at `nextRow`.
  */
 export const MIXING_PARAMETERS = "data: usize, columns: i32, roots: usize, nextRow: usize";
 
@@ -30,8 +30,8 @@ export type LaneMixer = (roots: string, isMirrorRow?: boolean) => RowMixer;
 export type FirstStage = Readonly<Record<"forward" | "inverse", (addresses: readonly string[]) => Complex[]>>;
 
 /**
- * Emits a function for mirror rows, such as mixLanesMirrored(), that just calls the ordinary one. That
- * is enough where the row's twiddle factors already reverse the lanes.
+ * Emits a function for mirror rows, such as mixLanesMirrored(), that just calls the ordinary one. That is enough where
+ * the row's twiddle factors already reverse the lanes.
  */
 export function emitMirroredAlias(e: Emitter, name: string): void {
 	e.function(`${name}Mirrored(${MIXING_PARAMETERS})`, () => e.line(`${name}(data, columns, roots, nextRow);`));

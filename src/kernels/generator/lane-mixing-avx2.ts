@@ -1,9 +1,8 @@
-// Generates the stage of the FFT that works across the 4 lanes of a vector (lane-mixing.ts), for
-// AVX2. Each lane has a root of unity r: in order w, -w, i w and -i w, where w depends on the row.
+// Generates the stage of the FFT that works across the 4 lanes of a vector (lane-mixing.ts), for AVX2. Each lane has a
+// root of unity r: in order w, -w, i w and -i w, where w depends on the row.
 //
-// "Mixing" the vector (a b c d) gives each lane a + b r + c r^2 + d r^3 = (a + c r^2) + r (b + d r^2).
-// Lanes 0 and 1 have the same r^2, as do 2 and 3. So the even lane computes the first bracket for both,
-// and the odd lane the second.
+// "Mixing" the vector (a b c d) gives each lane a + b r + c r^2 + d r^3 = (a + c r^2) + r (b + d r^2). Lanes 0 and 1
+// have the same r^2, as do 2 and 3. So the even lane computes the first bracket for both, and the odd lane the second.
 //
 // Unmixing is the inverse, times 4, in two rounds of butterflies:
 //
@@ -28,8 +27,8 @@ export function avx2Mixer(e: Emitter): LaneMixer {
 		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
 		const root = loadFactor(FOUR_LANE_ROOTS.root);
 		const rootSquared = loadFactor(FOUR_LANE_ROOTS.rootSquared);
-		// The round between halves is ownFactor (a b c d) + otherFactor (c d a b), lane by lane, with the
-		// factors (1, 1 / w, -1 / w^2, i / w^3) and (1, -i / w, 1 / w^2, 1 / w^3).
+		// The round between halves is ownFactor (a b c d) + otherFactor (c d a b), lane by lane, with the factors (1,
+		// 1 / w, -1 / w^2, i / w^3) and (1, -i / w, 1 / w^2, 1 / w^3).
 		const ownFactor = loadFactor(FOUR_LANE_ROOTS.ownHalf);
 		const otherFactor = loadFactor(FOUR_LANE_ROOTS.otherHalf);
 		return {
@@ -50,8 +49,8 @@ export function avx2Mixer(e: Emitter): LaneMixer {
 }
 
 /**
- * Emits the functions that mix and unmix a whole row. "Mirror" rows, which have their lanes in reverse
- * order, use the same code with other factors.
+ * Emits the functions that mix and unmix a whole row. "Mirror" rows, which have their lanes in reverse order, use the
+ * same code with other factors.
  */
 export function emitAvx2Mixing(e: Emitter): void {
 	for (const direction of DIRECTIONS) {

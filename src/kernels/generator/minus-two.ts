@@ -1,11 +1,11 @@
-// Generates subtractTwo(), the "- 2" of a Lucas-Lehmer step s := s^2 - 2. The number is stored
-// rotated, so the 2 can be any bit of any word. ../assembly/minus-two.ts has written its place in the
-// FFT's matrix to a SUBTRACTION record: its group of columns, its band (range of rows), the row in
-// that band, the column, the lane of the vector, and `odd`, which is 1 for an imaginary part.
+// Generates subtractTwo(), the "- 2" of a Lucas-Lehmer step s := s^2 - 2. The number is stored rotated, so the 2 can be
+// any bit of any word. ../assembly/minus-two.ts has written its place in the FFT's matrix to a SUBTRACTION record: its
+// group of columns, its band (range of rows), the row in that band, the column, the lane of the vector, and `odd`,
+// which is 1 for an imaginary part.
 //
-// That word is never in memory: it exists only in registers, after the last stage of the inverse FFT
-// (turn.ts). This stage is an inverse DFT of one vector from each band. It is linear,
-// so adding the DFT of the change to its inputs has the same effect:
+// That word is never in memory: it exists only in registers, after the last stage of the inverse FFT (turn.ts). This
+// stage is an inverse DFT of one vector from each band. It is linear, so adding the DFT of the change to its inputs has
+// the same effect:
 //
 //   change = -2^bit * the word's weight
 //   for each band b:   input[b] += change * DFT matrix[the word's band][b]
@@ -25,8 +25,8 @@ import { BYTES_PER_DOUBLE, type Complex, type Emitter } from "./emitter.ts";
 import { loadColumnWeight, selectByFlag } from "./word-weights.ts";
 
 /**
- * The function is called for each group of columns. `start` is the group's address in row 0. Rows are
- * `pitch` bytes apart, and bands `bandBytes`.
+ * The function is called for each group of columns. `start` is the group's address in row 0. Rows are `pitch` bytes
+ * apart, and bands `bandBytes`.
  */
 export function emitSubtractTwo(e: Emitter): void {
 	e.function("subtractTwo(group: i32, start: usize, pitch: usize, bandBytes: usize)", () => {
@@ -72,11 +72,11 @@ function pointAtTables(e: Emitter): void {
 }
 
 /**
- * A word's weight, the factor with which it enters the FFT, is its row's times its column's. A flag
- * marks the products that reach 2 ("overflow"), and trueWeight() halves these.
+ * A word's weight, the factor with which it enters the FFT, is its row's times its column's. A flag marks the products
+ * that reach 2 ("overflow"), and trueWeight() halves these.
  *
- * The tables are made for the carry. For a word of n bits, `weight` includes a factor 2^n, which
- * `inverseBase` cancels. `magic` is the carry's rounding constant, whose value shows the overflows.
+ * The tables are made for the carry. For a word of n bits, `weight` includes a factor 2^n, which `inverseBase` cancels.
+ * `magic` is the carry's rounding constant, whose value shows the overflows.
  */
 function computeChange(e: Emitter): Complex {
 	const weights = trueWeight(e, loadCarryConstants(e), {

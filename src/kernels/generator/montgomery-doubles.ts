@@ -1,16 +1,16 @@
-// Generates Montgomery's squaring modulo q for trial factoring, with nothing but sums and products of
-// doubles. It serves WebAssembly without fused multiply-add.
+// Generates Montgomery's squaring modulo q for trial factoring, with nothing but sums and products of doubles. It
+// serves WebAssembly without fused multiply-add.
 //
-// The method subtracts the multiple m q that clears the lowest word of x^2, and then divides by W,
-// the size of a word. Words may be negative. In decimal, with W = 100, q = 23 and x = 21:
+// The method subtracts the multiple m q that clears the lowest word of x^2, and then divides by W, the size of a word.
+// Words may be negative. In decimal, with W = 100, q = 23 and x = 21:
 //
 //     inverse = 1 / q mod W     = -13
 //     x^2     = 441             = 400 + 41
 //     m       = 41 * -13 mod W  = -33
 //     new x   = (441 - m q) / W = 12          which is x^2 / W modulo q
 //
-// One word allows q < 2^48, and two q < 2^90. Each keeps its place value: 4231 would be x0 + x1 with
-// x0 = 31 and x1 = 4200, not 42.
+// One word allows q < 2^48, and two q < 2^90. Each keeps its place value: 4231 would be x0 + x1 with x0 = 31 and
+// x1 = 4200, not 42.
 //
 // The emitter `e` appends operations on vectors to the code; nothing is computed here.
 import type { Vector } from "../description.ts";
@@ -23,8 +23,8 @@ import { type Montgomery, newtonSteps, parameter, type Power } from "./montgomer
 type Numbers = Readonly<Record<"q0" | "q1" | "inverse" | "x0" | "x1", Vector>>;
 
 /**
- * An exact product as low - minusHigh: in the example, 441 is 41 - (-400). The upper word is negated
- * so that adding the product to it gives the lower one.
+ * An exact product as low - minusHigh: in the example, 441 is 41 - (-400). The upper word is negated so that adding the
+ * product to it gives the lower one.
  */
 interface SplitProduct {
 	readonly low: Vector;
@@ -53,7 +53,7 @@ export class DoubleMontgomery implements Montgomery {
 		const { q0, q1 } = this.#candidate(e.sub(entries, e.constant(LIST_OFFSET)));
 		const inverse = this.#inverseOf(q0);
 		const numbers = { q0, q1, inverse, x0: e.variable(parameter(e, "start")), x1: e.variable(this.#zero) };
-		// These do not change, so they are prepared outside the loop of squarings.
+		// q and its inverse do not change, so they are prepared outside the loop of squarings.
 		for (const factor of [q0, q1, inverse]) this.#exact.split(factor);
 		return { square: (scale) => this.#square(numbers, scale), score: () => this.#score(numbers) };
 	}
@@ -91,9 +91,8 @@ export class DoubleMontgomery implements Montgomery {
 	}
 
 	/**
-	 * x := (x^2 - m q - n q) * scale, where m clears word 0, and n clears word 1 if there are two.
-	 * `scale` is 1 or 2, divided by W for each word. The lower half of each product goes into this
-	 * word, and the upper half into the next:
+	 * x := (x^2 - m q - n q) * scale, where m clears word 0, and n clears word 1 if there are two. `scale` is 1 or 2,
+	 * divided by W for each word. The lower half of each product goes into this word, and the upper half into the next:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0
@@ -123,8 +122,8 @@ export class DoubleMontgomery implements Montgomery {
 	}
 
 	/**
-	 * Returns -k^2, where k = (x - 1) / q mod W. If q is a factor, x ends as 1 + k q with a small k, so
-	 * this is close to 0. Otherwise k is practically a random word.
+	 * Returns -k^2, where k = (x - 1) / q mod W. If q is a factor, x ends as 1 + k q with a small k, so this is close
+	 * to 0. Otherwise k is practically a random word.
 	 */
 	#score({ x0, inverse }: Numbers): Vector {
 		const e = this.#e;

@@ -1,14 +1,14 @@
-// Generates Montgomery's squaring for trial factoring, which computes a power of 2, x, modulo each
-// candidate factor q: for each bit of an exponent, x is squared and perhaps doubled. If q is a factor,
-// x ends as 1 modulo q. Each lane of a vector has its own candidate.
+// Generates Montgomery's squaring for trial factoring, which computes a power of 2, x, modulo each candidate factor q:
+// for each bit of an exponent, x is squared and perhaps doubled. If q is a factor, x ends as 1 modulo q. Each lane of a
+// vector has its own candidate.
 //
-// The instructions of AVX-512 IFMA multiply integers of 52 bits, and add the lower or the upper 52 bits
-// of the product to a sum. So a word has the size W = 2^52, and numbers have one word (q < 2^51) or two
-// (q < 2^98): q = q0 + W q1 and x = x0 + W x1.
+// The instructions of AVX-512 IFMA multiply integers of 52 bits, and add the lower or the upper 52 bits of the product
+// to a sum. So a word has the size W = 2^52, and numbers have one word (q < 2^51) or two (q < 2^98): q = q0 + W q1 and
+// x = x0 + W x1.
 //
-// The method subtracts the multiple m q that clears the lowest word of x^2, and then drops that word.
-// With W = 100, q = 23 and x = 21: m = 441 / 23 mod 100 = 67, and x becomes (441 - 1541) / 100 = -11.
-// The emitter `e` appends operations on vectors to the code; nothing is computed here.
+// The method subtracts the multiple m q that clears the lowest word of x^2, and then drops that word. With W = 100,
+// q = 23 and x = 21: m = 441 / 23 mod 100 = 67, and x becomes (441 - 1541) / 100 = -11. The emitter `e` appends
+// operations on vectors to the code; nothing is computed here.
 import type { Mask, Vector } from "../description.ts";
 import { MONTGOMERY_WORD_BITS } from "../../engine/kernel/factor-parameters.ts";
 import type { Emitter } from "./emitter.ts";
@@ -73,8 +73,8 @@ export class IntegerMontgomery implements Montgomery {
 	}
 
 	/**
-	 * x := (x^2 - m q - W n q) / W^2 + q. Here m clears word 0, n clears word 1, and adding q keeps x
-	 * positive. The lower half of each product goes into this word, and the upper half into the next:
+	 * x := (x^2 - m q - W n q) / W^2 + q. Here m clears word 0, n clears word 1, and adding q keeps x positive. The lower
+	 * half of each product goes into this word, and the upper half into the next:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0
@@ -121,7 +121,7 @@ function integerOperations(e: Emitter) {
 		/** The lower and the upper word of a * b. Only 52 bits of each factor are read. */
 		low: (a: Vector, b: Vector) => e.operation("addLowProduct", a, b, zero),
 		high: (a: Vector, b: Vector) => e.operation("addHighProduct", a, b, zero),
-		/** The same, added to a sum. */
+		/** addLow and addHigh add the lower or the upper word of a * b to a sum. */
 		addLow: (sum: Vector, a: Vector, b: Vector) => e.operation("addLowProduct", a, b, sum),
 		addHigh: (sum: Vector, a: Vector, b: Vector) => e.operation("addHighProduct", a, b, sum),
 		/** sum = lowWord(sum) + W carry(sum) */

@@ -1,14 +1,14 @@
-// Generates the loops of the SIMD code for trial factoring with Montgomery's multiplication. That
-// code tests many candidates q for whether they divide 2^p - 1. Each lane of a vector has its own q:
+// Generates the loops of the SIMD code for trial factoring with Montgomery's multiplication. That code tests many
+// candidates q for whether they divide 2^p - 1. Each lane of a vector has its own q:
 //
 //     for each group of candidates:
 //         x := start
 //         for each step:  x := x^2 / R mod q, doubled if the caller has said so; R is a power of 2
 //         keep in `result` the "score" closest to 0; an x of 1 modulo q has a score near 0
 //
-// The caller (engine/factoring/montgomery-powers.ts) chooses the start and the doublings so that x
-// ends as 2^-p. engine/kernel/factor-parameters.ts describes the arguments, and montgomery.ts the arithmetic.
-// This file runs at build time: the methods of the emitter `e` append code and compute nothing.
+// The caller (engine/factoring/montgomery-powers.ts) chooses the start and the doublings so that x ends as 2^-p.
+// engine/kernel/factor-parameters.ts describes the arguments, and montgomery.ts the arithmetic. This file runs at build
+// time: the methods of the emitter `e` append code and compute nothing.
 import type { Description } from "../description.ts";
 import { MONTGOMERY_PARAMETERS } from "../../engine/kernel/factor-parameters.ts";
 import { isNative, type Variant } from "../../engine/kernel/variants.ts";
@@ -48,8 +48,8 @@ function emitGroup(e: Emitter, arithmetic: Montgomery): void {
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
 		const doubling = arithmetic.loadDoubling("doublings");
 		const squarings = powers.map((power) => (): void => power.square(doubling));
-		// Also in WebAssembly: a step is so long that the processor would not reach the next vector's
-		// operations early enough.
+		// Interleave even in WebAssembly: a step is so long that the processor would not reach the next vector's operations
+		// early enough.
 		e.interleave(squarings, INTERLEAVE_LAG, true);
 		e.line(`doublings += ${BYTES_PER_DOUBLE};`);
 	});

@@ -1,13 +1,13 @@
-// What the two generators of Montgomery's multiplication (P. L. Montgomery 1985) have in common:
-// montgomery-integers.ts and montgomery-doubles.ts. They serve the SIMD code for trial factoring
-// (montgomery-powers.ts), which squares a number x modulo each candidate q, again and again.
+// What the two generators of Montgomery's multiplication (P. L. Montgomery 1985) have in common: montgomery-integers.ts
+// and montgomery-doubles.ts. They serve the SIMD code for trial factoring (montgomery-powers.ts), which squares a
+// number x modulo each candidate q, again and again.
 //
 // The method replaces the division by q with one by W, the size of a word, which is a power of 2:
 //
 //     m := x^2 / q mod W        x := (x^2 - m q) / W
 //
-// The last division is exact, because m q has the same lowest word as x^2. In decimal, with W = 100,
-// q = 23 and x = 21: x^2 = 441, m = 67, m q = 1541, and x becomes -11, which is 441 / 100 mod 23.
+// The last division is exact, because m q has the same lowest word as x^2. In decimal, with W = 100, q = 23 and x = 21:
+// x^2 = 441, m = 67, m q = 1541, and x becomes -11, which is 441 / 100 mod 23.
 import type { Vector } from "../description.ts";
 import { MONTGOMERY_PARAMETERS } from "../../engine/kernel/factor-parameters.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
@@ -34,8 +34,8 @@ export interface Power {
 }
 
 /**
- * The number of Newton steps v := v (2 - q v) that lead from v = q to 1 / q mod 2^bits. At first
- * 3 bits are correct, because q^2 = 1 mod 8, and each step doubles that.
+ * The number of Newton steps v := v (2 - q v) that lead from v = q to 1 / q mod 2^bits. At first 3 bits are correct,
+ * because q^2 = 1 mod 8, and each step doubles that.
  */
 export function newtonSteps(bits: number): number {
 	return Math.ceil(Math.log2(bits / 3));

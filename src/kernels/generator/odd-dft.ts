@@ -1,5 +1,5 @@
-// Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, where T is odd or
-// twice an odd number. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
+// Generates discrete Fourier transforms (DFTs) of T complex vectors in registers, where T is odd or twice an odd
+// number. Output q, or "bin" q, is the sum of a[k] exp(2 pi i k q / T) over all inputs k.
 //
 //   T = 3, 5, 7              from this definition, using the symmetry of the sine and the cosine
 //   T = 9, 25                as two stages with twiddle factors (Cooley and Tukey)
@@ -8,9 +8,7 @@ import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, swap
 import { at, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
-/**
- * The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ...
- */
+/** The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ... */
 export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
 	if (a.length === 9) return squareDft(3, a, (twist, input) => twistedDft3(e, twist, input));
@@ -22,8 +20,8 @@ export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 }
 
 /**
- * The DFT of r^2 points, as two stages of radix r. `stage` is a DFT of r points whose input k is
- * first multiplied by exp(2 pi i k twist / r^2).
+ * The DFT of r^2 points, as two stages of radix r. `stage` is a DFT of r points whose input k is first multiplied by
+ * exp(2 pi i k twist / r^2).
  */
 function squareDft(
 	r: number,
@@ -53,8 +51,8 @@ export function coprimeFactor(points: number): number | undefined {
 }
 
 /**
- * The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j
- * of a table, and transforms rows, then columns.
+ * The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j of a table, and
+ * transforms rows, then columns.
  */
 function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[] {
 	const points = a.length;
@@ -77,8 +75,8 @@ export function butterflies(e: Emitter, a: readonly Complex[]): Pair[] {
 }
 
 /**
- * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k <
- * T/2, bins q and T - q are even + i odd and even - i odd:
+ * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k < T/2, bins q and T - q
+ * are even + i odd and even - i odd:
  *     even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
  */
 export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Complex[] {
@@ -118,8 +116,8 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 const SINE_60_ERROR = 5.0175421109034514e-17;
 
 /**
- * The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would
- * contain it four times with the same sign. So it is corrected.
+ * The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would contain it four times with
+ * the same sign. So it is corrected.
  */
 function timesSine60(e: Emitter, sine: Vector, d: Complex): Complex {
 	const rest = e.constant(SINE_60_ERROR);
@@ -133,8 +131,8 @@ export function twistedDft3(e: Emitter, twist: number, input: (k: number) => Com
 		const pair = butterfly(e, b, c);
 		return [add(e, a, pair[0]), ...lastBinsOfThree(e, a, pair, 1)];
 	}
-	// A factor cos t + i sin t is cos t (1 + i tan t). The cosine of w is left out of both products,
-	// and merged with the constants that follow.
+	// A factor cos t + i sin t is cos t (1 + i tan t). The cosine of w is left out of both products, and merged with the
+	// constants that follow.
 	const [cos, sin] = exactRoot(twist, 9);
 	const [cos2, sin2] = exactRoot(2 * twist, 9);
 	const second = timesOnePlusI(e, b, sin / cos);

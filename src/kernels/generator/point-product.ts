@@ -1,19 +1,17 @@
-// Generates the middle of a multiplication by FFT: the pointwise square of a transform, or the
-// product of two.
+// Generates the middle of a multiplication by FFT: the pointwise square of a transform, or the product of two.
 //
-// The FFT packs two real words into each complex number, so it is not enough to multiply each point
-// by itself. Let Z be the transform's value at the root of unity zeta, and M its value at conj(zeta),
-// the mirror point. The product of two numbers then has these values, as squarePoint() in
-// ../reference/row-pass.ts shows the long way:
+// The FFT packs two real words into each complex number, so it is not enough to multiply each point by itself. Let Z be
+// the transform's value at the root of unity zeta, and M its value at conj(zeta), the mirror point. The product of two
+// numbers then has these values, as squarePoint() in ../reference/row-pass.ts shows the long way:
 //
 //   Z = Z1 Z2 - D
 //   M = M1 M2 - conj D        where D = (1 + zeta) / 4 * (Z1 - conj M1) (Z2 - conj M2)
 //
-// (1 + zeta) / 4 is called the point's weight here. A node is the four vectors, its leaves, that the
-// last radix-4 stage produces. Their zeta are w, -w, i w and -i w, where w is its twiddle factor.
+// (1 + zeta) / 4 is called the point's weight here. A node is the four vectors, its leaves, that the last radix-4 stage
+// produces. Their zeta are w, -w, i w and -i w, where w is its twiddle factor.
 //
-// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b,
-// e.subProduct(s, a, b) is s - a b, and e.productMinus(a, b, s) is a b - s.
+// The emitter `e` appends operations on vectors to the code. e.addProduct(s, a, b) is s + a b, e.subProduct(s, a, b) is
+// s - a b, and e.productMinus(a, b, s) is a b - s.
 import { mul, mulConjugate } from "./complex.ts";
 import { at, type Complex, type Emitter, type Vector } from "./emitter.ts";
 
@@ -34,8 +32,8 @@ interface NodePair {
 }
 
 /**
- * Multiplies `first` by `second` in place, or squares it if there is no second. `quarter` is the
- * constant 1/4, and `w` the twiddle of `first.points`.
+ * Multiplies `first` by `second` in place, or squares it if there is no second. `quarter` is the constant 1/4, and `w`
+ * the twiddle of `first.points`.
  */
 export function multiplyNodes(
 	e: Emitter,
@@ -63,8 +61,7 @@ export function multiplyNodes(
 }
 
 /**
- * Returns a function for each leaf that emits (1 + zeta) / 4, so that its operations can be
- * interleaved with others.
+ * Returns a function for each leaf that emits (1 + zeta) / 4, so that its operations can be interleaved with others.
  */
 export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Complex)[] {
 	const re = e.mul(quarter, w.re);
@@ -108,8 +105,8 @@ export interface PointPair {
 }
 
 /**
- * Returns Z and M by the formula above, or squares `first` if there is no second. `weight` is (1 +
- * zeta) / 4.
+ * Returns Z and M by the formula in the file header, or squares `first` if there is no second. `weight` is
+ * (1 + zeta) / 4.
  */
 export function pointProduct(e: Emitter, first: PointPair, second: PointPair | undefined, weight: Complex): PointPair {
 	const difference = mirrorDifference(e, first);

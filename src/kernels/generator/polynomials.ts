@@ -1,12 +1,11 @@
-// Generates the vector loops with which ../assembly/polynomials.ts multiplies two polynomials whose
-// coefficients are numbers modulo 2^p - 1. ../reference/polynomials.ts shows the method in plain
-// TypeScript. The methods of the emitter `e` append code; strings are names in that code.
+// Generates the vector loops with which ../assembly/polynomials.ts multiplies two polynomials whose coefficients are
+// numbers modulo 2^p - 1. ../reference/polynomials.ts shows the method in plain TypeScript. The methods of the emitter
+// `e` append code; strings are names in that code.
 //
-// Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". A second FFT, over
-// the coefficients, turns the product of the polynomials into products of single points. Each of these
-// also needs the "mirror point", at the conjugate root of unity, and a constant, the point's "weight"
-// (point-product.ts). To stay in the cache, the caller works on one piece of all slots at a time, in an
-// "area" that has a "line" for each coefficient:
+// Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". A second FFT, over the coefficients,
+// turns the product of the polynomials into products of single points. Each of these also needs the "mirror point", at
+// the conjugate root of unity, and a constant, the point's "weight" (point-product.ts). To stay in the cache, the
+// caller works on one piece of all slots at a time, in an "area" that has a "line" for each coefficient:
 //
 //     line 0:   | a b c d | d' c' b' a' |      a piece of the slot, then its mirror points
 //     line 1:   | e f g h | h' g' f' e' |
@@ -17,11 +16,11 @@
 //     4. inversePolynomialStage()   transforms back
 //     5. storePoints()              copies the pieces into the slots of the result
 //
-// The record at g_polynomial has an "entry" of four i32 for each line: the slots of that coefficient in
-// the first factor, the second factor and the result, and the index of the line with its mirror points.
+// The record at g_polynomial has an "entry" of four i32 for each line: the slots of that coefficient in the first
+// factor, the second factor and the result, and the index of the line with its mirror points.
 //
-// A "node" is four successive vectors of points. Its twiddle factors w, w^2, w^3 in the last stage of
-// the first FFT are products of the node's part, at `nodeRoots`, and the row's part, at `twiddles`.
+// A "node" is four successive vectors of points. Its twiddle factors w, w^2, w^3 in the last stage of the first FFT are
+// products of the node's part, at `nodeRoots`, and the row's part, at `twiddles`.
 import { NO_SLOT, POLYNOMIAL } from "../../engine/kernel/kernel.ts";
 import { POLYNOMIAL_RADICES } from "../../engine/kernel/points.ts";
 import {
@@ -57,8 +56,8 @@ export function emitPolynomials(e: Emitter): void {
 }
 
 /**
- * `entry` points to one of the three slots in the first entry, and so selects the polynomial. It and
- * `line` advance with each of the `count` coefficients. `piece` and `mirrorPiece` are offsets in a slot.
+ * `entry` points to one of the three slots in the first entry, and so selects the polynomial. It and `line` advance
+ * with each of the `count` coefficients. `piece` and `mirrorPiece` are offsets in a slot.
  */
 const COPY_PARAMETERS =
 	"entry: usize, piece: usize, mirrorPiece: usize, pieceBytes: usize, line: usize, lineBytes: usize, count: i32";
@@ -81,7 +80,7 @@ function emitLoadPoints(e: Emitter): void {
 	});
 }
 
-/** Copies back, and multiplies by 1 / count. A coefficient without a slot is dropped. */
+/** Copies from the area back into the slots, and multiplies by 1 / count. A coefficient without a slot is dropped. */
 function emitStorePoints(e: Emitter): void {
 	e.function(`storePoints(${COPY_PARAMETERS})`, () => {
 		const scale = e.broadcast(e.pointer(`g_polynomial + ${POLYNOMIAL.scale}`));
@@ -118,8 +117,8 @@ function forEachVector(e: Emitter, emitBody: (addresses: VectorAddresses) => voi
 }
 
 /**
- * Stores the weights for a row of the matrix, once for all coefficients. A point with the root of unity
- * zeta has the weight (1 + zeta) / 4, and the four vectors of a node have zeta = w, -w, i w and -i w.
+ * Stores the weights for a row of the matrix, once for all coefficients. A point with the root of unity zeta has the
+ * weight (1 + zeta) / 4, and the four vectors of a node have zeta = w, -w, i w and -i w.
  */
 function emitComputeWeights(e: Emitter): void {
 	e.function("computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize)", () => {
@@ -133,9 +132,9 @@ function emitComputeWeights(e: Emitter): void {
 }
 
 /**
- * Multiplies an area by the one `toSecond` bytes further on, after the FFT over their lines. The
- * mirror points of frequency k are now at frequency -k. So `a` moves forward through the first half of a
- * line, and `aMirror` backward through the second half of the line for -k, whose index is in the entry.
+ * Multiplies an area by the one `toSecond` bytes further on, after the FFT over their lines. The mirror points of
+ * frequency k are now at frequency -k. So `a` moves forward through the first half of a line, and `aMirror` backward
+ * through the second half of the line for -k, whose index is in the entry.
  */
 function emitMultiplyAreas(e: Emitter): void {
 	const loadPair = (point: string, mirror: string) => ({ point: e.loadComplex(point), mirror: e.loadComplex(mirror) });
@@ -159,8 +158,8 @@ function emitMultiplyAreas(e: Emitter): void {
 }
 
 /**
- * to := a * b for one row of two slots and its mirror row, followed by the first stage of the inverse
- * FFT. A plain product of two numbers uses this instead of an area. The mirror pointers go backwards.
+ * to := a * b for one row of two slots and its mirror row, followed by the first stage of the inverse FFT. A plain
+ * product of two numbers uses this instead of an area. The mirror pointers go backwards.
  */
 function emitMultiplyPoints(e: Emitter): void {
 	const rows = "to: usize, toMirror: usize, a: usize, aMirror: usize, b: usize, bMirror: usize";

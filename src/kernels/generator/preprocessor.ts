@@ -1,6 +1,6 @@
-// Specialises a handwritten source file for one kernel, as a C preprocessor would. The compiler for
-// machine code knows neither named constants nor imports, so this replaces the constants by their
-// values, and drops the branches that they rule out. With LANES = 4:
+// Specialises a handwritten source file for one kernel, as a C preprocessor would. The compiler for machine code knows
+// neither named constants nor imports, so this replaces the constants by their values, and drops the branches that they
+// rule out. With LANES = 4:
 //
 //   const BYTES = 8 * LANES;
 //   function f(p: usize): void {                      function f(p: usize): void {

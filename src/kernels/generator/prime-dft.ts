@@ -1,11 +1,11 @@
-// Generates a DFT of an odd prime number T of complex vectors in memory, in place, for processors with
-// few registers. It computes the same as oddDft() in odd-dft.ts. With the angles t = 2 pi k q / T for
-// 0 < k < T/2, its outputs q and T - q are even + i odd and even - i odd:
+// Generates a DFT of an odd prime number T of complex vectors in memory, in place, for processors with few registers.
+// It computes the same as oddDft() in odd-dft.ts. With the angles t = 2 pi k q / T for 0 < k < T/2, its outputs q and
+// T - q are even + i odd and even - i odd:
 //
 //   even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
 //
-// Their real parts need only the real parts of those sums, and the imaginary parts of the differences.
-// So all real parts are computed first, and then all imaginary ones, which halves the registers needed.
+// Their real parts need only the real parts of those sums, and the imaginary parts of the differences. So all real
+// parts are computed first, and then all imaginary ones, which halves the registers needed.
 import { binOrder } from "../../engine/kernel/points.ts";
 import type { Direction } from "./butterflies.ts";
 import { at, batchesOf, type Emitter, range, type Vector } from "./emitter.ts";

@@ -1,12 +1,12 @@
-// Generates the whole row pass of a squaring for the shortest transforms, whose rows have only four
-// complex vectors. With AVX-512, two such rows stay mostly in registers through all steps:
+// Generates the whole row pass of a squaring for the shortest transforms, whose rows have only four complex vectors.
+// With AVX-512, two such rows stay mostly in registers through all steps:
 //
 //   mix the lanes (the FFT stage across a vector) -> radix-4 stage -> square each point
 //   -> inverse stage -> unmix the lanes
 //
-// Squaring a point needs its mirror point, which has the complex conjugate root of unity. Rows come
-// in pairs that contain each other's mirror points, and one or two "special" rows contain their own.
-// The generated code finds them with the functions of ../assembly/rows.ts.
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity. Rows come in pairs that
+// contain each other's mirror points, and one or two "special" rows contain their own. The generated code finds them
+// with the functions of ../assembly/rows.ts.
 import { loadTwiddles, transformMirrorNode, transformNode } from "./butterflies.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import type { LaneMixer, RowMixer } from "./lane-mixer.ts";
@@ -42,8 +42,8 @@ function emitPairs(e: Emitter): void {
 				() => transformNode(e, "forward", loadAndMix(e, rowMixer(), "data"), twiddles),
 				() => transformMirrorNode(e, "forward", loadAndMix(e, mirrorMixer(), "mirror"), twiddles),
 			]);
-			// Without a second factor, this squares both arrays in place. Its formula needs (1 + root) / 4
-			// for each point, and derives the roots of unity from the first twiddle factor.
+			// Without a second factor, this squares both arrays in place. Its formula needs (1 + root) / 4 for each point,
+			// and derives the roots of unity from the first twiddle factor.
 			multiplyNodes(e, { points, mirrors }, undefined, oneQuarter, twiddles[0]);
 			e.interleave([
 				() => unmixAndStore(e, rowMixer(), "data", transformNode(e, "inverse", points, twiddles)),

@@ -1,7 +1,7 @@
-// Generates the vector code that ../assembly/short-rows.ts needs to square rows of 16 complex
-// vectors, in machine code. The FFT of such a row has two radix-4 stages. The outer one splits it
-// into four "nodes" of four vectors, and the inner one works within each node. The emitter `e`
-// appends code; strings are names in that code, and those with g_ are addresses of tables.
+// Generates the vector code that ../assembly/short-rows.ts needs to square rows of 16 complex vectors, in machine code.
+// The FFT of such a row has two radix-4 stages. The outer one splits it into four "nodes" of four vectors, and the
+// inner one works within each node. The emitter `e` appends code; strings are names in that code, and those with g_ are
+// addresses of tables.
 import {
 	type Direction,
 	DIRECTIONS,
@@ -31,9 +31,9 @@ function emitOuterStage(e: Emitter, direction: Direction): void {
 }
 
 /**
- * Emits the inner stage, the squares and the inverse inner stage for row 0. Squaring a point, an
- * output of the FFT, needs its "mirror point", which has the conjugate root of unity, and a constant,
- * its "weight" (point-product.ts). Only this row has its mirror points in this order:
+ * Emits the inner stage, the squares and the inverse inner stage for row 0. Squaring a point, an output of the FFT,
+ * needs its "mirror point", which has the conjugate root of unity, and a constant, its "weight" (point-product.ts).
+ * Only this row has its mirror points in this order:
  *
  *   vector                   0   1   2   3   4 ... 7    8 ... 15
  *   mirror of lane 0         0   1   3   2   7 ... 4    15 ... 8    from the table g_specialMirrors
@@ -52,7 +52,7 @@ function emitFirstRow(e: Emitter): void {
 			e.advance({ source: e.nodeBytes, node: e.nodeBytes });
 		});
 
-		// The second reads them from both ends, and squares them. `node` is now at the end of the row.
+		// The second loop reads the points from both ends, and squares them. `node` is now at the end of the row.
 		e.pointers({ mirrorNode: "node", offsets: "g_specialMirrors", weights: "g_specialWeights" });
 		e.line("node = spareRow;");
 		forEachNode(e, (twiddles) => {
@@ -75,8 +75,8 @@ function emitFirstRow(e: Emitter): void {
 }
 
 /**
- * Emits a loop over the four nodes. `emitNode` receives a node's twiddle factors for the inner stage.
- * Each is the product of one for the row and one for the node.
+ * Emits a loop over the four nodes. `emitNode` receives a node's twiddle factors for the inner stage. Each is the
+ * product of one for the row and one for the node.
  */
 function forEachNode(e: Emitter, emitNode: (twiddles: Twiddles) => void): void {
 	const innerTwiddles = e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`);

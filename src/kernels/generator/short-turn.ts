@@ -1,10 +1,10 @@
-// Generates the "turn" from one squaring to the next for the shortest FFTs. The number is a matrix with
-// so few rows that a column fits one DFT. Turning a column means: the inverse DFT, which yields words of
-// the square, then their carry, then the forward DFT (turn-column.ts). All columns are turned in one
-// function, because separate calls would take as long as the arithmetic.
+// Generates the "turn" from one squaring to the next for the shortest FFTs. The number is a matrix with so few rows
+// that a column fits one DFT. Turning a column means: the inverse DFT, which yields words of the square, then their
+// carry, then the forward DFT (turn-column.ts). All columns are turned in one function, because separate calls would
+// take as long as the arithmetic.
 //
-// Each row's carry moves from column to column in a register. The carries out of the last column belong
-// in the first, so that one is visited twice:
+// Each row's carry moves from column to column in a register. The carries out of the last column belong in the first,
+// so that one is visited twice:
 //
 //   first column     "suspend": the inverse DFT and the carry, with nothing carried in yet
 //   other columns    the whole turn
@@ -16,8 +16,8 @@ import { shiftLanes } from "./shuffles.ts";
 import { emitColumn, type Mode } from "./turn-column.ts";
 
 /**
- * The code from emitColumn() uses these pointers by name: `flags` and `wordWeights` for the sizes and
- * weights of the current column's words, and `flagTable` for the constants that a flag selects.
+ * The code from emitColumn() uses these pointers by name: `flags` and `wordWeights` for the sizes and weights of the
+ * current column's words, and `flagTable` for the constants that a flag selects.
  */
 export function emitShortTurn(e: Emitter, rows: number): void {
 	e.function(`turnShort${rows}()`, () => {
@@ -44,8 +44,8 @@ export function emitShortTurn(e: Emitter, rows: number): void {
 			emitStep("turn", outgoing);
 		});
 		e.line("data = g_main; flags = g_flags; wordWeights = g_wordWeights;");
-		// The words continue in the next lane, and after the last lane in the next row. So with two rows,
-		// the carries (a b c d) (e f g h) enter the first column as (h a b c) (d e f g).
+		// The words continue in the next lane, and after the last lane in the next row. So with two rows, the carries
+		// (a b c d) (e f g h) enter the first column as (h a b c) (d e f g).
 		const carryOfRowBefore = (row: number): Vector => at(outgoing, (row + rows - 1) % rows);
 		const incoming = outgoing.map((carry, row) => shiftLanes(e, carry, carryOfRowBefore(row)));
 		emitStep("resume", incoming);

@@ -1,6 +1,6 @@
-// Generates the shuffles that the FFT needs: operations that move numbers between the lanes of a
-// vector. They exist only in machine code. AVX-512 can do any of them with one instruction, and AVX2
-// combines its fixed patterns (../description.ts). A missing second operand is the same as the first:
+// Generates the shuffles that the FFT needs: operations that move numbers between the lanes of a vector. They exist
+// only in machine code. AVX-512 can do any of them with one instruction, and AVX2 combines its fixed patterns
+// (../description.ts). A missing second operand is the same as the first:
 //
 //   innerHalves       (a b c d), (e f g h) -> (c d e f)
 //   innerNeighbours   (a b c d), (e f g h) -> (b e d g)
@@ -15,9 +15,9 @@ export function shiftLanes(e: Emitter, vector: Vector, before: Vector): Vector {
 }
 
 /**
- * A point of the FFT is squared together with its mirror point, at the conjugate root of unity. In the
- * two "special" rows (../assembly/special-rows.ts), that may be in another lane. Returns a function
- * that moves the mirror points into the lanes of their points. With 4 or 8 lanes, the order is:
+ * A point of the FFT is squared together with its mirror point, at the conjugate root of unity. In the two "special"
+ * rows (../assembly/special-rows.ts), that may be in another lane. Returns a function that moves the mirror points into
+ * the lanes of their points. With 4 or 8 lanes, the order is:
  *
  *   special row 0:   0 1 3 2   or   0 1 3 2 7 6 5 4
  *   special row 1:   3 2 1 0   or   7 6 5 4 3 2 1 0

@@ -1,14 +1,14 @@
 // Generates the vector code that squares or multiplies the special rows of the FFT's matrix.
 //
-// Squaring a point needs its mirror point, which has the complex conjugate root of unity
-// (point-product.ts). That is usually in another row, but special rows 0 and 1 contain their own
-// mirror points, often in another lane. So ../assembly/special-rows.ts takes two steps:
+// Squaring a point needs its mirror point, which has the complex conjugate root of unity (point-product.ts). That is
+// usually in another row, but special rows 0 and 1 contain their own mirror points, often in another lane. So
+// ../assembly/special-rows.ts takes two steps:
 //
 //   gatherMirror()                        copies each point's mirror point to its place in a spare row
 //   specialSquare(), specialMultiply()    go through both rows side by side
 //
-// The emitter `e` appends code, and strings are names or lines in that code. There, g_ marks a global,
-// `data` is the address of a row of g_columns complex vectors, and `special` is 0 or 1.
+// The emitter `e` appends code, and strings are names or lines in that code. There, g_ marks a global, `data` is the
+// address of a row of g_columns complex vectors, and `special` is 0 or 1.
 import { transformNode } from "./butterflies.ts";
 import { at, BYTES_PER_DOUBLE, type Complex, type Emitter, range } from "./emitter.ts";
 import { loadNode, type PointPair, pointProduct, storeNode } from "./point-product.ts";
@@ -42,8 +42,8 @@ function emitGatheringByTable(e: Emitter): void {
 }
 
 /**
- * Reads the row backwards and permutes the lanes of each vector. That finds all mirror points except
- * those of lane 0 in special row 0, which come from the table. With 4 columns of 4 lanes:
+ * Reads the row backwards and permutes the lanes of each vector. That finds all mirror points except those of lane 0 in
+ * special row 0, which come from the table. With 4 columns of 4 lanes:
  *
  *              points         mirrors in special row 0    in special row 1
  *   lane 0     0  1  2  3     0  1  3  2                  15 14 13 12
@@ -93,8 +93,8 @@ function emitProducts(e: Emitter, name: string, { hasFactor }: { hasFactor: bool
 }
 
 /**
- * The first four points of row 0, its first "node", have the roots 1, -1, i and -i. So two are their
- * own mirrors, and the other two form a pair. A weight is (1 + root) / 4.
+ * The first four points of row 0, its first "node", have the roots 1, -1, i and -i. So two are their own mirrors, and
+ * the other two form a pair. A weight is (1 + root) / 4.
  */
 const FIRST_POINTS = [
 	{ point: 0, mirror: 0, weight: { re: 0.5, im: 0 } },
@@ -103,9 +103,9 @@ const FIRST_POINTS = [
 ];
 
 /**
- * Replaces emitSpecialRows() if each lane holds a separate number. A mirror point is then always in the
- * same lane, so nothing is gathered, and only FIRST_POINTS need code of their own. It does the last
- * radix-4 stage of the FFT, the products, and the inverse stage. `factor` is already transformed.
+ * Replaces emitSpecialRows() if each lane holds a separate number. A mirror point is then always in the same lane, so
+ * nothing is gathered, and only FIRST_POINTS need code of their own. It does the last radix-4 stage of the FFT, the
+ * products, and the inverse stage. `factor` is already transformed.
  */
 export function emitFirstNode(e: Emitter): void {
 	for (const operation of ["square", "multiply"]) {

@@ -1,13 +1,12 @@
-// Generates the loops with which the code of sums.ts reads its task: a list of sums of products, which
-// the host has written at g_sums. The operands are residues in numbered slots of g_slotBytes each.
+// Generates the loops with which the code of sums.ts reads its task: a list of sums of products, which the host has
+// written at g_sums. The operands are residues in numbered slots of g_slotBytes each.
 //
 // The list consists of i32. With | for END_OF_LIST, "slot 9 := s1 (s2 + s3) + s4 s5 + s6 - s7" is
 //
 //   result   products a (b + c)      added   subtracted
 //   9        1 2 3   4 5 NO_SLOT |   6 |     7 |            and one more | after the last sum
 //
-// Both markers are negative. In the generated code, e.pointers() declares variables, and e.advance()
-// adds to them.
+// Both markers are negative. In the generated code, e.pointers() declares variables, and e.advance() adds to them.
 import { END_OF_LIST } from "../../engine/kernel/kernel.ts";
 import type { Emitter } from "./emitter.ts";
 
@@ -37,15 +36,15 @@ export function forEachTerm(e: Emitter, slots: readonly string[], emit: () => vo
 }
 
 /**
- * Each call of the generated function reads two pieces of every operand. Meanwhile it prefetches those
- * of the next call, which its parameters `next`, `toMirror` and `bytes` describe:
+ * Each call of the generated function reads two pieces of every operand. Meanwhile it prefetches those of the next
+ * call, which its parameters `next`, `toMirror` and `bytes` describe:
  *
  *   for each slot that the first sum reads:
  *       for each vector `cursor` in the `bytes` bytes at next + slot * g_slotBytes:
  *           prefetch cursor and cursor + toMirror
  *
- * To spread these loops over the arithmetic, they are a state machine. The code of step() advances it
- * by one vector or one entry of the list, and that of finish() runs it to the end.
+ * To spread these loops over the arithmetic, they are a state machine. The code of step() advances it by one vector or
+ * one entry of the list, and that of finish() runs it to the end.
  */
 export function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
 	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });

@@ -1,13 +1,13 @@
-// Generates the vector code for sums of products of residues, which ../assembly/sums.ts calls. Each
-// residue is stored in a numbered slot as its complete FFT, so a sum is computed point by point. The
-// time goes into reading the slots. So for each vector the code computes all sums in the list at
-// g_sums, and all but the first find their slots in the cache.
+// Generates the vector code for sums of products of residues, which ../assembly/sums.ts calls. Each residue is stored
+// in a numbered slot as its complete FFT, so a sum is computed point by point. The time goes into reading the slots. So
+// for each vector the code computes all sums in the list at g_sums, and all but the first find their slots in the
+// cache.
 //
-// A sum has products a (b + c), slots to add, and slots to subtract. The loops of sum-list.ts go
-// through them, and set the variables a, b, c and `to` (the result) to the offsets of their slots.
+// A sum has products a (b + c), slots to add, and slots to subtract. The loops of sum-list.ts go through them, and set
+// the variables a, b, c and `to` (the result) to the offsets of their slots.
 //
-// The FFT packs two real words into each complex number. So a point Z is multiplied together with its
-// "mirror point" M, which has the conjugate root of unity, and a constant "weight" (point-product.ts):
+// The FFT packs two real words into each complex number. So a point Z is multiplied together with its "mirror point" M,
+// which has the conjugate root of unity, and a constant "weight" (point-product.ts):
 //
 //   Z = Z1 Z2 - D,   M = M1 M2 - conj D,   where D = weight (Z1 - conj M1) (Z2 - conj M2)
 import { add, mul, sub } from "./complex.ts";
@@ -25,9 +25,9 @@ export function emitSums(e: Emitter): void {
 }
 
 /**
- * Emits sumPieces(), which works on `bytes` bytes of a row. The mirror points are in another row, in
- * reverse order, so `data` moves forward and `mirror` backward. Both are addresses in slot 0. The
- * pieces for the next call, at `next` and `next + toMirror`, are prefetched.
+ * Emits sumPieces(), which works on `bytes` bytes of a row. The mirror points are in another row, in reverse order, so
+ * `data` moves forward and `mirror` backward. Both are addresses in slot 0. The pieces for the next call, at `next` and
+ * `next + toMirror`, are prefetched.
  */
 function emitPieceSums(e: Emitter): void {
 	const { vectorsPerSum, hasPrefetch } = e.processor;
@@ -61,8 +61,8 @@ function emitPieceSums(e: Emitter): void {
 }
 
 /**
- * The variables that add up one vector of points and its mirror points. The three products in the
- * formula above are summed separately, so that the weight is needed only once.
+ * The variables that add up one vector of points and its mirror points. The three products in the file header's formula
+ * are summed separately, so that the weight is needed only once.
  */
 class VectorSum {
 	readonly #e: Emitter;
@@ -142,8 +142,8 @@ function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): vo
 }
 
 /**
- * Emits sumSpecialRow(), for a row that contains its own mirror points. It works on whole rows, and
- * gatherMirror() (special-rows.ts) copies each point's mirror point to its place in a spare row.
+ * Emits sumSpecialRow(), for a row that contains its own mirror points. It works on whole rows, and gatherMirror()
+ * (special-rows.ts) copies each point's mirror point to its place in a spare row.
  */
 function emitSpecialSums(e: Emitter): void {
 	const load = (row: string): Complex => e.loadComplex(e.pointer(`${row} + offset`));

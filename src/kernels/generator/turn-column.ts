@@ -1,5 +1,5 @@
-// Generates the body of the loops in turn.ts, where one squaring ends and the next begins. It works
-// on one complex vector from each band (range of rows) of the matrix, in place:
+// Generates the body of the loops in turn.ts, where one squaring ends and the next begins. It works on one complex
+// vector from each band (range of rows) of the matrix, in place:
 //
 //   1. An inverse DFT across the bands completes the inverse FFT. Each complex number now holds two
 //      successive words of the square: an even one as its real part, an odd one as its imaginary part.
@@ -8,8 +8,8 @@
 //      "fraction" of its base: with 8 bits, 1234 becomes the carry 5 and the fraction -46 / 256.
 //   3. The fractions are weighted again, and a forward DFT across the bands begins the next FFT.
 //
-// A word is rounded by adding a large number, its `magic`, and the carry c into it is stored as
-// magic - c (carry.ts). The emitter `e` appends operations to the code; nothing is computed here.
+// A word is rounded by adding a large number, its `magic`, and the carry c into it is stored as magic - c (carry.ts).
+// The emitter `e` appends operations to the code; nothing is computed here.
 import { hasLaneWeights } from "../../engine/kernel/tables.ts";
 import { type CarryConstants, carryForMagic, trueWeight, WordCarry, type Words } from "./carry.ts";
 import { mulParts } from "./complex.ts";
@@ -19,19 +19,19 @@ import { inverseAndForward } from "./fused-dft.ts";
 import { EVEN, factoredWeights, ODD, packedWeights, tabledWeights, type WordsLoader } from "./word-weights.ts";
 
 /**
- * Which steps a function does. The carries into the first of a range of columns are known only at the
- * end. So that column is suspended, the others are turned, and then it is resumed.
+ * Which steps a function does. The carries into the first of a range of columns are known only at the end. So that
+ * column is suspended, the others are turned, and then it is resumed.
  */
 export const MODES = {
-	/** All three steps. */
+	/** The inverse DFT, the carry and the forward DFT. */
 	turn: { carries: true, measuresRoundOff: true },
-	/** Steps 1 and 2, for a column whose incoming carries are not known yet. */
+	/** The inverse DFT and the carry, for a column whose incoming carries are not known yet. */
 	suspend: { carries: true, measuresRoundOff: true },
-	/** Adds those carries, and does step 3. */
+	/** Adds a suspended column's incoming carries, and does the forward DFT. */
 	resume: { carries: true, measuresRoundOff: false },
-	/** Step 3, for words that the host has written as plain integers. */
+	/** The weighting and the forward DFT, for words that the host has written as plain integers. */
 	load: { carries: false, measuresRoundOff: false },
-	/** Step 1, which leaves plain integers for the host to read. */
+	/** The inverse DFT, which leaves plain integers for the host to read. */
 	read: { carries: false, measuresRoundOff: false },
 } as const;
 export type Mode = keyof typeof MODES;
@@ -120,7 +120,7 @@ function carryWords(context: Context, z: Complex, band: number): Complex {
 	return mode === "suspend" ? fractions : weighted(e, fractions, evenProperties, oddProperties);
 }
 
-/** The carry goes no further than the odd word, which may become a little too large by it. */
+/** The carry goes no further than the odd word, which may become slightly too large as a result. */
 function addLateCarry(context: Context, fractions: Complex, band: number): Complex {
 	const { e, propertiesOf, constants, carries, hasWeightTable } = context;
 	const evenProperties = propertiesOf(band, EVEN);

@@ -1,21 +1,21 @@
-// Generates the table look-ups for the carry (carry.ts). The number being squared is a matrix of words,
-// which are multiplied by weights between 1 and 2 for the FFT. For a word of b bits, the carry needs:
+// Generates the table look-ups for the carry (carry.ts). The number being squared is a matrix of words, which are
+// multiplied by weights between 1 and 2 for the FFT. For a word of b bits, the carry needs:
 //
 //   inverseWeight      to remove the weight after the inverse FFT
 //   magic, nextMagic   large numbers whose addition rounds this word and the next one
 //   inverseBase        2^-b, to split off the carry. "Big" words have one bit more than the others.
 //   weight             to weight the word for the next FFT
 //
-// Short transforms have a table with every word's weight. Longer ones multiply a row's weight by a
-// column's, which keeps the tables small. Such a product "overflows" if it reaches 2: 1.5 * 1.6 = 2.4
-// stands for the weight 1.2. The word then comes out halved, and so needs half of the usual `magic`.
+// Short transforms have a table with every word's weight. Longer ones multiply a row's weight by a column's, which
+// keeps the tables small. Such a product "overflows" if it reaches 2: 1.5 * 1.6 = 2.4 stands for the weight 1.2. The
+// word then comes out halved, and so needs half of the usual `magic`.
 //
-// A "flag" is a byte that tells which lanes of a vector overflow, or which are big. engine/kernel/tables.ts has
-// the layouts of all tables. Most look-ups are functions, so that each is emitted where it is needed.
+// A "flag" is a byte that tells which lanes of a vector overflow, or which are big. engine/kernel/tables.ts has the
+// layouts of all tables. Most look-ups are functions, so that each is emitted where it is needed.
 //
-// The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights` and `flags`
-// at the entries for its current row and column. It works on one row in each band (range of rows) at
-// a time, so all but `columnWeights` point to one entry for each band.
+// The surrounding code must keep the pointers `wordWeights`, `rowWeights`, `columnWeights` and `flags` at the entries
+// for its current row and column. It works on one row in each band (range of rows) at a time, so all but
+// `columnWeights` point to one entry for each band.
 import {
 	COLUMN_WEIGHTS,
 	firstSplitter,
@@ -39,7 +39,7 @@ export const ODD = 1;
 /** Describes the EVEN or the ODD words of a band. Passing their `magic` saves loading it again. */
 export type WordsLoader = (band: number, parity: number, magic?: Vector) => Words;
 
-/** For short transforms. Nothing overflows, so all words are rounded alike, and a flag gives their sizes. */
+/** The loader for short transforms. Nothing overflows, so all words are rounded alike, and a flag gives their sizes. */
 export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoader {
 	return (band, parity) => {
 		const pair = band * WORD_WEIGHT_VECTORS + parity * WEIGHT_PAIR.length;
@@ -53,7 +53,7 @@ export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoade
 	};
 }
 
-/** For longer transforms. The column gives a word's size, and a flag says whether it overflows. */
+/** The loader for longer transforms. The column gives a word's size, and a flag says whether it overflows. */
 export function factoredWeights(e: Emitter): WordsLoader {
 	const columnEntries = [EVEN, ODD].map((parity) =>
 		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, parity * COLUMN_WEIGHTS.length + index)),
@@ -81,8 +81,8 @@ export function factoredWeights(e: Emitter): WordsLoader {
 }
 
 /**
- * The same with lane weights, if `rowWeights` points into its packed copy. The products for all bands
- * are computed together, and wait at the pointer `products`.
+ * Like factoredWeights(), but for lane weights, where `rowWeights` points into its packed copy. The products for all
+ * bands are computed together, and wait at the pointer `products`.
  */
 export function packedWeights(e: Emitter, bands: number): WordsLoader {
 	const doubles = packedBands(bands, e.lanes);
@@ -110,9 +110,9 @@ export function loadColumnWeight(e: Emitter, index: number): Vector {
 }
 
 /**
- * Loads a vector with the usual value x in some lanes and x / 2 in the flagged ones, such as (x, x/2,
- * x, x). The table at the pointer `flagTable` has a section for each of FLAGGED_VALUES, with all such
- * patterns. The flag, at `flags + offset`, is the index of the double at which its pattern begins.
+ * Loads a vector with the usual value x in some lanes and x / 2 in the flagged ones, such as (x, x/2, x, x). The table
+ * at the pointer `flagTable` has a section for each of FLAGGED_VALUES, with all such patterns. The flag, at
+ * `flags + offset`, is the index of the double at which its pattern begins.
  */
 export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): Vector {
 	const flag = `usize(load<u8>(flags, ${offset}))`;

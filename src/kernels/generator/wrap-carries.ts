@@ -1,9 +1,9 @@
-// Generates wrapCarries(), which turns the carries out of the last column of the FFT's matrix into
-// the carries into its first column. Both are arrays with one vector for each row.
+// Generates wrapCarries(), which turns the carries out of the last column of the FFT's matrix into the carries into its
+// first column. Both are arrays with one vector for each row.
 //
-// The words of the number run from left to right through lane 0 of a row, then through lane 1, and
-// so on, and then through the next row. The first word follows the last, because 2^p = 1. So each
-// carry moves on by one lane. With two rows of four lanes:
+// The words of the number run from left to right through lane 0 of a row, then through lane 1, and so on, and then
+// through the next row. The first word follows the last, because 2^p = 1. So each carry moves on by one lane. With two
+// rows of four lanes:
 //
 //   a b c d        h a b c
 //   e f g h   ->   d e f g

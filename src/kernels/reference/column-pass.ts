@@ -1,11 +1,11 @@
-// The column pass, the second half of a squaring modulo 2^p - 1, in plain TypeScript: a reference for
-// readers and tests. ../assembly/column-pass.ts is the fast version. It completes the inverse FFT,
-// carries from word to word, and begins the FFT of the next squaring. A whole squaring is
+// The column pass, the second half of a squaring modulo 2^p - 1, in plain TypeScript: a reference for readers and
+// tests. ../assembly/column-pass.ts is the fast version. It completes the inverse FFT, carries from word to word, and
+// begins the FFT of the next squaring. A whole squaring is
 //
 //   matrix = columnPass(rowPass(matrix), p)
 //
-// The number is cut into words of nearly equal size. Each is multiplied by a weight that makes up for
-// the difference (Crandall and Fagin, 1994). docs/design/arithmetic.md works through an example.
+// The number is cut into words of nearly equal size. Each is multiplied by a weight that makes up for the difference
+// (Crandall and Fagin, 1994). docs/design/arithmetic.md works through an example.
 import type { Complex } from "./complex.ts";
 import { cut, fft, inverseFft, transpose } from "./fft.ts";
 
@@ -32,9 +32,9 @@ export function toWords(matrix: readonly Complex[][], exponent: number): number[
 }
 
 /**
- * Returns the same number with small words: between -2^b / 2 and 2^b / 2 for a word of b bits. The
- * carry out of the last word goes into the first, because 2^p = 1, and ends in the second, which may
- * stay a little larger. The kernels run many such chains at once, one in each lane of each row.
+ * Returns the same number with small words: between -2^b / 2 and 2^b / 2 for a word of b bits. The carry out of the
+ * last word goes into the first, because 2^p = 1, and ends in the second, which may stay a little larger. The kernels
+ * run many such chains at once, one in each lane of each row.
  */
 export function carry(words: readonly number[], exponent: number): number[] {
 	const count = words.length;

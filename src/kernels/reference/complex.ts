@@ -1,5 +1,5 @@
-// Complex numbers for the reference implementations in this folder, which show in plain TypeScript
-// what the generated SIMD code computes. Only tests run them.
+// Complex numbers for the reference implementations in this folder, which show in plain TypeScript what the generated
+// SIMD code computes. Only tests run them.
 
 export interface Complex {
 	readonly re: number;

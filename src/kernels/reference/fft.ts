@@ -1,8 +1,8 @@
 // The FFT of the kernels in plain TypeScript, as a reference for readers and tests.
 //
-// Its input, a "node", is the n coefficients of a polynomial modulo y^n - rootAt(angle). Its outputs
-// are the polynomial's values at the n roots of that modulus. With the angle 0, this is the usual DFT.
-// Each stage factors the modulus, and replaces the node by its remainders. For example:
+// Its input, a "node", is the n coefficients of a polynomial modulo y^n - rootAt(angle). Its outputs are the
+// polynomial's values at the n roots of that modulus. With the angle 0, this is the usual DFT. Each stage factors the
+// modulus, and replaces the node by its remainders. For example:
 //
 //   a + b y + c y^2 + d y^3  modulo y^4 - 1    ->    (a + c) + (b + d) y   modulo y^2 - 1
 //                                                    (a - c) + (b - d) y   modulo y^2 + 1
@@ -28,8 +28,8 @@ export function inverseFft(values: readonly Complex[], angle: number): Complex[]
 }
 
 /**
- * One stage. Child j is the remainder modulo y^(n / radix) - w, where w = rootAt((angle + j) / radix).
- * If the node is cut into `radix` parts, that is parts[0] + w parts[1] + w^2 parts[2] + ...
+ * One stage. Child j is the remainder modulo y^(n / radix) - w, where w = rootAt((angle + j) / radix). If the node is
+ * cut into `radix` parts, that is parts[0] + w parts[1] + w^2 parts[2] + ...
  */
 function split(node: readonly Complex[], angle: number, radix: number): Complex[][] {
 	const parts = cut(node, radix);

@@ -1,12 +1,12 @@
-// The product of two polynomials whose coefficients are numbers modulo 2^p - 1, in plain TypeScript:
-// a reference for readers and tests. ../assembly/polynomials.ts is the fast version, which stage 2 of
-// P-1 factoring uses. With n coefficients the product is cyclic, that is, modulo X^n - 1:
+// The product of two polynomials whose coefficients are numbers modulo 2^p - 1, in plain TypeScript: a reference for
+// readers and tests. ../assembly/polynomials.ts is the fast version, which stage 2 of P-1 factoring uses. With n
+// coefficients the product is cyclic, that is, modulo X^n - 1:
 //
 //   (a + b X)(c + d X) = (a c + b d) + (a d + b c) X   for n = 2
 //
-// Instead of n^2 products of large numbers, it takes an FFT in two dimensions: within each number,
-// as for a squaring, and then over the coefficients. After that, the factors are multiplied point by
-// point. The kernels store numbers after the first FFT, so their convolve() does only the second.
+// Instead of n^2 products of large numbers, it takes an FFT in two dimensions: within each number, as for a squaring,
+// and then over the coefficients. After that, the factors are multiplied point by point. The kernels store numbers
+// after the first FFT, so their convolve() does only the second.
 import { carry, toMatrix, toWords } from "./column-pass.ts";
 import { add, type Complex, I, multiply, rootAt } from "./complex.ts";
 import { fft, inverseFft, transpose } from "./fft.ts";
@@ -40,8 +40,8 @@ function transformColumns(table: Table, transform: typeof fft): Table {
 }
 
 /**
- * To halve the length of the FFT, a point is E + i O, where E comes from the even words and O from the
- * odd ones. It stands for E + x O, where x moves a number up by one word, and x^2 is a root of unity.
+ * To halve the length of the FFT, a point is E + i O, where E comes from the even words and O from the odd ones. It
+ * stands for E + x O, where x moves a number up by one word, and x^2 is a root of unity.
  */
 function productAt(first: Table, second: Table, line: number, column: number): Complex {
 	const a = evenAndOdd(first, line, column);
