@@ -1,7 +1,7 @@
-// Parses, formats and classifies network addresses: PORT (on this machine), HOST:PORT or
-// [IPV6]:PORT. Hosts are converted to a canonical form, so that a ban or a limit cannot be evaded
-// by another spelling. No name is looked up in DNS. ipaddr.js would replace only the patterns of
-// ranges, for 4 KB more in each page, and pure folders use no packages.
+// Parses, formats and classifies network addresses: PORT (on this machine), HOST:PORT or [IPV6]:PORT. Hosts are
+// converted to a canonical form, so that a ban or a limit cannot be evaded by another spelling. No name is looked up in
+// DNS. The package ipaddr.js is not used: it would replace only the range patterns and add 4 KB to each web page, and
+// the I/O-free folders import no packages.
 
 export interface Address {
 	/** In the canonical form that parseHost() returns, without brackets. */
@@ -21,10 +21,7 @@ const PRIVATE_IPV6 = /^f[cd]/;
 const LINK_OR_SITE_LOCAL_IPV6 = /^fe[89a-f]/;
 const IPV6_EMBEDDING_IPV4 = /^(64:ff9b:|2002:|::(?!1$))/;
 
-/**
- * Parses "5001", "node1:5001", "10.0.0.7:5001" or "[::1]:5001". Returns undefined for any other
- * text.
- */
+/** Parses "5001", "node1:5001", "10.0.0.7:5001" or "[::1]:5001". Returns undefined for any other text. */
 export function parseAddress(text: string): Address | undefined {
 	const match = HOST_AND_PORT.exec(text);
 	const host = parseHost(match?.[1] ?? LOOPBACK);
@@ -36,26 +33,23 @@ export function formatAddress({ host, port }: Address): string {
 	return isIpv6(host) ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/**
- * The address of a node in the distributed hash table (DHT): "dht:" and its public key in
- * base64url.
- */
+/** The address of a node in the distributed hash table (DHT): "dht:" and its public key in base64url. */
 export function addressOfKey(key: string): string {
 	return `dht:${key}`;
 }
 
 /**
- * The key in an address of the DHT; undefined for any other address. The length check excludes a
- * host named "dht" with a port, which is far shorter.
+ * The key in an address of the DHT; undefined for any other address. The length check excludes a host named "dht" with
+ * a port, which is far shorter.
  */
 export function keyOfAddress(address: string): string | undefined {
 	return address.startsWith("dht:") && address.length > 40 ? address.slice(4) : undefined;
 }
 
 /**
- * Returns the canonical form of a host name or an IP address, or undefined for any other text. IPv6
- * addresses may have brackets and a scope. For example 127.1, 2130706433, 0x7f.1 and
- * ::ffff:127.0.0.1 (as dual-stack sockets report it) all become 127.0.0.1.
+ * Returns the canonical form of a host name or an IP address, or undefined for any other text. IPv6 addresses may have
+ * brackets and a scope. For example 127.1, 2130706433, 0x7f.1 and ::ffff:127.0.0.1 (as dual-stack sockets report it)
+ * all become 127.0.0.1.
  */
 export function parseHost(text: string): string | undefined {
 	if (text.length > MAX_HOST_LENGTH) return undefined;
@@ -75,8 +69,8 @@ export function isLoopback(host: string): boolean {
 }
 
 /**
- * Metadata services of cloud providers, which give a machine its credentials. Those on link-local
- * addresses are covered by isForbidden().
+ * Metadata services of cloud providers, which give a machine its credentials. Those on link-local addresses are covered
+ * by isForbidden().
  */
 const METADATA_HOSTS: ReadonlySet<string> = new Set([
 	"fd00:ec2::254",
@@ -86,8 +80,8 @@ const METADATA_HOSTS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What no peer may make this node dial: unspecified, multicast, broadcast, link-local and metadata
- * addresses, and IPv6 that embeds IPv4 (NAT64, 6to4).
+ * Whether no peer may make this node dial the host. This covers unspecified, multicast, broadcast, link-local and
+ * metadata addresses, and IPv6 that embeds IPv4 (NAT64, 6to4).
  */
 function isForbidden(host: string): boolean {
 	if (METADATA_HOSTS.has(host)) return true;
@@ -107,8 +101,7 @@ export type Reach = "loopback" | "private" | "public";
 const NEAREST_FIRST: readonly Reach[] = ["loopback", "private", "public"];
 
 /**
- * Names other than localhost and *.localhost count as public, because their address is unknown
- * until they are resolved.
+ * Names other than localhost and *.localhost count as public, because their address is unknown until they are resolved.
  */
 export function reachOf(host: string): Reach {
 	if (isLoopback(host)) return "loopback";
@@ -119,8 +112,8 @@ export function reachOf(host: string): Reach {
 }
 
 /**
- * Whether a peer with this Reach may make this node dial the host. A peer on the internet, for
- * example, cannot make it connect to private addresses.
+ * Whether a peer with this Reach may make this node dial the host. A peer on the internet, for example, cannot make it
+ * connect to private addresses.
  */
 export function isAllowedFrom(peer: Reach, host: string): boolean {
 	return !isForbidden(host) && NEAREST_FIRST.indexOf(reachOf(host)) >= NEAREST_FIRST.indexOf(peer);
@@ -136,8 +129,8 @@ export function isName(host: string): boolean {
 }
 
 /**
- * The unit to which limits per machine apply: the host, or for IPv6 (unless unique-local or
- * link-local) its /64, since one customer can use a whole /64.
+ * The unit to which limits per machine apply: the host, or for IPv6 (unless unique-local or link-local) its /64, since
+ * one customer can use a whole /64.
  */
 export function sourceOf(host: string): string {
 	if (!isIpv6(host) || PRIVATE_IPV6.test(host) || isLinkLocal(host)) return host;
@@ -149,8 +142,8 @@ export function sourceOf(host: string): string {
 }
 
 /**
- * Returns the network that probably belongs to one owner: the /24 of an IPv4 address, a /48 where
- * sourceOf() gives a /64, or else the host itself.
+ * Returns the network that probably belongs to one owner: the /24 of an IPv4 address, a /48 where sourceOf() gives
+ * a /64, or else the host itself.
  */
 export function networkOf(host: string): string {
 	if (!isIpv6(host)) return isName(host) ? host : host.replace(/\d+$/, "0/24");
@@ -166,9 +159,7 @@ function isLinkLocal(host: string): boolean {
 	return /^fe[89ab]/.test(host) && isIpv6(host);
 }
 
-/**
- * Returns 1.2.3.4 for ::ffff:102:304, and undefined if the IPv6 address is not an IPv4-mapped one.
- */
+/** Returns 1.2.3.4 for ::ffff:102:304, and undefined if the IPv6 address is not an IPv4-mapped one. */
 function mappedIpv4(host: string): string | undefined {
 	const groups = /^::ffff:([0-9a-f]{1,4}):([0-9a-f]{1,4})$/.exec(host)?.slice(1);
 	return groups

@@ -10,8 +10,8 @@ export function didYouMean(word: string, candidates: readonly string[]): string 
 const MAX_EDITS = 6;
 
 /**
- * Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing
- * that, returns one that starts with the word.
+ * Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing that, returns one
+ * that starts with the word.
  */
 export function closestMatch(word: string, candidates: readonly string[]): string | undefined {
 	for (let edits = 0; edits <= Math.min(word.length / 3, MAX_EDITS); edits++) {
@@ -22,8 +22,8 @@ export function closestMatch(word: string, candidates: readonly string[]): strin
 }
 
 /**
- * Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes
- * a letter, or swaps two neighbours.
+ * Whether the Damerau-Levenshtein distance is at most `edits`. An edit deletes, inserts or changes a letter, or swaps
+ * two neighbours.
  */
 export function isWithinEditDistance(edits: number, a: string, b: string): boolean {
 	if (a === b) return true;

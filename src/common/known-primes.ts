@@ -1,4 +1,4 @@
-// The list of known Mersenne primes, by which a peer decides claims that it cannot test.
+// The known Mersenne primes, against which a node checks claims that it cannot test itself.
 
 /** The exponents of the 52 Mersenne primes known in 2026 (OEIS A000043). */
 export const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
@@ -8,10 +8,7 @@ export const KNOWN_EXPONENTS: ReadonlySet<number> = new Set([
 	42_643_801, 43_112_609, 57_885_161, 74_207_281, 77_232_917, 82_589_933, 136_279_841,
 ]);
 
-/**
- * GIMPS has checked every exponent up to this one and verified the results, so the list is complete
- * up to here.
- */
+/** GIMPS has checked every exponent up to this one and verified the results, so the list is complete up to here. */
 export const KNOWN_LIST_COMPLETE_TO = 77_232_917;
 
 export function isKnownMersenne(exponent: number): boolean {

@@ -1,10 +1,9 @@
-// Valibot schemas for JSON from older or newer versions, and from other programs. None of them
-// fails: a field that is missing or has the wrong type gets its default, unknown fields are
-// dropped, and very long lists and texts are cut.
+// Valibot schemas for JSON from older or newer versions, and from other programs. None of them fails: a field that is
+// missing or has the wrong type gets its default, unknown fields are dropped, and very long lists and texts are cut.
 import * as v from "valibot";
 import { listOf } from "./loose-json.ts";
 
-/** Far more than the links of a node, or the tests that it can run. */
+/** Lists are truncated to this length, which is far more than a node has links or running tests. */
 const MAX_LIST_LENGTH = 1_024;
 const MAX_TEXT_LENGTH = 4_096;
 
@@ -38,14 +37,16 @@ const timestamp = v.pipe(
 export const number = (fallback = 0): Schema<number> => v.fallback(finite, fallback);
 export const boolean = (fallback = false): Schema<boolean> => v.fallback(v.boolean(), fallback);
 export const text = (): Schema<string> => v.fallback(shortText, "");
-/** In Unix seconds. */
+/** A timestamp in Unix seconds. */
 export const time = (): Schema<number> => v.fallback(timestamp, 0);
 
 export const numberOrNull = (): Schema<number | null> => orNull(finite);
 export const textOrNull = (): Schema<string | null> => orNull(shortText);
 export const timeOrNull = (): Schema<number | null> => orNull(timestamp);
 
-/** A missing word is `fallback`. Any other, such as that of a newer version, is "unknown". */
+/**
+ * A string enum. A missing value becomes `fallback`; an unrecognized one, as from a newer version, becomes "unknown".
+ */
 export function oneOf<const Word extends string, const Fallback extends Word | null>(
 	words: readonly Word[],
 	fallback: Fallback,

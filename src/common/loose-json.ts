@@ -1,5 +1,5 @@
-// Reads single values of JSON from other programs. No input makes these functions throw. For whole
-// objects there are the schemas of lenient.ts.
+// Reads single values of JSON from other programs. No input makes these functions throw. For whole objects there are
+// the schemas of lenient.ts.
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -1,5 +1,5 @@
-// What a member is called in `status`, `results`, the log and on the dashboard. Anybody can sign any
-// name, so one that could be taken for another member's is followed by the start of its key. Pure.
+// Chooses a member's display name for `status`, `results`, the log and the dashboard. Anyone can sign any name, so a
+// name that could be mistaken for another member's is followed by the start of its key. This module does no I/O.
 import { defaultName } from "./node-names.ts";
 
 interface Member {
@@ -11,9 +11,12 @@ interface Member {
 /** A port or a chosen --id can stand for a node without a name. A larger id is derived from a key. */
 export const MAX_READABLE_ID = 999_999;
 
-/** Names that imitate what we write ourselves, such as "key 13TTlE47" and "Ada (13TTlE47)". */
+/** Names that imitate the program's own labels, such as "key 13TTlE47" and "Ada (13TTlE47)". */
 const OUR_OWN_FORMS = /^(key |this node)|\(.{8,9}\)/iu;
-/** Small Cyrillic and Greek letters, digits and the i, by the Latin letter that they or their capitals resemble. */
+/**
+ * Lower-case Cyrillic and Greek letters, digits and "i", keyed by the Latin letter that they or their capitals
+ * resemble.
+ */
 const LOOKALIKES = {
 	a: "аα",
 	b: "вβ",
@@ -57,22 +60,22 @@ export function imitatesLabel(name: string): boolean {
 	return OUR_OWN_FORMS.test(name.normalize("NFKC"));
 }
 
-/** What people see of a node: its port or chosen id, and its name, as in "5001 Cole". */
+/** A node's display label: its port or chosen id, and its name, as in "5001 Cole". */
 export function nodeLabel(id: number | null, name: string): string {
 	if (id === null || id > MAX_READABLE_ID) return /^\d+( |$)/.test(name) ? `"${name}"` : name || String(id ?? "?");
 	return name === "" || name === String(id) ? String(id) : `${id} ${name}`;
 }
 
 /**
- * The label of a node with a key. `name` comes from memberNames(). A member that has signed no name goes by its
- * `alias` (a host name or an address), else by the default name of a short id, else by the start of its key.
+ * The label of a node with a key. `name` comes from memberNames(). A member that has signed no name goes by its `alias`
+ * (a host name or an address), else by the default name of a short id, else by the start of its key.
  */
 export function memberLabel(key: string, id: number | null, name: string, alias?: string): string {
 	const hasDefaultName = id !== null && id <= MAX_READABLE_ID && name === `key ${key.slice(0, 8)}`;
 	return nodeLabel(id, alias ?? (hasDefaultName ? defaultName(id) : name));
 }
 
-/** Equal for names that look alike. A small version of the skeleton of Unicode's UTS #39. */
+/** Maps names that look alike to the same string: a simplified version of the skeleton in Unicode's UTS #39. */
 export function skeleton(name: string): string {
 	const letters = name
 		.normalize("NFKD")

@@ -1,14 +1,14 @@
-// The password of the dashboard and the HTTP API. An empty one is an error, so that a secret which
-// failed to arrive cannot leave the dashboard open.
+// The password of the dashboard and the HTTP API. An empty one is an error, so that a secret which failed to arrive
+// cannot leave the dashboard open.
 
-/** Fits into the headers of any server and proxy. */
+/** A password of this length fits into the headers of any server or proxy. */
 const MAX_CHARACTERS = 1_000;
 
 /** The text is in a private field, so that printing or logging a config does not show it. */
 export class Password {
 	readonly #text: string;
 
-	/** Surrounding white space does not count. An error, such as "is empty", does not quote the text. */
+	/** Trims surrounding white space. Error messages, such as "is empty", never quote the password. */
 	constructor(text: string) {
 		this.#text = text.trim().normalize();
 		if (this.#text === "") throw new Error("is empty");
@@ -21,7 +21,7 @@ export class Password {
 		return this.#text;
 	}
 
-	/** For a request with HTTP Basic authentication. */
+	/** The headers for a request with HTTP Basic authentication. */
 	get headers(): Readonly<Record<string, string>> {
 		const bytes = new TextEncoder().encode(`gimps:${this.#text}`);
 		return { authorization: `Basic ${btoa(String.fromCharCode(...bytes))}` };

@@ -1,11 +1,11 @@
 // Protocol violations and their penalties. A bad message costs the peer that sent it penalty points
-// (protocol/links/links.ts). A false signed statement costs the key that signed it its trust
-// (search/shared/checks/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work
-// and never doing it, has no penalty: the message is dropped, or the reservation expires.
+// (protocol/links/links.ts). A key that signs a false statement is no longer trusted
+// (search/shared/checks/evidence.ts). Other misbehaviour, such as exceeding a rate limit or reserving work and never
+// doing it, has no penalty: the message is dropped, or the reservation expires.
 
 /**
- * The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is
- * closed, and usually the host is banned.
+ * The penalty points for each violation, with the reason. At 100 points (BAN_POINTS) the link is closed, and usually
+ * the host is banned.
  */
 export const HOST_PENALTIES = {
 	"line-too-long": 50, // No correct program sends a line this long.
@@ -24,8 +24,8 @@ export const HOST_PENALTIES = {
 } as const;
 
 /**
- * The violations of a key: false statements that it signed. The key is rejected. The peer that
- * forwarded the statement is not penalised.
+ * The violations of a key: false statements that it signed. The key is rejected. The peer that forwarded the statement
+ * is not penalised.
  */
 export type KeyFault =
 	| "false-factor" // A single division disproves it.

@@ -4,17 +4,16 @@
 export const MAX_MODULUS = 30e9;
 
 /**
- * To square a number, one operand is split into a high and a low part at this value, so that both
- * partial products are exact.
+ * To square a number, one operand is split into a high and a low part at this value, so that both partial products are
+ * exact.
  */
 const SPLIT = 2 ** 17;
 /** A power below this can be squared without reducing it. */
 const NO_REDUCTION_BELOW = 4_096;
 
 /**
- * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to
- * 2^31 - 1. Unless the exponent is a power of two, the base must be at most 100, and base * modulus
- * / 2 below MAX_MODULUS.
+ * base^exponent modulo an odd modulus, by square-and-multiply. The exponent must be from 1 to 2^31 - 1. Unless the
+ * exponent is a power of two, the base must be at most 100, and base * modulus / 2 below MAX_MODULUS.
  */
 export function powerModulo(base: number, exponent: number, modulus: number): number {
 	const inverse = 1 / modulus;

@@ -1,9 +1,9 @@
-// Makes text from users, peers and files safe to print: a terminal would obey its control
-// characters, and formatting characters can reverse or hide what follows.
+// Makes text from users, peers and files safe to print: a terminal would obey its control characters, and formatting
+// characters can reverse or hide what follows.
 
 /**
- * Control and formatting characters, except those that spelling needs: the zero-width joiner and
- * non-joiner (Sinhala, Malayalam, Persian, emoji) and the Mongolian vowel separator.
+ * Control and formatting characters, except those that spelling needs: the zero-width joiner and non-joiner (Sinhala,
+ * Malayalam, Persian, emoji) and the Mongolian vowel separator.
  */
 const UNPRINTABLE = /(?!\u200C|\u200D|\u180E)[\p{Cc}\p{Cf}]/gu;
 

@@ -1,5 +1,5 @@
-// Smooths the remaining time that is shown to users. Each estimate predicts an end time, and the
-// result is based on an exponential moving average of those.
+// Smooths the remaining time that is shown to users. Each estimate predicts an end time, and the result is based on an
+// exponential moving average of those.
 
 const MAX_AVERAGING_SECONDS = 60;
 
@@ -7,13 +7,9 @@ export class RemainingTime {
 	#smoothedEnd = 0;
 	#updatedAt: number | null = null;
 
-	/**
-	 * Takes the latest estimate of the remaining time, and returns the smoothed one. All times are in
-	 * seconds.
-	 */
+	/** Takes the latest estimate of the remaining time, and returns the smoothed one. All times are in seconds. */
 	update(now: number, estimate: number): number {
-		// Near the end the average covers less time. Otherwise it would show 0 s while there is still
-		// work to do.
+		// Near the end the average covers less time. Otherwise it would show 0 s while there is still work to do.
 		const averageSeconds = Math.min(MAX_AVERAGING_SECONDS, 1 + estimate / 2);
 		const weight = this.#updatedAt === null ? 1 : 1 - Math.exp((this.#updatedAt - now) / averageSeconds);
 		this.#smoothedEnd += weight * (now + estimate - this.#smoothedEnd);
@@ -29,8 +25,8 @@ const MIN_ESTIMATES = 3;
 const MAX_RATIO = 2;
 
 /**
- * Decides whether an estimate is worth showing. On a busy machine, the first ones can be hundreds of times too long,
- * so a long estimate counts as settled only after those of the last 15 s have agreed within a factor of two.
+ * Decides whether an estimate is worth showing. On a busy machine, the first ones can be hundreds of times too long, so
+ * a long estimate counts as settled only after those of the last 15 s have agreed within a factor of two.
  */
 export class EstimateCheck {
 	isSettled = false;

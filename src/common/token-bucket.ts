@@ -1,5 +1,5 @@
-// A rate limit (token bucket): allows short bursts, and a fixed average rate in the long run. Pure:
-// the time is an argument, in milliseconds.
+// A rate limit (token bucket): allows short bursts, and a fixed average rate in the long run. Pure: the time is an
+// argument, in milliseconds.
 
 export interface Rate {
 	/** The size of the bucket: how many events are allowed at once after a pause. */

@@ -1,13 +1,9 @@
-// A visitor is a node in a browser tab. It passes the name that its user chose in the URL of its
-// WebSocket.
+// A visitor is a node in a browser tab. It passes the name that its user chose in the URL of its WebSocket.
 import { printableName } from "./printable-name.ts";
 
 const MAX_NAME_LENGTH = 24;
 
-/**
- * Returns the sanitised name in a query string such as "name=Ada&id=7", or undefined if there is
- * none.
- */
+/** Returns the sanitised name in a query string such as "name=Ada&id=7", or undefined if there is none. */
 export function visitorName(query: string): string | undefined {
 	return printableName(new URLSearchParams(query).get("name") ?? "", MAX_NAME_LENGTH) || undefined;
 }
