@@ -1,10 +1,10 @@
-// Lets the system choose a port for a server that must know its port before it listens, as a node
-// does, whose id and folder are named after it.
+// Lets the system choose a port for a server that must know its port before it listens, such as a node, whose id and
+// folder name derive from its port.
 import { once } from "node:events";
 import { type AddressInfo, createServer } from "node:net";
 
 const MAX_ATTEMPTS = 5;
-/** The system may offer a port again while the server for which it was chosen is still starting. */
+/** Ports whose servers are still starting. The system may offer them again in the meantime. */
 const starting = new Set<number>();
 
 /** Calls `start` with a free port, and again with another if some program takes that one first. */

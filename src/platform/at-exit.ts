@@ -1,5 +1,5 @@
-// Runs clean-up actions when the process exits. They share one listener, because Node warns about a
-// leak from the eleventh on, and a program may run any number of nodes.
+// Runs clean-up actions when the process exits. They share one listener, because Node warns about a leak from the
+// eleventh on, and a program may run any number of nodes.
 
 const actions = new Set<() => void>();
 

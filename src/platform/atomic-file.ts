@@ -1,9 +1,8 @@
-// Writes files atomically: readers, and the program after a crash, find the old content or the new
-// one, never a part. The new content goes to a temporary file, which is normally synced to the
-// disk, and then renamed over the old one.
+// Writes files atomically: readers, and the program after a crash, find the old content or the new one, never a part.
+// The new content goes to a temporary file, which is normally synced to the disk, and then renamed over the old one.
 //
-// A leftover temporary file is removed, never reused. A suspended process that has lost the folder
-// (write-fence.ts) may still have it open, and process ids repeat across hosts and containers.
+// A leftover temporary file is removed, never reused. A suspended process that has lost the folder (write-fence.ts) may
+// still have it open, and process ids repeat across hosts and containers.
 import { chmodSync, chownSync, type Stats } from "node:fs";
 import { type FileHandle } from "node:fs/promises";
 import { dirname } from "node:path";
@@ -12,8 +11,8 @@ import { ensureFolder, open, rename, renameSync, rm, rmSync, writeFileSync } fro
 import { isUnsyncable, syncFolderSync } from "./fsync.ts";
 
 /**
- * writeAtomically() leaves its temporary file behind if its process is killed. Given the name of
- * such a file, this returns that process's id.
+ * writeAtomically() leaves its temporary file behind if its process is killed. Given the name of such a file, this
+ * returns that process's id.
  */
 export function writerPidOf(name: string): number | undefined {
 	const [, pid] = /\.(\d+)\.tmp$/.exec(name) ?? [];
@@ -21,8 +20,8 @@ export function writerPidOf(name: string): number | undefined {
 }
 
 /**
- * Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for
- * a moment there is no file at `path`.
+ * Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for a moment there is
+ * no file at `path`.
  */
 export async function writeAtomically(
 	path: string,
@@ -49,7 +48,7 @@ export async function writeAtomically(
 	await syncFolder(folder);
 }
 
-/** Removes a folder with its files, all or none. What a killed process leaves has a temporary name. */
+/** Removes a folder with its files, all or none. Anything that a killed process leaves behind has a temporary name. */
 export async function removeAtomically(folder: string): Promise<void> {
 	const temporary = `${folder}.${process.pid}.tmp`;
 	// The folder may be missing, or on Windows have a file that is open.
@@ -64,7 +63,7 @@ interface SmallFileOptions {
 	/** Whether the file must survive a power cut. */
 	readonly isDurable?: boolean;
 	readonly mode?: number;
-	/** The new file gets the permissions and the owner of this one. */
+	/** The stats of a file whose permissions and owner the new file should get. */
 	readonly like?: Stats | undefined;
 }
 
@@ -87,8 +86,8 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 }
 
 /**
- * Makes what was written survive a power cut. Does nothing under Node's permission model
- * (--permission), which forbids fsync.
+ * Makes what was written survive a power cut. Does nothing under Node's permission model (--permission), which forbids
+ * fsync.
  */
 export async function sync(file: FileHandle): Promise<void> {
 	if (process.permission === undefined) await file.sync();

@@ -1,5 +1,5 @@
-// Each step of the build records a hash of its inputs in dist/. The next build skips a step whose
-// inputs are the same, and the program of a clone can tell that it is older than its sources.
+// Each step of the build records a hash of its inputs in dist/. The next build skips a step whose inputs are the same,
+// and a program built in a git clone can tell that it is older than its sources.
 import { createHash } from "node:crypto";
 import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";

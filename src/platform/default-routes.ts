@@ -11,7 +11,7 @@ export interface DefaultRoute {
 	readonly metric: number;
 }
 
-/** The preferred route first. Empty if there is none, or if the table cannot be read. */
+/** Returns the default routes, the preferred one first. Empty if there is none, or if the table cannot be read. */
 export function readDefaultRoutes(): DefaultRoute[] {
 	return parseDefaultRoutes(attempt(readRoutingTable, ""));
 }
@@ -27,9 +27,7 @@ function readRoutingTable(): string {
 	});
 }
 
-/**
- * The line of a default route on each system. Headings are not used, since Windows translates them.
- */
+/** The line of a default route on each system. Headings are not used, since Windows translates them. */
 const ROUTE_LINES = [
 	// Linux: adapter, destination, gateway, flags, two counters, metric, mask.
 	/^(?<adapter>\S+)\s+0{8}(?:\s+\S+){4}\s+(?<metric>\d+)\s+0{8}\b/,

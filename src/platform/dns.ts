@@ -1,7 +1,7 @@
-// Resolves host names without blocking anything else. Node runs the system resolver (getaddrinfo) on
-// only two threads, cannot cancel it, and waits for it at exit. So two dead names would hold up every
-// other lookup, and the shutdown. Lookups therefore run in a helper process that ends when it is idle.
-// dns.resolve() would not need one, but it ignores the hosts file, search domains and mDNS.
+// Resolves host names without blocking anything else. Node runs the system resolver (getaddrinfo) on only two threads,
+// cannot cancel it, and waits for it at exit. So two dead names would hold up every other lookup, and the shutdown.
+// Lookups therefore run in a helper process that ends when it is idle. dns.resolve() would not need one, but it ignores
+// the hosts file, search domains and mDNS.
 import { type ChildProcess, spawn } from "node:child_process";
 import { ADDRCONFIG, getDefaultResultOrder, type LookupAddress, lookup } from "node:dns";
 import { isIP, type LookupFunction } from "node:net";
@@ -11,7 +11,7 @@ import { attempt } from "../common/attempt.ts";
 const LOOKUP_TIMEOUT_MS = 60_000;
 /** Longer than the pause between two dials, so that retries reuse the helper. */
 const HELPER_IDLE_MS = 40_000;
-/** Further concurrent lookups get another helper. */
+/** The number of concurrent lookups per helper process. Any more start another helper. */
 const LOOKUPS_PER_HELPER = 16;
 const HELPER_SOURCE = `
 	process.title = "gimps-node dns";
@@ -29,8 +29,8 @@ const inFlight = new Map<string, PromiseWithResolvers<Answer>>();
 const helpers = new Set<Helper>();
 
 /**
- * Resolves with all addresses of a name, or rejects with an error whose `code` is the resolver's.
- * Concurrent callers share one lookup, which keeps the process alive only while one of them waits.
+ * Resolves with all addresses of a name, or rejects with an error whose `code` is the resolver's. Concurrent callers
+ * share one lookup, which keeps the process alive only while one of them waits.
  */
 export async function resolveName(name: string, signal?: AbortSignal): Promise<LookupAddress[]> {
 	signal?.throwIfAborted();
@@ -52,8 +52,8 @@ export async function resolveName(name: string, signal?: AbortSignal): Promise<L
 const lastFound = new Map<string, LookupAddress[]>();
 
 /**
- * The option `lookup` for repeated requests to configured hosts. It answers with the name's previous
- * addresses while it refreshes them, so a slow lookup uses up only the first request's timeout.
+ * The option `lookup` for repeated requests to configured hosts. It answers with the name's previous addresses while it
+ * refreshes them, so a slow lookup uses up only the first request's timeout.
  */
 export function cachedLookup(signal: AbortSignal): LookupFunction {
 	return (name, { all }, reply) => {
@@ -75,7 +75,7 @@ function answerFor(name: string): Promise<Answer> {
 	return inFlight.get(name)!.promise;
 }
 
-/** Undefined if this process may not start another. */
+/** Returns a helper with spare capacity, or undefined if one is needed but this process may not start it. */
 function freeHelper(): Helper | undefined {
 	return [...helpers].find(({ names }) => names.size < LOOKUPS_PER_HELPER) ?? attempt(() => new Helper(), undefined);
 }

@@ -1,5 +1,5 @@
-// Recognizes errors of the file system, and explains the common ones to the user in one line: what
-// is wrong, and what to do about it.
+// Recognizes errors of the file system, and explains the common ones to the user in one line: what is wrong, and what
+// to do about it.
 import { existsSync, readlinkSync, statSync } from "node:fs";
 import { constants } from "node:os";
 import { dirname, resolve } from "node:path";
@@ -7,7 +7,7 @@ import { attempt } from "../common/attempt.ts";
 import { shellWord } from "../common/shell-word.ts";
 import { FenceError } from "./write-fence.ts";
 
-/** Changing the owner of one of these would damage the system, or take over somebody's home. */
+/** Changing the owner of one of these folders would damage the system, or take over somebody's home. */
 const SHARED_FOLDER =
 	/^\/(|(etc|usr|proc|sys|dev)(\/.*)?|(var|home|Users)(\/[^/]+)?|root|opt|srv|mnt|media|tmp|run|boot)$/;
 
@@ -16,10 +16,7 @@ export function isSystemError(error: unknown): error is Error & { readonly code:
 	return error instanceof Error && "code" in error && typeof error.code === "string" && "syscall" in error;
 }
 
-/**
- * Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system
- * refuses it.
- */
+/** Waits for a file operation. Returns undefined if it succeeds, or the explanation if the system refuses it. */
 export async function explainIfRefused(action: Promise<void> | undefined): Promise<string | undefined> {
 	try {
 		await action;
@@ -35,17 +32,14 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && ["ENOSPC", "EDQUOT"].includes(codeOf(error) ?? "");
 }
 
-/**
- * Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this
- * number.
- */
+/** Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this number. */
 function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
 	return errno === -constants.errno.EDQUOT ? "EDQUOT" : code;
 }
 
 /**
- * Returns one line that names the path or the parent at fault, if known. Pass `path` if the error
- * may lack it, and `isFolder` if a folder is needed there.
+ * Returns one line that names the path or the parent at fault, if known. Pass `path` if the error may lack it, and
+ * `isFolder` if a folder is needed there.
  */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { message } = error as Error;
@@ -59,8 +53,8 @@ export function explainFileError(error: unknown, path: string | undefined = path
 }
 
 /**
- * Explains what blocks this path or one of its parents: a file where a folder is needed, the
- * reverse, or a broken link. Undefined if nothing does.
+ * Explains what blocks this path or one of its parents: a file where a folder is needed, the reverse, or a broken link.
+ * Undefined if nothing does.
  */
 export function obstacleAt(path: string, isFolder = false): string | undefined {
 	const parent = dirname(path);
@@ -99,7 +93,10 @@ function explainCode(code: string | undefined, path: string, isFolder: boolean):
 	}
 }
 
-/** Uses numeric ids, because for a container the command is typed on the host, by another user. */
+/**
+ * Returns advice on fixing the path's ownership. It uses numeric ids, because for a container the command is typed on
+ * the host, by another user.
+ */
 function ownerAdvice(path: string): string {
 	const stats = attempt(() => statSync(path), undefined);
 	if (stats === undefined) return dirname(path) === path ? "" : ownerAdvice(dirname(path));
@@ -116,8 +113,8 @@ function ownerAdvice(path: string): string {
 }
 
 /**
- * Returns the path that the error is about. For a failed rename that is the destination if
- * something blocks it, otherwise the source.
+ * Returns the path that the error is about. For a failed rename that is the destination if something blocks it,
+ * otherwise the source.
  */
 function pathOf(error: unknown): string | undefined {
 	const { path, dest } = error as { readonly path?: unknown; readonly dest?: unknown };

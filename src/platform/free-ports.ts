@@ -1,13 +1,10 @@
-// Finds consecutive free ports on the loopback address, for starting several nodes. The range of
-// ports is divided into "rows" of equal length. We reserve a row by listening on its last port
-// until close() or the end of the process, so that other processes that do the same get other rows.
+// Finds consecutive free ports on the loopback address, for starting several nodes. The range of ports is divided into
+// "rows" of equal length. We reserve a row by listening on its last port until close() or the end of the process, so
+// that other processes that do the same get other rows.
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
-/**
- * `highest` is exclusive. The range should lie below the ports that the system assigns to outgoing
- * connections.
- */
+/** `highest` is exclusive. The range should lie below the ports that the system assigns to outgoing connections. */
 export function createPortAllocator(
 	rowLength: number,
 	{ lowest, highest }: { readonly lowest: number; readonly highest: number },
@@ -17,8 +14,8 @@ export function createPortAllocator(
 	const reservations: Server[] = [];
 	return {
 		/**
-		 * Reserves a row and returns its first port. The caller can use all ports of the row except the
-		 * last. Rejects if no row is free.
+		 * Reserves a row and returns its first port. The caller can use all ports of the row except the last. Rejects if no
+		 * row is free.
 		 */
 		row: async (): Promise<number> => {
 			for (let tried = 0; tried < rows; tried++) {

@@ -24,8 +24,8 @@ export function syncFolderSync(path: string): void {
 }
 
 /**
- * Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared
- * folders, on old CIFS mounts, or without read permission.
+ * Whether the error means that a folder cannot be synced, as on Windows, in VirtualBox shared folders, on old CIFS
+ * mounts, or without read permission.
  */
 export function isUnsyncable(error: unknown): boolean {
 	return /^(EINVAL|ENOTSUP|EOPNOTSUPP|ENOSYS|EBADF|EISDIR|EACCES|EPERM)$/.test(

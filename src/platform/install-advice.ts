@@ -1,4 +1,4 @@
-// How to restore a missing part of the program. That depends on whether it is a clone or an installed package.
+// Advice on restoring a missing part of the program, which differs between a git clone and an installed package.
 import { existsSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 

@@ -1,6 +1,5 @@
-// Writes log lines to a file, without buffering. If that fails, as on a full disk, the line is
-// dropped and the program continues. When a line can be written again, the caller learns how many
-// were dropped, and can log that.
+// Writes log lines to a file, without buffering. If that fails, as on a full disk, the line is dropped and the program
+// continues. When a line can be written again, the caller learns how many were dropped, and can log that.
 import { writeSync } from "node:fs";
 import { isSystemError } from "./file-error.ts";
 
@@ -10,10 +9,7 @@ export interface LossEvents {
 	readonly onRecovered: (lines: number) => void;
 }
 
-/**
- * Returns the function that writes a line, which must already end with its line break. file: a file
- * descriptor.
- */
+/** Returns the function that writes a line, which must already end with its line break. file: a file descriptor. */
 export function lineWriter(file: number, { onLost, onRecovered }: LossEvents): (line: string | Buffer) => void {
 	/** Whether the last line was written only in part, and so lacks its line break. */
 	let isTorn = false;

@@ -1,8 +1,8 @@
-// Tells a disk that only this machine can mount from one that other hosts may share.
+// Distinguishes local disks from file systems that other hosts may share.
 import { statfsSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 
-/** The numbers that statfs(2) gives on Linux. */
+/** The file system type numbers that statfs(2) reports on Linux. */
 const LOCAL_FILE_SYSTEMS = {
 	ext4: 0xef_53,
 	xfs: 0x58_46_53_42,
@@ -13,7 +13,7 @@ const LOCAL_FILE_SYSTEMS = {
 	overlay: 0x79_4c_76_30,
 };
 
-/** False if that is unknown, as on every system but Linux. */
+/** Whether the path is known to be on a local disk. Always false on systems other than Linux. */
 export function isOnLocalDisk(path: string): boolean {
 	if (process.platform !== "linux") return false;
 	return attempt(() => Object.values(LOCAL_FILE_SYSTEMS).includes(statfsSync(path).type), false);

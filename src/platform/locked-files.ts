@@ -1,5 +1,5 @@
-// Waits for a file that another program has locked. On Windows a virus scanner, an indexer or a backup
-// program does that for a moment, above all to a file that has just been written.
+// Waits for a file that another program has locked. On Windows a virus scanner, an indexer or a backup program briefly
+// locks files, especially newly written ones.
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_LIMIT_MIB, readUpTo } from "./read-up-to.ts";
 
@@ -12,10 +12,7 @@ export const IS_WINDOWS = process.platform === "win32";
 const readText = (path: string): string => readUpTo(path, DEFAULT_LIMIT_MIB).toString();
 export const readTextSync = IS_WINDOWS ? withRetriesSync(readText) : readText;
 
-/**
- * Returns a function that repeats the action while its file is locked. After the timeout it throws
- * the last error.
- */
+/** Returns a function that repeats the action while its file is locked. After the timeout it throws the last error. */
 export function withRetries<Args extends unknown[], Result>(action: (...args: Args) => Promise<Result>) {
 	return async (...args: Args): Promise<Result> => {
 		const deadline = performance.now() + RETRY_TIMEOUT_MS;
@@ -46,8 +43,8 @@ export function withRetriesSync<Args extends unknown[], Result>(action: (...args
 }
 
 /**
- * The codes that Windows reports for a file that is locked or about to be deleted. A permission
- * that is really missing looks the same.
+ * The codes that Windows reports for a file that is locked or about to be deleted. A permission that is really missing
+ * looks the same.
  */
 function isLocked(error: unknown): boolean {
 	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");

@@ -1,5 +1,5 @@
-// Queries the machine for what decides whether `gimps-node work` pauses (pauses.ts): the time, the
-// load, the battery, and the running programs. Each operating system reports them in its own way.
+// Queries the machine for what decides whether `gimps-node work` pauses (pauses.ts): the time, the load, the battery,
+// and the running programs. Each operating system reports them in its own way.
 import { execFileSync } from "node:child_process";
 import { readdirSync, readFileSync } from "node:fs";
 import { cpus, loadavg } from "node:os";
@@ -14,7 +14,7 @@ const POWER_LINE_STATUS =
 /** Processor times are too coarse to measure the load over shorter intervals. */
 const MIN_LOAD_INTERVAL_MS = 1_000;
 
-/** Programs whose first argument is what the user has started. */
+/** Interpreters, whose first argument names the script that the user started. */
 const INTERPRETER = /^((ba|da|z|k)?sh|python[\d.]*|perl|ruby|node|php|lua[\d.]*|mono|wine(64)?)$/;
 
 export type MachineProbes = ReturnType<typeof machineProbes>;
@@ -42,8 +42,8 @@ function localTime(): { readonly weekday: number; readonly time: string } {
 }
 
 /**
- * Returns a function that reports the one-minute load average. Windows has none, so there it
- * reports how many processors were busy since its last sample.
+ * Returns a function that reports the one-minute load average. Windows has none, so there it reports how many
+ * processors were busy since its last sample.
  */
 function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => number {
 	if (platform !== "win32") return () => loadavg()[0] ?? 0;
@@ -64,7 +64,7 @@ function loadMeter(platform: NodeJS.Platform, processors: typeof cpus): () => nu
 	};
 }
 
-/** False if it cannot be determined. */
+/** Whether the machine runs on battery. False if that cannot be determined. */
 function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean {
 	if (platform === "linux") return isLinuxOnBattery(powerSupplies);
 	if (platform === "win32") {
@@ -74,8 +74,8 @@ function isOnBattery(platform: NodeJS.Platform, powerSupplies: string): boolean 
 }
 
 /**
- * The first of these programs that is running. Names are compared without case, folder and .exe.
- * Wine shows Windows paths on every system.
+ * The first of these programs that is running. Names are compared without case, folder and .exe. Wine shows Windows
+ * paths on every system.
  */
 function firstRunning(programs: readonly string[]): string | undefined {
 	if (programs.length === 0) return undefined;
@@ -96,8 +96,8 @@ function runningPrograms(): string[] {
 }
 
 /**
- * What a task manager on Linux may call a process: its command, the name that the kernel keeps, and
- * the script that it runs.
+ * What a task manager on Linux may call a process: its command, the name that the kernel keeps, and the script that it
+ * runs.
  */
 function namesOfProcess(pid: string): string[] {
 	const read = (file: string): string => attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");

@@ -1,13 +1,10 @@
-// Reads what another program prints, line by line. Unlike node:readline, it needs bounded memory,
-// even if the program never ends its line.
+// Reads what another program prints, line by line. Unlike node:readline, it needs bounded memory, even if the program
+// never ends its line.
 import type { Readable } from "node:stream";
 
 const MAX_LINE_LENGTH = 65_536;
 
-/**
- * Lines end with LF, CRLF or CR. One that is too long is passed on at once, cut off, and its rest
- * is dropped.
- */
+/** Lines end with LF, CRLF or CR. An overlong line is truncated and passed on immediately. */
 export function readOutputLines(stream: Readable, onLine: (line: string) => void): void {
 	/** The unfinished line; null if it was cut off. */
 	let line: string | null = "";

@@ -1,6 +1,6 @@
-// Makes sure that process.stdout and process.stderr never stop the process. Node writes to a terminal
-// synchronously, so Ctrl-S or a stalled ssh connection would freeze the event loop, and with it the
-// handlers of signals. Here, whatever a terminal or a pipe does not take at once waits in memory.
+// Makes sure that process.stdout and process.stderr never stop the process. Node writes to a terminal synchronously, so
+// Ctrl-S or a stalled ssh connection would freeze the event loop, and with it the handlers of signals. Here, whatever a
+// terminal or a pipe does not take at once waits in memory.
 //
 // - Messages are expendable: they are dropped if their reader is gone or far behind, or the disk is
 //   full. That applies to stderr, and to stdout after ignoreOutputErrors().
@@ -13,9 +13,9 @@ import { attempt } from "../common/attempt.ts";
 import { isSystemError } from "./file-error.ts";
 import { type LossEvents, lineWriter } from "./line-file.ts";
 
-/** A few seconds of a busy node's log at level debug. */
+/** The limit on buffered messages: a few seconds of a busy node's debug log. */
 const MAX_WAITING_BYTES = 8 * 2 ** 20;
-/** When the process is ended, a reader has this long to take the rest. */
+/** At exit, the reader has this long to consume the remaining output. */
 const FINAL_FLUSH_MS = 500;
 /** The delay doubles while the reader takes nothing. */
 const RETRY_DELAY_MS = { min: 1, max: 200 };
@@ -46,13 +46,16 @@ export function protectOutput(): void {
 	});
 }
 
-/** For commands that run for long, and have their results in files. By default a line reports a loss. */
+/**
+ * Makes stdout errors non-fatal, for long-running commands whose results go to files. By default, lost output is
+ * reported in one line.
+ */
 export function ignoreOutputErrors(events?: LossEvents): void {
 	process.stdout.off("error", exitOnOutputError);
 	makeExpendable(process.stdout, events);
 }
 
-/** Whether earlier output still waits. A display that is redrawn all the time should then skip a turn. */
+/** Whether earlier output is still queued. A continuously redrawn display should then skip a frame. */
 export function isBacklogged(stream: object): boolean {
 	return queues.get(stream)?.isEmpty === false;
 }
@@ -118,7 +121,7 @@ function identityOf({ fd }: Stream): string {
 
 /** The bytes that a terminal or a pipe has not taken yet. */
 class WriteQueue {
-	/** Set for good once the other end is gone. */
+	/** Set permanently once the other end is gone. */
 	error: Error | undefined;
 	readonly #stream: Stream;
 	readonly #chunks: Buffer[] = [];
@@ -177,8 +180,8 @@ class WriteQueue {
 	}
 
 	/**
-	 * The mode is set each time, because other processes share it: they may have changed it, and those
-	 * on a terminal expect it to block.
+	 * The blocking mode is set each time, because other processes share it: they may have changed it, and those on a
+	 * terminal expect it to block.
 	 */
 	#writeWhatFits(): void {
 		const handle = handleOf(this.#stream);

@@ -1,5 +1,5 @@
-// Finds the addresses at which other machines can reach this one, for the URLs and commands that we
-// print for users to pass on. Nothing is cached, so the answers follow a laptop to another network.
+// Finds the addresses at which other machines can reach this one, for the URLs and commands that we print for users to
+// pass on. Nothing is cached, so the answers follow a laptop to another network.
 import { BlockList, isIPv6 } from "node:net";
 import { type NetworkInterfaceInfo, networkInterfaces } from "node:os";
 import { LOOPBACK, reachOf } from "../common/address.ts";
@@ -16,9 +16,7 @@ type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>
 >;
 
-/**
- * IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none.
- */
+/** IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none. */
 export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
@@ -32,14 +30,14 @@ export function ownIpv6Addresses(): string[] {
 }
 
 /**
- * Returns a function that picks the address to advertise. An address that already carries a connection
- * to another machine is known to work, so it beats any guess from routes and adapter names.
+ * Returns a function that picks the address to advertise. An address that already carries a connection to another
+ * machine is known to work, so it beats any guess from routes and adapter names.
  */
 export function createAddressChooser(): (inUse: ReadonlySet<string>) => string | undefined {
 	let ranked: string[] = [];
 	let lastList = "";
 	return (inUse) => {
-		// Reading the routes takes a child process on some systems, so that waits for a change.
+		// Reading the routes spawns a process on some systems, so they are reread only when the addresses change.
 		const list = rankAddresses(attempt(networkInterfaces, {}), () => []).join();
 		if (list !== lastList) ranked = ownAddresses();
 		lastList = list;
@@ -49,8 +47,8 @@ export function createAddressChooser(): (inUse: ReadonlySet<string>) => string |
 }
 
 /**
- * Puts the address of the default route first. The exception is a VPN: it often takes that route,
- * but people in the same room can reach only the Wi-Fi or cable underneath it.
+ * Puts the address of the default route first. The exception is a VPN: it often takes that route, but people in the
+ * same room can reach only the Wi-Fi or cable underneath it.
  */
 export function rankAddresses(interfaces: Interfaces, readRoutes: () => readonly DefaultRoute[]): string[] {
 	const candidates = Object.entries(interfaces).flatMap(([name, addresses = []]) =>
@@ -70,8 +68,8 @@ export function rankAddresses(interfaces: Interfaces, readRoutes: () => readonly
 }
 
 /**
- * The host to give to other people: that of --public-url, or else this machine's address in its
- * network. Without a network it is the loopback address.
+ * The host to give to other people: the host of --public-url, or else this machine's address in its network. Without a
+ * network it is the loopback address.
  */
 export function reachableAddress(publicUrl: string | null = null): string {
 	return publicUrl === null ? (ownAddresses()[0] ?? LOOPBACK) : new URL(publicUrl).hostname;

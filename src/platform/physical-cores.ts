@@ -1,5 +1,5 @@
-// Counts the physical cores that this process may use. A second thread on the same core (SMT, or
-// Hyper-Threading) does not make squarings faster, because one already keeps its vector units busy.
+// Counts the physical cores that this process may use. A second thread on the same core (SMT, or Hyper-Threading) does
+// not make squarings faster, because one already keeps its vector units busy.
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
@@ -7,7 +7,7 @@ import { logicalCores } from "./resources.ts";
 
 const COMMAND_TIMEOUT_MS = 20_000;
 
-/** If the system does not tell, this counts the logical cores. It respects a container's limit. */
+/** Falls back to the logical cores if the system does not report physical ones. Respects a container's CPU limit. */
 export function physicalCores(): number {
 	const count = attempt(countCores, 0);
 	return count >= 1 ? Math.min(count, logicalCores()) : logicalCores();

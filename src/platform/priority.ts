@@ -1,7 +1,7 @@
-// Lets a compute process give way to the user's programs. Linux desktops first divide the processor
-// equally among sessions, such as terminals ("autogroups", see sched(7)), so the nice value of a
-// process counts only within its session. A compute process therefore gets a session of its own, and
-// sets the nice value of that too. The session of the user's shell is never changed.
+// Lets a compute process give way to the user's programs. Linux desktops first divide the processor equally among
+// sessions, such as terminals ("autogroups", see sched(7)), so the nice value of a process counts only within its
+// session. A compute process therefore gets a session of its own, and sets the nice value of that too. The session of
+// the user's shell is never changed.
 import { readFileSync, writeFileSync } from "node:fs";
 import { constants, setPriority } from "node:os";
 import { attempt } from "../common/attempt.ts";
@@ -11,11 +11,11 @@ import { processStat } from "./process-stat.ts";
 export const NORMAL_PRIORITY = 0;
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
-/** Ordinary users may change only one autogroup of the whole machine in this time. */
+/** Linux allows unprivileged users only one autogroup change per this interval, across the whole machine. */
 const AUTOGROUP_RETRY_MS = 100;
 const PARENT_POLL_INTERVAL_MS = 250;
 
-/** The timers of changes to sessions that are still to be tried again, by process id. */
+/** Timers for retrying a change of session priority, by process id. */
 const retries = new Map<number, NodeJS.Timeout>();
 
 /** Whether a child process that will set this priority must be started with `detached`. */
@@ -24,9 +24,8 @@ export function needsOwnSession(nice: number): boolean {
 }
 
 /**
- * Sets the priority of this process or a child, from 0 (normal) to 19 (lowest). A refusal is ignored:
- * usually only root may raise the priority of a process, although everybody may raise that of a
- * session to normal.
+ * Sets the priority of this process or a child, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root
+ * may raise the priority of a process, although everybody may raise that of a session to normal.
  */
 export function trySetPriority(nice: number, pid: number = process.pid): void {
 	attempt(() => setPriority(pid, nice), undefined);
@@ -34,8 +33,8 @@ export function trySetPriority(nice: number, pid: number = process.pid): void {
 }
 
 /**
- * Ctrl-Z reaches only the session of the terminal. After this call, a process in its own session
- * also stands still whenever its parent does.
+ * Ctrl-Z reaches only the session of the terminal. After this call, a process in its own session also pauses whenever
+ * its parent is suspended.
  */
 export function suspendWithParent(): void {
 	if (!hasOwnSession(process.pid)) return;

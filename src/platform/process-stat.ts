@@ -1,5 +1,5 @@
-// Reads /proc/PID/stat on Linux (see proc(5)). The command line uses it to find out whether it runs
-// in the foreground, and whether SIGHUP is ignored.
+// Reads /proc/PID/stat on Linux (see proc(5)). The command line uses it to find out whether it runs in the foreground,
+// and whether SIGHUP is ignored.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 
@@ -7,8 +7,8 @@ import { attempt } from "../common/attempt.ts";
 export function processStat(pid: number | "self") {
 	const text = attempt(() => readFileSync(`/proc/${pid}/stat`, "utf8"), undefined);
 	if (text === undefined) return undefined;
-	// The second field is the program's name in parentheses, and may itself contain spaces and
-	// parentheses. So `fields` begins with the third.
+	// The second field is the program's name in parentheses, and may itself contain spaces and parentheses. So `fields`
+	// begins with the third.
 	const fields = text.slice(text.lastIndexOf(")") + 2).split(" ");
 	const [, parent, group, session, , foregroundGroup] = fields.map(Number);
 	// fields[30] is `sigignore`, the bit mask of ignored signals. Its lowest bit stands for SIGHUP.

@@ -1,10 +1,10 @@
-// Reads a file of bounded size. Others use it through readLimitedSync() of retrying-files.ts.
+// Reads a file of bounded size. Other modules use it through readLimitedSync() of retrying-files.ts.
 import * as fs from "node:fs";
 
 /** For files without a limit of their own, such as keys and lists. A larger one must be some other file. */
 export const DEFAULT_LIMIT_MIB = 256;
 
-/** Fails with EFBIG beyond `maxMib`, also on a device that never ends. */
+/** Reads a whole file. Fails with EFBIG beyond `maxMib`, even on an endless device. */
 export function readUpTo(path: string, maxMib: number): Buffer {
 	const file = fs.openSync(path, "r");
 	try {

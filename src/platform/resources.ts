@@ -1,7 +1,6 @@
-// How much disk space, memory and processor time this process may use. On Linux, containers, systemd
-// and Slurm limit the last two through control groups (cgroups). A limit applies to all groups below
-// the one that has it, so every ancestor of ours is read. What Slurm has allotted counts even where
-// nothing enforces it.
+// How much disk space, memory and processor time this process may use. On Linux, containers, systemd and Slurm limit
+// the last two through control groups (cgroups). A limit applies to all groups below the one that has it, so every
+// ancestor of ours is read. What Slurm has allotted counts even where nothing enforces it.
 import { readFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { availableParallelism, totalmem } from "node:os";
@@ -19,8 +18,8 @@ const MEMORY_LIMITS = ["memory.max", "memory.high", "memory.limit_in_bytes"];
 const readSystemFile: ReadFile = (path) => attempt(() => readFileSync(path, "utf8"), "");
 
 export async function freeDiskBytes(folder: string): Promise<number> {
-	// Blocks are counted in units of `frsize`, which older versions of Node do not report. `bsize` is
-	// the preferred size of a write: usually the same, but 1 MiB in Docker Desktop's shared folders.
+	// Blocks are counted in units of `frsize`, which older versions of Node do not report. `bsize` is the preferred size
+	// of a write: usually the same, but 1 MiB in Docker Desktop's shared folders.
 	const { bavail, frsize, bsize } = await statfs(folder);
 	return bavail * (frsize || bsize);
 }

@@ -1,7 +1,7 @@
-// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows they are
-// retried for a few seconds while their file is locked (locked-files.ts).
-// They obey the fences of write-fence.ts: nothing is changed in a folder that is lost or out of
-// reach, and a file in such a folder is never reported as missing.
+// Wrappers of Node's functions that open, read, write, rename and remove files. On Windows they are retried for a few
+// seconds while their file is locked (locked-files.ts).
+// They obey the fences of write-fence.ts: nothing is changed in a folder that is lost or out of reach, and a file in
+// such a folder is never reported as missing.
 import * as fs from "node:fs";
 import * as promises from "node:fs/promises";
 import { dirname } from "node:path";
@@ -17,10 +17,7 @@ export const readFileSync = fencedSync(
 	withPathInErrors(IS_WINDOWS ? withRetriesSync(readBytesSync) : readBytesSync),
 	never,
 );
-/**
- * Reads a file that a user has named. Fails with EFBIG beyond `maxMib`, also on a device that never
- * ends.
- */
+/** Reads a file that a user has named. Fails with EFBIG beyond `maxMib`, even on an endless device. */
 export const readLimitedSync = fencedSync(withPathInErrors(IS_WINDOWS ? withRetriesSync(readUpTo) : readUpTo), never);
 export const writeFileSync = fencedSync(
 	withPathInErrors(IS_WINDOWS ? withRetriesSync(fs.writeFileSync) : fs.writeFileSync),
@@ -43,12 +40,12 @@ export function ensureFolder(path: string): void {
 	const exists = fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 	checkFences(path);
 	if (exists) return;
-	// One level at a time, because the disk may go at any moment.
+	// One level at a time, because the disk may disappear at any moment.
 	ensureFolder(dirname(path));
 	try {
 		fs.mkdirSync(path);
 	} catch (error) {
-		// Another compute process may have been faster.
+		// Another compute process may have created the folder first.
 		if (fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() !== true) throw error;
 	}
 }
@@ -58,8 +55,8 @@ function isOpenedToWrite(_path: fs.PathLike, flags: fs.OpenMode = "r", _mode?: f
 }
 
 /**
- * Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the
- * action's first argument to them as `path`.
+ * Errors of read() and write(), such as EISDIR and ENOSPC, do not name the file. This adds the action's first argument
+ * to them as `path`.
  */
 function withPathInErrors<Args extends unknown[], Result>(action: (...args: Args) => Result) {
 	return (...args: Args): Result => {

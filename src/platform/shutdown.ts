@@ -1,23 +1,19 @@
-// The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another
-// signal after saving its work, or when its parent process exits. Also keeps long-running commands
-// alive under nohup.
+// The ways in which a command stops: with a one-line error (CommandError), on Ctrl-C or another signal after saving its
+// work, or when its parent process exits. Also keeps long-running commands alive under nohup.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { isBacklogged, protectOutput, stopWaitingForReaders } from "./output.ts";
 import { processStat } from "./process-stat.ts";
 
 /**
- * A command cannot do what the user asked for. Its message is printed without a stack trace, and
- * the exit code is 1.
+ * A command cannot do what the user asked for. Its message is printed without a stack trace, and the exit code is 1.
  */
 export class CommandError extends Error {
 	override readonly name = "CommandError";
 }
 
 export const INTERRUPTED_EXIT_CODE = 130;
-/**
- * Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C.
- */
+/** Signals within this time count as one, because the terminal and npm both deliver the same Ctrl-C. */
 const DUPLICATE_SIGNAL_MS = 1_000;
 /** If an interrupted command takes longer than this to exit, the user is told why. */
 const SLOW_EXIT_MS = 3_000;
@@ -25,15 +21,15 @@ const SLOW_EXIT_MS = 3_000;
 const CLEAN_UP_MS = 10_000;
 
 /**
- * Sets the default reactions to the end of the parent process, the terminal, or the reader of the
- * output. Called once, at the start.
+ * Sets the default reactions to the end of the parent process, the terminal, or the reader of the output. Called once,
+ * at the start.
  */
 export function installProcessHandlers(): void {
-	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits
-	// with the parent, even if that was killed.
+	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits with the parent,
+	// even if that was killed.
 	if (process.channel !== undefined) {
-		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal
-		// would end the process before it has saved its work.
+		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal would end the process
+		// before it has saved its work.
 		process.on("disconnect", () => {
 			if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
 		});
@@ -41,15 +37,15 @@ export function installProcessHandlers(): void {
 	}
 	protectOutput();
 	if (survivesHangUp) process.on("SIGHUP", () => {});
-	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code.
-	// The command `work` has its own handler.
+	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code. The command `work`
+	// has its own handler.
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 }
 
 /**
- * Makes sure that a failed command ends, so that a script or a service manager notices. Not
- * everything can be closed: a node of hyperdht that got no port keeps the process alive for good.
- * Output that waits for its reader is not cut off.
+ * Makes sure that a failed command ends, so that a script or a service manager notices. Not everything can be closed: a
+ * hyperdht node that failed to get a port keeps the process alive forever. Output that waits for its reader is not cut
+ * off.
  */
 export function exitAfterCleanUp(code: number): void {
 	process.exitCode = code;
@@ -59,8 +55,8 @@ export function exitAfterCleanUp(code: number): void {
 }
 
 /**
- * Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`. Unless the command runs under
- * nohup, closing the terminal calls it too.
+ * Calls the handler on Ctrl-C, Ctrl-Break (Windows) and `kill`. Unless the command runs under nohup, closing the
+ * terminal calls it too.
  */
 export function onStopSignal(handler: () => void): void {
 	const onSignal = (): void => {
@@ -72,8 +68,8 @@ export function onStopSignal(handler: () => void): void {
 }
 
 /**
- * nohup makes a process ignore SIGHUP, but Node resets ignored signals when it starts. So the
- * user's intent is inferred from other signs.
+ * nohup makes a process ignore SIGHUP, but Node resets ignored signals when it starts. So the user's intent is inferred
+ * from other signs.
  */
 const survivesHangUp = isStartedByNohup() || isInputWriteOnly() || doesAncestorIgnoreHangUp();
 
@@ -83,16 +79,16 @@ function isStartedByNohup(): boolean {
 }
 
 /**
- * GNU's nohup replaces a terminal on stdin with a write-only file. On Linux, the flags of such a
- * file end in 1 (O_WRONLY).
+ * GNU's nohup replaces a terminal on stdin with a write-only file. On Linux, the flags of such a file end in 1
+ * (O_WRONLY).
  */
 function isInputWriteOnly(): boolean {
 	return /^flags:.*1$/m.test(attempt(() => readFileSync("/proc/self/fdinfo/0", "utf8"), ""));
 }
 
 /**
- * Whether an ancestor in the same session ignores SIGHUP, such as a script with `trap '' HUP`, or
- * one that nohup started.
+ * Whether an ancestor in the same session ignores SIGHUP, such as a script with `trap '' HUP`, or one that nohup
+ * started.
  */
 function doesAncestorIgnoreHangUp(): boolean {
 	const self = processStat("self");
@@ -107,10 +103,9 @@ function doesAncestorIgnoreHangUp(): boolean {
 }
 
 /**
- * Runs work that the user can interrupt. The first Ctrl-C aborts the signal; the work should then
- * save its state and reject with the signal's reason, and this function returns undefined and sets
- * the exit code to 130. A later Ctrl-C exits at once, leaving the compute processes to finish
- * saving.
+ * Runs work that the user can interrupt. The first Ctrl-C aborts the signal; the work should then save its state and
+ * reject with the signal's reason, and this function returns undefined and sets the exit code to 130. A later Ctrl-C
+ * exits at once, leaving the compute processes to finish saving.
  */
 export async function untilInterrupted<T>(
 	work: (signal: AbortSignal) => Promise<T>,

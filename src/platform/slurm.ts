@@ -1,5 +1,5 @@
-// What Slurm has allotted to the job in which this process runs. Many sites do not enforce that with
-// cgroups, but Slurm always states it in environment variables.
+// Reads the resources that Slurm has allotted to the job in which this process runs. Many sites do not enforce that
+// with cgroups, but Slurm always states it in environment variables.
 
 export interface SlurmJob {
 	readonly cores: number;
@@ -14,7 +14,7 @@ export function isRequeuedJob(): boolean {
 	return Number(process.env["SLURM_RESTART_COUNT"]) > 0;
 }
 
-/** Undefined outside a job, and on the login host of an interactive one. */
+/** Returns the job's resources, or undefined outside a job and on an interactive job's login host. */
 export function slurmJob(environment: NodeJS.ProcessEnv = process.env): SlurmJob | undefined {
 	const count = (name: string): number | undefined => {
 		const value = Number(environment[`SLURM_${name}`]);

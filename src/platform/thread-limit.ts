@@ -1,6 +1,5 @@
-// Checks, on Linux, whether this process has the address space for one more thread. V8 reserves
-// address space for the heap of each thread, and aborts the whole process if that exceeds the
-// system's limit (`ulimit -v`).
+// Checks, on Linux, whether this process has the address space for one more thread. V8 reserves address space for the
+// heap of each thread, and aborts the whole process if that exceeds the system's limit (`ulimit -v`).
 import { readFileSync } from "node:fs";
 
 /** Address space for one thread, as measured with Node 24 and Node 26. */

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 const POLL_INTERVAL_MS = 250;
 
-/** Resolves with false if the time is up first. */
+/** Resolves with true once the condition holds, or with false after `seconds`. */
 export async function waitUntil(condition: () => boolean, seconds: number): Promise<boolean> {
 	const deadline = performance.now() + seconds * 1_000;
 	while (!condition()) {

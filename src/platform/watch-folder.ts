@@ -1,5 +1,5 @@
-// Notices changes in a folder without waking an idle process. The system reports only the changes
-// that this host makes, so a folder that other hosts may share is also polled, at a slow pace.
+// Notices changes in a folder without waking an idle process. The system reports only the changes that this host makes,
+// so a folder that other hosts may share is also polled, at a slow pace.
 import { type FSWatcher, watch } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 import { isOnLocalDisk } from "./local-disk.ts";
@@ -7,8 +7,8 @@ import { isOnLocalDisk } from "./local-disk.ts";
 const POLL_INTERVAL_MS = 5_000;
 
 /**
- * Calls `onChange` when a file whose name ends with `suffix` may have appeared or gone, until the
- * returned function is called. Does not keep the process alive.
+ * Calls `onChange` when a file whose name ends with `suffix` may have appeared or gone, until the returned function is
+ * called. Does not keep the process alive.
  */
 export function watchFolder(folder: string, suffix: string, onChange: () => void): () => void {
 	let timer: NodeJS.Timeout | undefined;
@@ -16,7 +16,7 @@ export function watchFolder(folder: string, suffix: string, onChange: () => void
 	const onEvent = (_type: string, name: string | null): void => {
 		if (name === null || name.endsWith(suffix)) onChange();
 	};
-	// Linux allows each user only 128 processes that watch, by default.
+	// By default, Linux allows each user only 128 watching processes (inotify instances).
 	const watcher = attempt<FSWatcher | undefined>(() => watch(folder, { persistent: false }, onEvent), undefined);
 	watcher?.on("error", poll);
 	if (watcher === undefined || !isOnLocalDisk(folder)) poll();

@@ -1,11 +1,11 @@
-// Keeps a process from writing to a folder unless it can see that the folder is still its own. The
-// folder's lease (storage/folder-lease.ts) is a file with a random token of its holder. Before each
-// write, the functions of retrying-files.ts read that file, and fail unless they find the token. No
-// clock is asked, because none can be trusted to show that the process or its machine was suspended.
-// A write that was under way at the suspension cannot be stopped, nor can one to a file that is open.
+// Keeps a process from writing to a folder unless it can see that the folder is still its own. The folder's lease
+// (storage/folder-lease.ts) is a file with a random token of its holder. Before each write, the functions of
+// retrying-files.ts read that file, and fail unless they find the token. No clock is used, because none can be trusted
+// to show that the process or its machine was suspended. A write that was under way at the suspension cannot be
+// stopped, nor can one to a file that is open.
 //
-// Another token means that another host has taken the folder, for good. A lease that cannot be read
-// means only that the folder is out of reach: its disk may come back.
+// Another token means that another host has taken the folder, for good. A lease that cannot be read means only that the
+// folder is out of reach: its disk may come back.
 import { resolve, sep } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -23,7 +23,7 @@ export interface Fence {
 
 export type Tenure = "held" | "out-of-reach" | "taken";
 
-/** It has the fields of an error of the system, so that it is handled like any failure of the disk. */
+/** A write refused by a fence. It has the fields of a system error, so callers handle it like any disk failure. */
 export class FenceError extends Error {
 	readonly code = "ESTALE";
 	readonly syscall = "write";
@@ -37,10 +37,13 @@ export class FenceError extends Error {
 	}
 }
 
-/** By the path of the lease. Like a lock, a fence belongs to the whole process. */
+/** The active fences, keyed by lease path. Like a lock, a fence belongs to the whole process. */
 const fences = new Map<string, { readonly fence: Fence; readonly look: () => Tenure }>();
 
-/** The holder of the lease passes its own `look`, to learn of a change as soon as a write does. */
+/**
+ * Registers a fence. The lease holder passes its own `look` function, so that it learns of a change as soon as a write
+ * detects one.
+ */
 export function addFence(fence: Fence, look: () => Tenure = () => readTenure(fence)): void {
 	fences.set(fence.leaseFile, { fence, look });
 }
@@ -71,7 +74,7 @@ export function checkFences(path: string): void {
 	if (refusal !== undefined) throw refusal;
 }
 
-/** While this is true, a file that seems to be missing may well exist. */
+/** Whether the path's fenced folder is unreachable. If so, a file that seems to be missing may well exist. */
 export function isOutOfReach(path: string): boolean {
 	return refusalAt(path)?.isTemporary === true;
 }
@@ -81,7 +84,10 @@ export function isOutage(error: unknown, folder: string): boolean {
 	return error instanceof FenceError ? error.isTemporary : isOutOfReach(folder);
 }
 
-/** Resolves when the folder is back, or lost. Rejects with the signal's reason if it has to wait. */
+/**
+ * Resolves once the folder is reachable again or has been taken over. Rejects with the signal's reason if the wait is
+ * aborted.
+ */
 export async function untilInReach(folder: string, signal?: AbortSignal): Promise<void> {
 	while (isOutOfReach(folder)) {
 		await sleep(LOOK_INTERVAL_MS, undefined, { signal }).catch(() => signal?.throwIfAborted());
@@ -113,8 +119,8 @@ function refusalAt(path: string): FenceError | undefined {
 }
 
 /**
- * Wraps a function whose first argument is a path. The fences around that path are checked before a
- * write, and after any failure.
+ * Wraps a function whose first argument is a path. The fences around that path are checked before a write, and after
+ * any failure.
  */
 export function fencedSync<Args extends unknown[], Result>(
 	action: (...args: Args) => Result,
@@ -130,7 +136,7 @@ export function fencedSync<Args extends unknown[], Result>(
 	};
 }
 
-/** The same for an asynchronous function. */
+/** Like fencedSync(), for an asynchronous function. */
 export function fenced<Args extends unknown[], Result>(
 	action: (...args: Args) => Promise<Result>,
 	isWrite?: (...args: NoInfer<Args>) => boolean,
