@@ -1,6 +1,6 @@
-// Checks of the arguments that programs pass to the library, since JavaScript callers have no types.
-// A reader returns the value in the one form that the code behind it expects, or throws a RangeError
-// that names the argument and what it must be. Nothing here needs Node.
+// Checks of the arguments that programs pass to the library, since JavaScript callers have no types. A reader returns
+// the value in the one form that the code behind it expects, or throws a RangeError that names the argument and what it
+// must be. Nothing here needs Node.
 import { attempt } from "../common/attempt.ts";
 import { closestMatch, isWithinEditDistance } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
@@ -20,9 +20,8 @@ export function isOptionsObject(value: unknown): value is Record<string, unknown
 }
 
 /**
- * Reads an object of options. Other fields are ignored, so that a program can pass an object of its
- * own, unless one looks like a misspelt option. An option that is undefined or null is left out of
- * the result, unless it is required.
+ * Reads an object of options. Other fields are ignored, so that a program can pass an object of its own, unless one
+ * looks like a misspelt option. An option that is undefined or null is left out of the result, unless it is required.
  */
 export function optionsOf<Table extends Readers, Needed extends keyof Table = never>(
 	table: Table,
@@ -50,8 +49,8 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 }
 
 /**
- * The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir.
- * Beyond a single typo the value must suit the option too, so `progress: 0.5` is not taken for onProgress.
+ * The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir. Beyond a single
+ * typo the value must suit the option too, so `progress: 0.5` is not taken for onProgress.
  */
 function nearMissOf(key: string, value: unknown, options: readonly string[], table: Readers): string | undefined {
 	const word = key.toLowerCase();
@@ -64,7 +63,7 @@ function nearMissOf(key: string, value: unknown, options: readonly string[], tab
 	return attempt(() => table[option]!(option, value), undefined) === undefined ? undefined : option;
 }
 
-/** Marks an option that is accepted, but is not in the types or the manual, so nobody can misspell it. */
+/** Marks an option that is accepted, but is not in the types or the manual, so it is excluded from typo detection. */
 export function undeclared<Value>(read: Reader<Value>): Reader<Value> {
 	return Object.assign((name: string, given: unknown) => read(name, given), { isUndeclared: true });
 }
@@ -91,7 +90,7 @@ function toNumber(given: unknown): number {
 	return isNumeric ? Number(given) : Number.NaN;
 }
 
-/** Accepts the words in either letter case. */
+/** Returns a reader that accepts one of the words, ignoring case. */
 export function oneOf<const Word extends string>(words: readonly Word[]): Reader<Word> {
 	return (name, given) => {
 		const word = words.find((each) => typeof given === "string" && each.toLowerCase() === given.toLowerCase());

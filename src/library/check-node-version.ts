@@ -1,5 +1,5 @@
-// Throws on a Node that is too old. An entry point that needs Node 24 imports this file first. Unlike
-// the command, a library cannot switch to another Node.
+// Throws on a Node that is too old. An entry point that needs Node 24 imports this file first. Unlike the command, a
+// library cannot switch to another Node.
 const MIN_NODE_MAJOR = 24;
 
 if (Number.parseInt(process.versions.node, 10) < MIN_NODE_MAJOR) {

@@ -1,6 +1,6 @@
-// Turns the arguments of `gimps-node/engine` into requests that a compute process can carry out, or
-// throws a RangeError. A compute process trusts its orders: a bad one could give a wrong verdict, or
-// crash it, which the pool would blame on its kernel.
+// Turns the arguments of `gimps-node/engine` into requests that a compute process can carry out, or throws a
+// RangeError. A compute process trusts its orders: a bad one could give a wrong verdict, or crash it, which the pool
+// would blame on its kernel.
 import { accessSync, constants, mkdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -20,11 +20,14 @@ import {
 	wholeNumber,
 } from "./arguments.ts";
 
-/** More than any machine has cores, and few enough that a slip does not exhaust its memory at once. */
+/** More than any machine has cores, and few enough that a typo does not immediately exhaust its memory. */
 const MAX_PARALLELISM = 1_024;
 const DAY_SECONDS = 86_400;
 
-/** Returns an absolute path, since the host may change its folder after a compute process has started. */
+/**
+ * Returns an absolute path, since the calling program may change its working directory after a compute process has
+ * started.
+ */
 export const readPath: Reader<string> = (name, given) => {
 	const path = given instanceof URL && given.protocol === "file:" ? fileURLToPath(given) : given;
 	return typeof path === "string" && !path.includes("\0") ? resolve(path) : refuse(name, "a path", given);
@@ -37,7 +40,7 @@ function orAuto(read: Reader<number>): Reader<number | "auto"> {
 	return (name, given) => (given === "auto" || given === "AUTO" ? "auto" : read(name, given));
 }
 
-// These tables also have the inner engine's further options, which JavaScript callers could always set.
+// The option tables also accept the inner engine's undeclared options, which JavaScript callers could always set.
 const ENGINE_OPTIONS = {
 	workers: wholeNumber(1, MAX_PARALLELISM),
 	threads: wholeNumber(1, MAX_PARALLELISM),
@@ -77,7 +80,10 @@ const P_MINUS_ONE_SEARCH = {
 
 export const readWorkOptions = optionsOf(WORK_OPTIONS);
 
-/** Creates the data folder, so that a bad one shows now and not when the first save is due. */
+/**
+ * Validates the options and creates the data folder, so that a bad folder is reported now rather than at the first
+ * save.
+ */
 export function readEngineOptions(given: unknown): EngineOptions {
 	const options = optionsOf(ENGINE_OPTIONS)("options", given);
 	const { dataDir } = options;
@@ -122,7 +128,7 @@ export function readFactoring(
 	return { exponent, search: read(exponent, givenSearch) };
 }
 
-/** Without the field `method`, the other fields decide. */
+/** Reads the factoring method, or infers it from the other fields if `method` is missing. */
 function readMethod(givenSearch: unknown): FactorSearch["method"] {
 	const named = optionsOf({ method })("search", givenSearch).method;
 	if (named !== undefined) return named;
@@ -157,7 +163,7 @@ function readPMinusOneSearch(exponent: number, fields: unknown): FactorSearch {
 	return { method: "P-1", b1, b2 };
 }
 
-/** A composite exponent needs no arithmetic, so it may be larger. */
+/** Checks that the exponent fits the transform. A composite exponent needs no arithmetic, so it is exempt. */
 function checkFitsTransform(exponent: number): void {
 	if (exponent <= limits.MAX_TRANSFORM_EXPONENT || !limits.isPrime(exponent)) return;
 	refuse("exponent", `at most ${limits.MAX_TRANSFORM_EXPONENT}, except for trial factoring`, exponent);

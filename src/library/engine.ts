@@ -1,5 +1,5 @@
-// The entry point `gimps-node/engine`: primality tests, factoring and proofs of Mersenne numbers.
-// The work runs in child processes, so it never blocks the caller. docs/reference/library.md has examples.
+// The entry point `gimps-node/engine`: primality tests, factoring and proofs of Mersenne numbers. The work runs in
+// child processes, so it never blocks the caller. docs/reference/library.md has examples.
 import "./check-node-version.ts";
 import { createEngine as createPool } from "../engine/create-engine.ts";
 import type * as Inner from "../engine/engine.ts";
@@ -20,8 +20,8 @@ export type {
 } from "../engine/engine.ts";
 
 /**
- * By default one worker with one thread, at the lowest priority. Without `dataDir` nothing is
- * saved.
+ * The options of createEngine(). The default is one worker with one thread, at the lowest priority. Without `dataDir`
+ * nothing is saved.
  */
 export type EngineOptions = Partial<
 	Pick<Inner.EngineOptions, "workers" | "threads" | "dataDir" | "memoryMib" | "nice">
@@ -45,13 +45,13 @@ export type FactorRequest =
 	| { readonly method?: "P-1" | "p-1"; readonly b1?: number | "auto"; readonly b2?: number | "auto" };
 
 /**
- * A request rejects with EngineError if an argument is wrong or the work cannot be done, and with the
- * signal's reason if it is aborted. With a `dataDir`, repeating an aborted request continues it.
+ * A request rejects with EngineError if an argument is wrong or the work cannot be done, and with the signal's reason
+ * if it is aborted. With a `dataDir`, repeating an aborted request continues it.
  */
 export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, AsyncDisposable {
 	/**
-	 * Tests whether 2^exponent - 1 is prime, for an exponent from 2 up. If a proof is requested, the
-	 * result has one, or else a factor.
+	 * Tests whether 2^exponent - 1 is prime, for an exponent from 2 up. If a proof is requested, the result has either a
+	 * proof or a factor.
 	 */
 	test(exponent: number | bigint, options?: TestRequest): Promise<Inner.TestResult>;
 	/** Searches for a factor of 2^exponent - 1; by default by trial factoring, as far as that pays off. */
@@ -65,7 +65,7 @@ export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, Asy
 /** Requests for one exponent in one data folder use the same files, even if their engines differ. */
 const exponentFiles = new KeyedMutex();
 
-/** Rejects with RangeError if an option is wrong. */
+/** Creates an engine. Rejects with RangeError if an option is wrong. */
 export async function createEngine(options: EngineOptions = {}): Promise<Engine> {
 	const settings = readEngineOptions(options);
 	const pool = await createPool({ ...settings, onLog: (line) => settings.onLog?.(line) });
@@ -118,8 +118,8 @@ export async function createEngine(options: EngineOptions = {}): Promise<Engine>
 }
 
 /**
- * JavaScript callers can end a test at any point with the undeclared option `iterations`. Such a
- * residue does not tell whether the number is prime, so the result has no field `prime`.
+ * JavaScript callers can end a test at any point with the undeclared option `iterations`. Such a residue does not tell
+ * whether the number is prime, so the result has no field `prime`.
  */
 function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
 	if ("factor" in result || result.iterations === fullTestIterations(result.exponent, result.kind)) return result;
@@ -127,7 +127,9 @@ function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
 	return residueOnly as Inner.ResidueResult;
 }
 
-/** The pool prefers a result without its proof to none. A caller who has asked for one must be told. */
+/**
+ * The pool returns a result even if its proof could not be made. A caller who requested a proof must be told of that.
+ */
 async function testWithProof(
 	pool: Inner.Engine,
 	exponent: number,
@@ -158,7 +160,7 @@ function withFileAsGiven<Result extends { readonly proof?: Inner.ProofSummary }>
 	return { ...result, proof: { ...result.proof, file: given } };
 }
 
-/** The pool's advice on a lack of memory is worded for the command line. */
+/** Rewords the pool's out-of-memory advice, which is written for the command line, to name the library's option. */
 function nameMemoryOption(error: unknown): never {
 	const isAboutMemory = error instanceof EngineError && error.message.includes("--memory");
 	throw isAboutMemory ? new EngineError(error.message.replace("--memory", "memoryMib")) : error;

@@ -1,5 +1,5 @@
-// Implements on() and once() of a node. Listeners get every event, in order, and never in the middle
-// of a step of the node. Events from the start are held until the caller has had a chance to listen.
+// Implements on() and once() of a node. Listeners get every event, in order, and never in the middle of a step of the
+// node. Start-up events are held until the caller has had a chance to listen.
 import { EventEmitter } from "node:events";
 import { didYouMean } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
@@ -7,7 +7,7 @@ import { UsageError } from "../daemon/config/reading.ts";
 import type { EventBus, EventName, NodeEvents } from "../daemon/logging/events.ts";
 import { LOG_LINES } from "../daemon/logging/log-lines.ts";
 
-/** A start has a few dozen events, unless peers flood the node meanwhile. */
+/** Start-up produces a few dozen events, unless peers flood the node meanwhile. */
 const MAX_HELD_EVENTS = 100_000;
 
 /** The node has stopped, so the event that once() waits for will not come. */

@@ -1,5 +1,5 @@
-// The entry point `gimps-node`: a whole node inside the caller's process. It is the node of
-// `gimps-node run`, without the signals and the terminal. docs/reference/library.md has an example.
+// The entry point `gimps-node`: a whole node inside the caller's process. It is the node of `gimps-node run`, without
+// the signals and the terminal. docs/reference/library.md has an example.
 import "./check-node-version.ts";
 import { describeValue } from "../common/describe-value.ts";
 import { checkNode, NODE_OPTIONS, type NodeConfig } from "../daemon/config/options.ts";
@@ -24,8 +24,8 @@ type TypedOptions = Omit<TableOptions, "port" | "respond"> & {
 	/** TCP port to listen on; 0: any free port, which `addresses` then gives. Default: 5001. */
 	readonly port?: TableOptions["port"];
 	/**
-	 * A function that answers PING, PONG and PRIME in place of the built-in one, or a TypeScript,
-	 * JavaScript or Python file that exports it.
+	 * A function that answers PING, PONG and PRIME in place of the built-in one, or a TypeScript, JavaScript or Python
+	 * file that exports it.
 	 */
 	readonly respond?: TableOptions["respond"] | Respond;
 	/** Gets the node's log lines; for example a pino logger. Default: none are written. */
@@ -35,7 +35,7 @@ type TypedOptions = Omit<TableOptions, "port" | "respond"> & {
 /** Any string. Unlike `string`, it leaves the literals of a union for an editor to suggest. */
 type Text = string & {};
 
-/** The options of `gimps-node run` in camel case. Each may also be a text, as on the command line. */
+/** The options of `gimps-node run` in camel case. Each may also be a string, as on the command line. */
 export type NodeOptions = {
 	readonly [Name in keyof TypedOptions]: TypedOptions[Name] | (Name extends "logger" ? never : Text);
 };
@@ -43,8 +43,8 @@ export type NodeOptions = {
 type OptionsOrTexts = { readonly [Name in keyof TypedOptions]: TypedOptions[Name] | string };
 
 /**
- * The compiler checks a literal such as "shared". A value that is only known to be a string, such as
- * one from the environment, is checked when the node starts.
+ * The compiler checks a literal such as "shared". A value that is only known to be a string, such as one from the
+ * environment, is checked when the node starts.
  */
 type CheckLiterals<Given> = {
 	readonly [Name in keyof Given]: Name extends keyof TypedOptions
@@ -56,8 +56,8 @@ type CheckLiterals<Given> = {
 type Choice = { [Name in keyof TableOptions]-?: string extends TableOptions[Name] ? never : Name }[keyof TableOptions];
 
 /**
- * Options that are declared with NodeOptions, so that a choice among them can be any string. Plain
- * NodeOptions would also admit the misspelt literals that CheckLiterals refuses.
+ * Options that are declared with NodeOptions, so that a choice among them can be any string. Plain NodeOptions would
+ * also admit the misspelt literals that CheckLiterals refuses.
  */
 type DeclaredOptions<Word> = NodeOptions & {
 	readonly [Name in Choice]?: Word | TableOptions[Name];
@@ -67,20 +67,15 @@ export interface Node extends AsyncDisposable {
 	/** A copy of the node's state, as GET /state gives it. */
 	status(): NodeStatus;
 	/**
-	 * Returns a function that removes the listener. One that is added right after the start also gets
-	 * the events of the start.
+	 * Adds a listener, and returns a function that removes it. A listener added right after startNode() also receives the
+	 * start-up events.
 	 */
 	on<Name extends keyof NodeEvents>(event: Name, listener: (fields: NodeEvents[Name]) => void): () => void;
-	/** Resolves with the next such event. Rejects with NodeStoppedError if the node stops first. */
+	/** Resolves with the next event of this name. Rejects with NodeStoppedError if the node stops first. */
 	once<Name extends keyof NodeEvents>(event: Name): Promise<NodeEvents[Name]>;
-	/**
-	 * Saves running tests, stores the last results and closes everything. May be called repeatedly.
-	 */
+	/** Saves running tests, stores the last results and closes everything. May be called repeatedly. */
 	stop(): Promise<void>;
-	/**
-	 * Resolves when the node has stopped, with the reason. "gave-up": this machine computed too many
-	 * wrong results.
-	 */
+	/** Resolves when the node has stopped, with the reason. "gave-up": this machine computed too many wrong results. */
 	readonly stopped: Promise<"requested" | "done" | "gave-up">;
 }
 
@@ -89,7 +84,7 @@ export interface StartedNode extends Node {
 }
 
 /**
- * Resolves when the node listens. Rejects with UsageError for bad options, or with the system's
+ * Starts a node, and resolves once it is listening. Rejects with UsageError for bad options, or with the system's
  * error, such as EADDRINUSE.
  */
 export function startNode<const Given extends OptionsOrTexts>(
@@ -109,7 +104,7 @@ export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	const isAnyPort = [0, 0n, "0"].some((zero) => zero === properties["port"]);
 	if (isAnyPort) delete properties["port"];
 	const config = readProperties(NODE_OPTIONS, properties);
-	// These two have always been accepted here, so they cannot be refused.
+	// logLevel and logFormat have always been accepted here, so they cannot be refused.
 	for (const name of ["logLevel", "logFormat"]) {
 		const isSilentAnyway = properties[name] === "silent" && logger === undefined;
 		if (properties[name] === undefined || isSilentAnyway) continue;

@@ -1,5 +1,4 @@
-// Checks an input of `gimps-node/protocol` before the state machine gets it, so that a bad one
-// changes nothing.
+// Checks an input of `gimps-node/protocol` before the state machine gets it, so that a bad one changes nothing.
 import { attempt } from "../common/attempt.ts";
 import type { Input } from "../protocol/base/events.ts";
 import { type Message, READERS, readLine } from "../protocol/base/messages.ts";

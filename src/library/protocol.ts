@@ -1,6 +1,5 @@
-// The entry point `gimps-node/protocol`: the base protocol (PING, PONG, PRIME) as a state machine
-// without I/O, for a transport of one's own. It also runs in browsers. docs/reference/library.md has an
-// example.
+// The entry point `gimps-node/protocol`: the base protocol (PING, PONG, PRIME) as a state machine without I/O, for use
+// with a custom transport. It also runs in browsers. docs/reference/library.md has an example.
 import { BASE_RULES, type Input, type Output } from "../protocol/base/events.ts";
 import { PRIME_TTL } from "../protocol/base/limits.ts";
 import { type Message, READERS, readLine, type Received } from "../protocol/base/messages.ts";
@@ -32,8 +31,8 @@ export interface CoreStatus {
 
 export interface Core {
 	/**
-	 * Takes what has happened at the time `now`, in milliseconds. Returns what must be done, in
-	 * order. A bad argument throws RangeError and changes nothing.
+	 * Handles one input at the time `now`, in milliseconds. Returns the outputs to perform, in order. A bad argument
+	 * throws RangeError and changes nothing.
 	 */
 	handle(now: number, input: Input): readonly Output[];
 	/** When the input "timer" is due. It may change with every input. */
@@ -44,7 +43,7 @@ export interface Core {
 const CORE_OPTIONS = { id: wholeNumber(0), firstMessageId: wholeNumber(0), searches: boolean, random: callback };
 const readTime = number(Number.MIN_SAFE_INTEGER);
 
-/** Throws RangeError if an option is wrong. */
+/** Creates the protocol's state machine. Throws RangeError if an option is wrong. */
 export function createCore(options: CoreOptions): Core {
 	const given = optionsOf(CORE_OPTIONS, ["id"])("options", options);
 	const { id, firstMessageId = 1, searches = false, random: draw = Math.random } = given;
@@ -56,7 +55,7 @@ export function createCore(options: CoreOptions): Core {
 	const settings = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
 	const node = new BaseNode(settings, { random, refutes: failsQuickCheck, rules: BASE_RULES });
 	return {
-		// The list is copied, because all nodes share their empty one.
+		// The list is copied, because all nodes share one empty list of outputs.
 		handle: (now, input) => [...node.handle(readTime("now", now), readInput(input))],
 		timerAt: () => node.timerAt(),
 		status: () => {

@@ -1,8 +1,8 @@
-// Answers for exponents that are not odd primes, for which the engine's methods are not defined.
-// 2^2 - 1 = 3 is prime, and if d divides n, then 2^d - 1 divides 2^n - 1.
+// Answers for exponents that are not odd primes, for which the engine's methods are not defined. 2^2 - 1 = 3 is prime,
+// and if d divides n, then 2^d - 1 divides 2^n - 1.
 import type { FactorResult, FactorSearch, TestKind, TestResult } from "../engine/engine.ts";
 
-/** Returns undefined for an odd prime. */
+/** Returns the test result for an exponent that is 2 or composite, or undefined for an odd prime. */
 export function trivialTest(exponent: number, kind: TestKind = "LL"): TestResult | undefined {
 	const factor = algebraicFactor(exponent);
 	if (factor !== null) return { exponent, prime: false, factor, seconds: 0 };
@@ -16,7 +16,10 @@ export function trivialTest(exponent: number, kind: TestKind = "LL"): TestResult
 	return { exponent, prime: true, kind, ...residues[kind], ...noWork };
 }
 
-/** Returns undefined for an odd prime. The bounds in the result are 0, since nothing was searched. */
+/**
+ * Returns the factoring result for an exponent that is 2 or composite, or undefined for an odd prime. The bounds in the
+ * result are 0, since nothing was searched.
+ */
 export function trivialFactoring(exponent: number, { method }: FactorSearch): FactorResult | undefined {
 	const factor = algebraicFactor(exponent);
 	if (factor === null && exponent !== 2) return undefined;
