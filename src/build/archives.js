@@ -1,6 +1,5 @@
-// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They
-// need no installation: each contains Node, the packages, the built program, and scripts to start
-// it.
+// `npm run archives`: makes an archive for Linux and one for Windows in the folder archives/. They need no
+// installation: each contains Node, the packages, the built program, and scripts to start it.
 import { execFileSync } from "node:child_process";
 import {
 	chmodSync,
@@ -22,8 +21,8 @@ const { version } = JSON.parse(readFileSync(join(ROOT, "package.json"), "utf8"))
 const FOLDER = join(ROOT, "archives");
 const CONTENT = ["bin", "dist", "docs", "README.md", "LICENSE", "package.json", "package-lock.json"];
 /**
- * Node 26 needs this library, which some Linux systems do not have. The archive for Linux gets a
- * copy if this machine has one.
+ * Node 26 needs this library, which some Linux systems do not have. The archive for Linux gets a copy if this machine
+ * has one.
  */
 const LIBATOMIC_PATHS = ["/usr/lib/x86_64-linux-gnu/libatomic.so.1", "/usr/lib64/libatomic.so.1"];
 
@@ -59,8 +58,7 @@ for (const os of ["linux", "win32"]) {
 	chmodSync(join(staging, node), 0o755);
 	for (const [launcher, script] of Object.entries(LAUNCHERS)) {
 		let text = (isWindows ? WINDOWS_LAUNCHER : LINUX_LAUNCHER).replace("SCRIPT", script);
-		// Keeps the window open at the end, so that a user who double-clicked the script can read its
-		// output.
+		// Keeps the window open at the end, so that a user who double-clicked the script can read its output.
 		if (isWindows && launcher === "start") text += "pause\r\n";
 		writeFileSync(join(staging, isWindows ? `${launcher}.cmd` : launcher), text, { mode: 0o755 });
 	}

@@ -1,7 +1,6 @@
-// Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There
-// is a bundle for the command line, with further files for code that only some commands need, and a
-// bundle for each other process and thread. Packages stay in node_modules, except those in
-// BUNDLED_PACKAGES.
+// Bundles the sources into dist/, because Node loads one file in half the time of a hundred. There is a bundle for the
+// command line, with further files for code that only some commands need, and a bundle for each other process and
+// thread. Packages stay in node_modules, except those in BUNDLED_PACKAGES.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { build } from "rolldown";
@@ -23,20 +22,18 @@ const ENTRY_POINTS = [
 	"teaching/grading/grading-process.ts",
 	"teaching/grading/grading-thread.ts",
 ];
-/**
- * The entry points of the package. They are bundled together, so that they share their common code.
- */
+/** The entry points of the package. They are bundled together, so that they share their common code. */
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /**
- * Only commands that draw on a terminal may load this code. It needs three packages, and
- * ansi-escapes opens stdin as it loads.
+ * Only commands that draw on a terminal may load this code. It needs three packages, and ansi-escapes opens stdin as it
+ * loads.
  */
 const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
-/** Sucrase, its packages and its one user. They are larger than all other tools together. */
+/** Sucrase, its dependencies and the one module that imports it. They are larger than all other tools together. */
 const COMPILER = /[\\/](respond[\\/]link\.ts$|(sucrase|@jridgewell|ts-interface-checker|lines-and-columns)[\\/])/;
 /**
- * How bundles are split. Node needs a millisecond for each file, so modules that at least four
- * commands use share a file: one for those that every node loads, and one for the others.
+ * How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share a
+ * file: one for those that every node loads, and one for the others.
  */
 const SPLITTING = {
 	"cli/main.ts": {
@@ -50,8 +47,8 @@ const SPLITTING = {
 	[LIBRARY[0]]: true,
 };
 /**
- * Packages that are included in the bundles, with their dependencies. Node would need ten
- * milliseconds to find the files of a small package.
+ * Packages that are included in the bundles, with their dependencies. Node would need ten milliseconds to find the
+ * files of a small package.
  */
 const BUNDLED_PACKAGES = [
 	"@zip.js/zip.js/lib/zip-core-custom.js",
@@ -63,23 +60,23 @@ const BUNDLED_PACKAGES = [
 	"yargs",
 ];
 /**
- * These are included everywhere but in the library. They need require(), and with it the code that
- * the library's entry points share would no longer run in browsers.
+ * CommonJS packages, which are bundled everywhere except in the library. They need require(), which would keep the
+ * library's shared code from running in browsers.
  */
 const COMMON_JS_PACKAGES = ["ndjson", "pino"];
 /** Files in dist/ that other steps of the build write, and that this step must not delete. */
 const OUTPUT_OF_OTHER_STEPS = /^(\..*|kernels|python|page|standalone|types)$/;
 
 /**
- * Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of
- * yargs's load time, and our help is in English.
+ * Stubs out the package that measures Chinese characters and emoji for yargs. It takes 80 % of yargs's load time, and
+ * our help is in English.
  */
 const stubStringWidth = {
 	name: "stub string-width",
 	load: (id) => (/[\\/]string-width[\\/]index\.js$/.test(id) ? "export default (text) => text.length;" : undefined),
 };
 
-/** After `git pull`, package.json no longer has the version of the built code. */
+/** Fixes the version at build time, because after `git pull` package.json no longer describes the built code. */
 const fixVersion = {
 	name: "fix the version",
 	load: (id) => (id === resolve("src/platform/version.ts") ? `export const VERSION = "${VERSION}";` : undefined),
@@ -135,7 +132,7 @@ function bundle(file, ...others) {
 			chunkFileNames: "[name].js",
 			codeSplitting: SPLITTING[file] ?? false,
 			keepNames: true,
-			// They are a fifth of the text that Node must scan. The source maps have them.
+			// JSDoc comments are a fifth of the text that Node must scan. The source maps keep them.
 			comments: { jsdoc: false },
 			sourcemap: true,
 		},
@@ -143,8 +140,8 @@ function bundle(file, ...others) {
 }
 
 /**
- * Modules locate other files through import.meta.url, so it is rewritten to the URL that the module
- * would have unbundled. `path` is relative to the bundle.
+ * Modules locate other files through import.meta.url, so it is rewritten to the URL that the module would have
+ * unbundled. `path` is relative to the bundle.
  */
 function preserveModuleUrl(code, path) {
 	const url = path.replaceAll("\\", "/").replace(/ts$/, "js");

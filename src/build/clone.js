@@ -1,4 +1,4 @@
-// Gives a clone a Node that is new enough, for the build and for all tools that npm runs.
+// Provides a git clone with a recent enough Node, for the build and for all tools that npm runs.
 import { spawn } from "child_process";
 import fs from "fs";
 import { basename, delimiter, join, relative } from "path";
@@ -30,14 +30,14 @@ export function linkNode() {
 	if (runtime.IS_WINDOWS) {
 		// The scripts use the shell's `exec`, so that npm's signals reach their command. cmd.exe lacks it.
 		fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
-		// Version 1.4.0 wrote this in place of node.exe.
+		// Version 1.4.0 wrote node.cmd in place of node.exe.
 		runtime.remove(join(BIN, "node.cmd"));
 	}
 	try {
 		if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
 		else if (runtime.probe(link).version !== runtime.probe(node).version) createLink(link);
 	} catch (error) {
-		// Windows lets nobody replace a program that is running. The next build does it.
+		// Windows cannot replace a running program. The next build tries again.
 		if (!runtime.IS_WINDOWS || !fs.existsSync(link)) throw error;
 	}
 }
@@ -64,7 +64,7 @@ export async function build(options) {
 	if ((await runBuilder(options)) !== 0) process.exit(1);
 }
 
-/** Runs build.ts, which ends with this process at the latest. Resolves with its exit code. */
+/** Runs build.ts, which never outlives this process. Resolves with its exit code. */
 export async function runBuilder(options) {
 	const builder = spawn(node, ["src/build/build.ts", ...options], {
 		cwd: runtime.ROOT,

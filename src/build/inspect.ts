@@ -1,5 +1,5 @@
-// Lets `npm run dev` take Node's --inspect[=PORT] and --inspect-wait[=PORT] among the program's own
-// options. NODE_OPTIONS would attach the debugger to npm instead.
+// Lets `npm run dev` take Node's --inspect[=PORT] and --inspect-wait[=PORT] among the program's own options.
+// NODE_OPTIONS would attach the debugger to npm instead.
 import { open } from "node:inspector";
 
 const OPTION = /^--inspect(-wait|-brk)?(?:=(\d+))?$/;
@@ -9,5 +9,5 @@ if (index !== -1) {
 	const [, waits, port = process.debugPort] = OPTION.exec(process.argv.splice(index, 1)[0]!)!;
 	open(Number(port), "127.0.0.1", waits !== undefined);
 }
-// Child processes and threads inherit these, and may run in another folder.
+// Child processes and threads inherit execArgv, and may run in another folder.
 process.execArgv = [];

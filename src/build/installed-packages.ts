@@ -1,5 +1,5 @@
-// Decides whether a clone needs `npm ci`, by comparing its lock file with the record that npm writes
-// after each installation.
+// Decides whether a clone needs `npm ci`, by comparing its lock file with the record that npm writes after each
+// installation.
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 

@@ -1,5 +1,5 @@
-// Finishes an interrupted build before a command runs in a clone. Installed packages don't contain this file.
-// Like bin/runtime.js, it uses only syntax that Node 12 can parse.
+// Finishes an interrupted build before a command runs in a clone. Installed packages don't contain this file. Like
+// bin/runtime.js, it uses only syntax that Node 12 can parse.
 import fs from "fs";
 
 const ROOT = new URL("../../", import.meta.url);
@@ -13,7 +13,9 @@ export async function finishInterruptedBuild() {
 	await runBuilder(["--repair"]);
 }
 
-/** build.ts writes the plan when it starts: the files that a complete build has. */
+/**
+ * Whether a build was left unfinished. When build.ts starts, it writes a plan that lists the files of a complete build.
+ */
 function isInterrupted() {
 	try {
 		const { files, backgroundPid } = JSON.parse(fs.readFileSync(new URL("dist/.build-plan", ROOT), "utf8"));

@@ -1,5 +1,5 @@
-// `npm run build`, with the options of build.ts. It is also the script `prepare`: `npm link` and
-// an installation from git need the build, but after `npm install` in a clone it can wait.
+// `npm run build`, with the options of build.ts. It is also the script `prepare`: `npm link` and an installation from
+// git need the build, but after `npm install` in a clone it can wait.
 import { realpathSync } from "fs";
 import { ROOT } from "../../bin/runtime.js";
 import { build, linkNode } from "./clone.js";

@@ -1,6 +1,6 @@
-// `npm run update:node`: pins in runtimes.json the newest Node that npm has for each platform, with
-// the hash of its package, and prints what changed. It stays within the major versions that are
-// pinned: to move to another, change the first number of a version by hand, then run this.
+// `npm run update:node`: pins in runtimes.json the newest Node that npm has for each platform, with the hash of its
+// package, and prints what changed. It stays within the major versions that are pinned: to move to another, change the
+// first number of a version by hand, then run this.
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";
 import { RUNTIMES_FILE } from "../../bin/runtime.js";
