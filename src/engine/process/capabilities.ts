@@ -11,7 +11,7 @@ import { type LaneKernelName, lanesOf } from "../kernel/variants.ts";
 import { lengthFor } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
 import { PlanFile } from "../squaring/plan.ts";
-import { chosenFirst, TrustedKernels } from "../squaring/trusted-kernels.ts";
+import { preferChosenKernel, TrustedKernels } from "../squaring/trusted-kernels.ts";
 import { LaneSquarer } from "../squaring/transform-squarer.ts";
 import { SquarerSource } from "../squaring/squarer-source.ts";
 import type { ComputeSettings } from "./messages.ts";
@@ -62,5 +62,8 @@ function trustedKernels({ kernel: choice, crashCount }: ComputeSettings): Truste
 	if (crashCount >= CRASH_LIMITS.fusedMultiplyAdd) {
 		return new TrustedKernels(crashCount >= CRASH_LIMITS.transform ? [] : ["wasm-128"]);
 	}
-	return chosenFirst(crashCount > 0 ? "auto" : choice, findKernels({ native: crashCount < CRASH_LIMITS.machineCode }));
+	return preferChosenKernel(
+		crashCount > 0 ? "auto" : choice,
+		findKernels({ native: crashCount < CRASH_LIMITS.machineCode }),
+	);
 }

@@ -12,7 +12,7 @@ import { runSequence } from "../sequence/sequence-run.ts";
 import { availableKernels, findKernels } from "../squaring/kernels.ts";
 import { largestExponent } from "../squaring/lengths.ts";
 import { defaultShape } from "../squaring/default-shape.ts";
-import { chosenFirst } from "../squaring/trusted-kernels.ts";
+import { preferChosenKernel } from "../squaring/trusted-kernels.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import { TransformSquarer } from "../squaring/transform-squarer.ts";
 import { tune } from "../squaring/tune.ts";
@@ -51,7 +51,7 @@ function* bench({ exponents, threads, kernel: choice }: BenchOrder): Generator<K
 /** Returns the kernels to measure. If the named kernel cannot be used, there are none, and `refused` has the reason. */
 function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: readonly KernelName[] } {
 	try {
-		const trusted = chosenFirst(choice, findKernels({ native: true }));
+		const trusted = preferChosenKernel(choice, findKernels({ native: true }));
 		const kernels = choice === "auto" ? trusted.all() : trusted.all().slice(0, 1);
 		return { kernels, refused: choice === "auto" ? trusted.refused : [] };
 	} catch (error) {

@@ -71,7 +71,7 @@ export class TrustedKernels {
  * Moves the kernel that the user chose to the front of the list. The others remain as fallbacks. Throws EngineError if
  * the chosen kernel is unusable.
  */
-export function chosenFirst(
+export function preferChosenKernel(
 	choice: KernelChoice,
 	{ kernels, refused }: { readonly kernels: readonly KernelName[]; readonly refused: readonly string[] },
 ): TrustedKernels {

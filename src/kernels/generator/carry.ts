@@ -47,7 +47,7 @@ export interface Words {
 	readonly splitter?: (() => Vector) | undefined;
 }
 
-export interface Carried {
+export interface CarryResult {
 	readonly fraction: Vector;
 	/** The outgoing carry c', stored as nextMagic - c'. */
 	readonly carry: Vector;
@@ -71,7 +71,7 @@ export class WordCarry {
 	 * Emits the three formulas in the file header. The variable `roundOff`, if any, collects the largest distance of
 	 * x / weight from an integer. That integer is multiplied by `factor`, if any.
 	 */
-	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): Carried {
+	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): CarryResult {
 		const e = this.#e;
 		const { magic } = this.#words;
 		const inverseWeight = this.#words.inverseWeight();
@@ -98,7 +98,7 @@ export class WordCarry {
 	}
 
 	/** Carries again after absorb(): the fraction 2.75 becomes -0.25, with c' = 3. */
-	normalize(fraction: Vector): Carried {
+	normalize(fraction: Vector): CarryResult {
 		const e = this.#e;
 		const nextMagic = this.#words.nextMagic();
 		const carry = e.sub(nextMagic, fraction);
@@ -114,7 +114,7 @@ export class WordCarry {
 	}
 
 	/** Splits v / 2^b into c' and the fraction. */
-	#split(magicMinusV: Vector): Carried {
+	#split(magicMinusV: Vector): CarryResult {
 		const e = this.#e;
 		const { magic, splitter, nextMagic } = this.#words;
 		const value = splitter === undefined ? e.sub(magicMinusV, magic) : magicMinusV;
