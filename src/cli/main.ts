@@ -93,7 +93,7 @@ try {
 	const help = isNpmStart() ? "npm start -- --help" : ["gimps-node", ...commandArg, "--help"].join(" ");
 	const message = (isFileError ? explainFileError(error) : error.message)
 		.replaceAll(/\p{Cc}+/gu, " ")
-		.replace(/^Not enough non-option arguments.*/, "missing a required argument")
+		.replace(/^Not enough non-option arguments.*/, describeMissingArgument)
 		.replace(/^Not enough arguments following: (.*)/, "--$1 needs a value");
 	process.stderr.write(`gimps-node: ${excerpt(message, MAX_MESSAGE_LENGTH)}${isUsageError ? `; see ${help}` : ""}\n`);
 	exitAfterCleanUp(isUsageError ? 2 : 1);
@@ -140,6 +140,12 @@ function refuseLongDashes(): void {
 		const meant = name.length === 1 ? `-${name}` : `--${name.replaceAll(/[\u2010-\u2015\u2212]/g, "-")}`;
 		throw new UsageError(`${arg} contains a typographic dash: type ${meant} with plain hyphens`);
 	}
+}
+
+function describeMissingArgument(): string {
+	const lines = commands.flatMap(({ examples }) => examples.map(([line]) => line.replace("$0", "gimps-node")));
+	const example = lines.find((line) => line.startsWith(`gimps-node ${commandArg[0]} `));
+	return `missing a required argument${example === undefined ? "" : ` (example: ${example})`}`;
 }
 
 function isHelpOption(arg: string): boolean {

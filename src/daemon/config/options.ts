@@ -90,7 +90,7 @@ export const SHARED_OPTIONS = {
 	},
 	memory: {
 		help: "memory for stage 2 of P-1, in MiB; with 0, only stage 1 can run; default: a quarter of this machine's memory",
-		read: parse.integer(0, 16_777_216),
+		read: parse.mib,
 	},
 	nice: {
 		help: "priority of the compute processes, from 0 (normal) to 19 (lowest)",

@@ -62,6 +62,7 @@ export function workerCount(min: number, cores: number = logicalCores()): Parser
 }
 
 export const port = integer(1, 65_535);
+export const mib = number(/* isWhole */ true, 0, 16_777_216, "a whole number of MiB from 0 to 16777216, as in 4096");
 export const gib = decimal(0, 1_000_000, "a number of GiB");
 export const share = decimal(0, 1, "a number from 0 to 1");
 
