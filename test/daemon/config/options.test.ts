@@ -168,7 +168,7 @@ test.each([
 	expect(readConfig(DASHBOARD_OPTIONS, { nodes }, {}).nodes).toEqual(urls);
 });
 
-test.each(["", " , ", "foo", "9001,foo", "ftp://node1", "node1:x", "http://", "://"])(
+test.each(["foo", "9001,foo", "ftp://node1", "node1:x", "http://", "://"])(
 	"%j is not a list of nodes for a dashboard",
 	(nodes) => {
 		expect(() => readConfig(DASHBOARD_OPTIONS, { nodes }, {})).toThrow(/^--nodes: must .*PORT.*HOST:PORT/);

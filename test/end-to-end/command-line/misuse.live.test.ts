@@ -83,6 +83,7 @@ describe.concurrent("wrong usage", () => {
 		["cluster --http 5002", /--http.*5001 to 5004/],
 		["--max-queue-kib 32", /--max-queue-kib.*--max-line-kib/],
 		["dashboard --nodes ,", /nodes/],
+		["dashboard --nodes=", /nodes/],
 	];
 	test.for(cases)("gimps-node %s", ([line, message]) => expectOneLine(line.split(" "), WRONG_USAGE, message));
 
