@@ -2,9 +2,10 @@
 // them through the control channel, which only the folder's owner can open.
 import { setTimeout as delay } from "node:timers/promises";
 import { remoteHolder } from "../storage/folder-lease.ts";
-import { connectHttp, isListening } from "../daemon/control/channel.ts";
+import { channelOf, connectHttp, isListening } from "../daemon/control/channel.ts";
 import { nodesIn } from "../daemon/control/occupants.ts";
 import type { WatchedNodes } from "../daemon/http/nodes.ts";
+import { isClosed } from "./local-nodes.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 
@@ -15,19 +16,27 @@ export async function watchFolder(
 	report: (line: string) => void,
 	stop: AbortSignal,
 ): Promise<void> {
-	const reportedAsRemote = new Set<string>();
+	const explained = new Set<string>();
 	while (!stop.aborted) {
 		for (const { name, folder } of nodesIn(dataDir)) {
 			if (nodes.list.some(({ url }) => url === name)) continue;
-			const host = remoteHolder(folder)?.host;
 			if (await isListening(folder)) {
 				nodes.add({ url: name, connect: (signal) => connectHttp(folder, signal) });
 				report(`showing ${name}`);
-			} else if (host !== undefined && !reportedAsRemote.has(name)) {
-				reportedAsRemote.add(name);
-				report(`not showing ${name}, which was started on ${host}: run gimps-node dashboard there`);
+			} else if (!explained.has(name)) {
+				const reason = whyUnreachable(folder);
+				if (reason === undefined) continue;
+				explained.add(name);
+				report(`not showing ${name}, which ${reason}`);
 			}
 		}
 		await delay(POLL_INTERVAL_MS, undefined, { signal: stop }).catch(() => {});
 	}
+}
+
+/** Undefined if the node is simply not running. */
+function whyUnreachable(folder: string): string | undefined {
+	if (isClosed(channelOf(folder))) return "belongs to another user: run gimps-node dashboard as that user";
+	const host = remoteHolder(folder)?.host;
+	return host && `was started on ${host}: run gimps-node dashboard there`;
 }

@@ -100,7 +100,7 @@ function App() {
 function NoNodes() {
 	return (
 		<main>
-			<h1>No node is running yet</h1>
+			<h1>None of your nodes is running yet</h1>
 			<p class="caption">
 				Run <code>gimps-node --port 5001</code> with the same data folder as this dashboard, and the node will appear
 				here.

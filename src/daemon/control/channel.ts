@@ -49,7 +49,7 @@ export const refuse = (line: string): Answer => ({ lines: [line], isRefused: tru
 
 const ANSWER_TIMEOUT_MS = 20_000;
 
-const channelOf = (folder: string): string => join(folder, "control");
+export const channelOf = (folder: string): string => join(folder, "control");
 
 export function hasChannel(folder: string): boolean {
 	return existsSync(channelOf(folder));

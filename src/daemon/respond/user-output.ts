@@ -2,7 +2,7 @@
 // /state. Everything is text of bounded size, and the protocol core never sees it, so it cannot reach a peer.
 import { AsyncLocalStorage } from "node:async_hooks";
 import console from "node:console";
-import { format } from "node:util";
+import { format, stripVTControlCharacters } from "node:util";
 import { plural } from "../../common/plural.ts";
 import { TokenBucket } from "../../common/token-bucket.ts";
 import type { Message } from "../../protocol/respond.ts";
@@ -55,7 +55,7 @@ export class UserOutput {
 			timestamp: Date.now() / 1_000,
 			text:
 				group.omitted === 0
-					? shorten(text, MAX_TEXT_LENGTH)
+					? stripVTControlCharacters(shorten(text, MAX_TEXT_LENGTH))
 					: `(too much output: ${plural(group.omitted, "line")} omitted)`,
 			is_error: isError,
 			message: message && {

@@ -277,7 +277,9 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	const { find, firstCopies, transmissions } = broadcast;
 	const running = nodes.filter(isRunning);
 	const confirmed = running.filter(({ hasConfirmed }) => hasConfirmed === true);
-	const unconfirmed = running.filter(({ hasConfirmed, wasPresent }) => hasConfirmed === false && wasPresent);
+	const unconfirmed = running.filter(
+		({ hasConfirmed, wasPresent, absence }) => hasConfirmed === false && (wasPresent || absence === "was reset"),
+	);
 	const total = confirmed.length + unconfirmed.length;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
 	// Disconnected nodes of an assignment each find the same primes, which must not be presented as agreement.
@@ -322,7 +324,7 @@ function describeSpread(broadcast: Broadcast): string {
 	}
 	const sent = transmissions.filter(({ from }) => watchedIds.has(from)).length;
 	const received = transmissions.filter(({ isObserved }) => isObserved).length;
-	const who = nodes.length === 1 ? nodes[0]!.name : `The ${nodes.length} nodes that report here`;
+	const who = nodes.length === 1 ? nodes[0]!.name : "The nodes that report here";
 	return `${who} sent ${plural(sent, "message")} about it, and received ${received}.`;
 }
 

@@ -220,13 +220,16 @@ function useRumourGame(
  */
 function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const { agreed: confirmedBy = {}, exponent = 0, found: sentAt = Infinity } = broadcast?.find ?? {};
-	const watched = network.nodes.map((node): ShownNode => {
+	// A node whose id cannot be read may also be among the foreign ones, so it would be drawn twice.
+	const identified = network.nodes.filter((node) => node.id !== null || !network.isUnreadable(node));
+	const watched = identified.map((node): ShownNode => {
 		const { state, name, index } = node;
 		// A node that has not reported its id yet gets a negative one.
 		const id = node.id ?? -1 - index;
 		// A node that confirmed this prime, but has a smaller one now, is assumed to have been reset.
-		const wasReset = !network.isClass && id in confirmedBy && state !== null && state.biggest_prime < exponent;
-		let absence: string = network.conditionOf(node);
+		const mayHaveForgotten = id in confirmedBy || node.startedOverAt > sentAt;
+		const wasReset = !network.isClass && mayHaveForgotten && state !== null && state.biggest_prime < exponent;
+		let absence: string = node.isLocked ? "no access" : network.conditionOf(node);
 		if (absence === "unknown") absence = "starting";
 		if (absence === "awake") absence = wasReset ? "was reset" : "";
 		return {

@@ -210,6 +210,11 @@ export class Network {
 	readonly isCut = (a: number, b: number): boolean =>
 		this.cluster?.cut.some((pair) => pair.includes(a) && pair.includes(b)) === true;
 
+	/** Whether a node that counts as stopped may well be running: it needs a password, or has never answered. */
+	isUnreadable(node: NodeRecord): boolean {
+		return node.isLocked || (node.isReachable === false && node.id === null);
+	}
+
 	conditionOf(node: NodeRecord): Condition {
 		const { isReachable, state } = node;
 		if (isReachable === true && state === null) return "starting";

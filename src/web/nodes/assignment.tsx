@@ -45,9 +45,13 @@ export function Assignment({ file, report, errors }: ShownAssignment) {
 /** The Assignment panel collapsed to one line, which leaves room for the logs. */
 export function CollapsedAssignment(assignment: ShownAssignment) {
 	const { report } = assignment;
+	const isRejected = network.cluster?.assignment?.errors.some((error) => error.is_at_load);
 	return (
 		<details class="assignment-line">
-			<summary class={classes(report?.is_error === true && "bad")}>{report?.heading ?? "Checking your file"}</summary>
+			<summary class={classes(report?.is_error === true && "bad")}>
+				{report?.heading ?? "Checking your file"}
+				{isRejected && " (The nodes could not load this version, so the logs are not from it.)"}
+			</summary>
 			<Assignment {...assignment} />
 		</details>
 	);

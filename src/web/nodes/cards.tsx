@@ -19,7 +19,7 @@ function lastOutputOf(node: NodeRecord): string {
 
 function describeCondition(node: NodeRecord): string {
 	if (lastOutputOf(node) !== "") return "exited";
-	if (node.isLocked) return "needs its password";
+	if (network.isUnreadable(node)) return "cannot be read";
 	const condition = network.conditionOf(node).replace("unknown", "no contact yet");
 	const resetAt = node.state?.reset ?? null;
 	return resetAt === null ? condition : `${condition}, reset ${formatDate(resetAt)}`;

@@ -162,7 +162,7 @@ export function textOf(row: Exclude<Row, Message>): string {
 }
 
 function describeSummary({ lines }: Summary): string {
-	const nameOf = (line: Line): string => (line.kind === "message" ? line.type : "repeated");
+	const nameOf = (line: Line): string => (line.kind === "message" ? line.type : "similar lines");
 	const groups = [...Map.groupBy(lines, nameOf)].toSorted(([a], [b]) => a.localeCompare(b));
 	return `+ ${groups.map(([name, group]) => `${group.length} ${name}`).join(", ")}`;
 }

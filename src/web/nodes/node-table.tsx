@@ -44,7 +44,7 @@ function StateCells({ node }: { readonly node: NodeRecord }) {
 	if (condition !== "awake") {
 		return (
 			<td colSpan={3} class={condition === "stopped" ? "bad" : "soft"}>
-				{condition}
+				{network.isUnreadable(node) ? "cannot be read" : condition}
 			</td>
 		);
 	}

@@ -176,7 +176,7 @@ function Progress({ frontier, settled, to }: ShownSearch) {
 	const facts = {
 		"Lowest open exponent": frontier === null ? "none" : formatInt(frontier),
 		...(frontier === null && to !== null && { "Searched to": formatInt(to) }),
-		"Largest prime": <Mersenne exponent={largestPrime()} />,
+		"Largest prime": largestPrime() === 2 ? "none yet" : <Mersenne exponent={largestPrime()} />,
 		"Tested once": formatInt(settled.tested),
 		"Tested twice": formatInt(settled.double_checked),
 		Disputed: settled.disputed === 0 ? "none" : `${formatInt(settled.disputed)}, being retested`,

@@ -38,7 +38,7 @@ export default function respond({ id, memory }, message) {
 	const seen = new Set(Array(100000).keys());
 	const odd = { get hangs() { for (;;); } };
 	Object.assign(memory, { count: 7, seen, cycle: memory, huge: 1n << 10000000n, odd });
-	console.log("secret %s", "prime");
+	console.log("\\x1b[31msecret %s", "prime");
 	console.error("error: secret");
 	throw new Error("secret");
 }`;

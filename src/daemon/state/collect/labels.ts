@@ -47,6 +47,7 @@ type Member = Pick<Machine, "key" | "id" | "name">;
 export class Labels {
 	readonly #dependencies: Dependencies;
 	readonly #self: Self;
+	readonly #derivedId: number;
 	readonly #own: KnownNode;
 	readonly #others = new Map<number, KnownNode>();
 	#members: readonly Member[];
@@ -54,12 +55,15 @@ export class Labels {
 
 	constructor(self: Self, dependencies: Dependencies) {
 		this.#self = self;
+		this.#derivedId = idOfKey(self.key);
 		this.#own = { key: self.key };
 		this.#members = [self];
 		this.#dependencies = dependencies;
 	}
 
 	ofId(id: number): string {
+		// An earlier run with --lan or --join had the id that is derived from the key.
+		if (id !== this.#self.id && id === this.#derivedId) return this.ofId(this.#self.id);
 		const key = this.#keyOf(id);
 		const alias = this.aliasOf(id, key);
 		return key === undefined ? nodeLabel(id, alias ?? "") : memberLabel(key, id, this.#index.nameOf(key), alias);
