@@ -1,6 +1,6 @@
-// Copies a half-done PRP test from the folder of another node: its save, and the residues for its proof. The other
-// folder is only read, so a kill loses nothing, and its owner can return. The mark (saves/adopted-mark.ts) is written
-// first and the save last, so that no copy is ever trusted.
+// Takes over an unfinished PRP test from another node's folder by copying its save and its proof residues. The source
+// is only read, so an interruption loses nothing and its owner can still resume. The marker file
+// (saves/adopted-mark.ts) is written first and the save last, so a copied save is never mistaken for a trusted one.
 import { existsSync } from "node:fs";
 import { link, realpath } from "node:fs/promises";
 import { join } from "node:path";
@@ -64,7 +64,7 @@ export async function adoptableShares(dataDir: string): Promise<Map<number, numb
 	return shares;
 }
 
-/** Unlike SaveStore, this leaves a damaged file where it is. */
+/** Reads the latest usable PRP save. Unlike SaveStore, it leaves damaged files in place. */
 async function readSave(dataDir: string, exponent: number): Promise<Save | undefined> {
 	for (const suffix of [".save", ".previous.save"]) {
 		const bytes = await readIfPresent(
@@ -77,7 +77,10 @@ async function readSave(dataDir: string, exponent: number): Promise<Save | undef
 	return undefined;
 }
 
-/** From a residue of 0, every error check would fail. A save made during an audit lags behind its stored residues. */
+/**
+ * Whether the test can resume from this save. It can't from a residue of 0, which would fail every error check, or from
+ * a save made during an audit, which lags behind its stored residues.
+ */
 function canContinue({ iterations, state }: Save, exponent: number): boolean {
 	const isThisTest = state.kind === "PRP" && state.exponent === exponent && iterations === exponent;
 	return isThisTest && state.audit === undefined && state.current.iteration > 0 && !isZero(state.verified.residue);

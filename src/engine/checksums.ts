@@ -1,6 +1,6 @@
 // Checksums for the values that the engine holds in memory, where a bit can flip during the hours that they are held. A
-// value gets its checksum when it is made, keeps it in saves and messages, and is compared with it after each use. So
-// no copy of a damaged value can pass for a good one.
+// checksum is computed when its value is created, travels with it in saves and messages, and is verified after each
+// use.
 //
 // The function is FNV-1a with 32 bits. It notices every change within one byte, and all but one in 2^32 of other
 // changes. It does not protect against forgery.
@@ -19,7 +19,7 @@ export interface Point {
 	readonly checksum?: number | undefined;
 }
 
-/** Something that a computation relies on has changed. The computation must restart from its save. */
+/** Thrown when a computation's state is corrupted. The computation must restart from its save. */
 export class DamagedStateError extends Error {
 	override readonly name = "DamagedStateError";
 	/** Whether the save from which the computation was resumed is damaged too. */
@@ -63,8 +63,8 @@ export function assertIntact(point: Point, name: string): void {
 }
 
 /**
- * A checksum cannot show an error that happened before it was taken. So a conversion that nothing else checks is done
- * twice. Throws DamagedStateError if the two checksums differ.
+ * Runs a conversion twice, and throws DamagedStateError if the checksums differ. This catches errors in the conversion
+ * itself, which a checksum of its result cannot.
  */
 export function computeTwice<T extends { readonly checksum?: number | undefined }>(compute: () => T): T {
 	const { checksum } = compute();

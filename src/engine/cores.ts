@@ -1,7 +1,7 @@
-// Implements --cores: divides a number of cores into workers, which each run a test, and threads for each test.
-// Separate tests usually get the most done. But a test on more threads ends sooner, needs less disk, and is less often
-// lost when its owner quits. So long tests get as many threads as cost little speed, which is measured once and stored
-// in cores.json.
+// Implements --cores: splits the cores into workers (one test each) and threads per test. Single-threaded tests usually
+// give the best throughput, but fewer tests with more threads finish sooner, need less disk, and are less often
+// abandoned. So long tests get as many threads as possible without losing much throughput. The choice is measured once
+// and stored in cores.json.
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -32,7 +32,7 @@ const ACCEPTED_SHARE = 0.9;
 const MAX_THREADS = 16;
 /** Without a measurement, a test gets up to this many threads. */
 const DEFAULT_THREADS = 4;
-/** A compute process needs this much memory, and more for each bit of its number. P-1 has its own limit. */
+/** The memory that a compute process needs: a fixed amount plus bytes per bit of the number. P-1 is not included. */
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
 const SHARE_OF_MEMORY = 0.5;
 
@@ -168,7 +168,7 @@ interface Speed {
 	readonly cpuShare: number;
 }
 
-/** A worker had done `iteration` squarings at the time `at`, in seconds. */
+/** A worker's progress: its squaring count at the time `at`, in seconds. */
 interface Report {
 	readonly iteration: number;
 	readonly at: number;
@@ -226,7 +226,7 @@ async function measure(
 	return result;
 }
 
-/** The workers report at different moments, so each is timed between its own two reports. */
+/** Computes the total speed. Workers report at different moments, so each is timed between its own two reports. */
 function speedBetween(start: Snapshot, end: Snapshot, threadsPerWorker: number): Speed {
 	let rate = 0;
 	let threadSeconds = 0;

@@ -22,7 +22,7 @@ export const KERNEL_CHOICES = [
 
 export type KernelChoice = (typeof KERNEL_CHOICES)[number];
 
-/** For smaller exponents the words of a transform would be too short to hold a carry, and BigInt is as fast. */
+/** Smaller exponents use BigInt, which is just as fast: a transform's words would be too short to hold a carry. */
 export const MIN_TRANSFORM_EXPONENT = 600;
 /**
  * The largest testable exponent. The range includes the numbers of 100 million digits, whose exponents begin at
@@ -73,10 +73,7 @@ export const MAX_SUGGESTED_B2 = 10 ** 9;
  */
 export const MIN_B1_WITH_B2 = 11;
 
-/**
- * When GIMPS's server sends the start value for certifying a proof, it puts the value's MD5 in front, as this many hex
- * digits.
- */
+/** The length of the hex MD5 that GIMPS's server puts before the start value of a certification. */
 export const MD5_DIGITS = 32;
 
 /**
@@ -117,6 +114,6 @@ export function problemWithFactors(exponent: number, knownFactors: readonly stri
 export function fullTestIterations(exponent: number, kind: "LL" | "PRP"): number {
 	if (kind === "LL") return exponent - 2;
 	if (kind === "PRP") return exponent;
-	// Every test and every verdict passes through here, so no other kind can end as "not prime".
+	// Every test and verdict passes through here, so throwing keeps an unknown kind from being reported as composite.
 	throw new TypeError(`unknown kind of test: ${String(kind satisfies never)}`);
 }

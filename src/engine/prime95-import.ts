@@ -86,7 +86,7 @@ export function hasPrime95Save(folder: string, exponent: number): boolean {
 
 /**
  * Converts Prime95's save of this test into our format, unless none is usable or its run has a result. Rejects if
- * reading or writing a save fails, and with EngineError if the test is left to Prime95 for the sake of its proof.
+ * reading or writing a save fails, and with EngineError if the test needs a proof that importing it would lose.
  */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;

@@ -20,11 +20,11 @@ export const MAX_PROOF_POWER = 12;
 /** Each residue is stored with its SHA-256. */
 const DIGEST_BYTES = 32;
 /**
- * A worker writes less than 5 GB a day: normally 3 GB for saves and `own` bytes for proofs. Proofs may use up to `max`
- * bytes; the excess over `own` comes out of the budget for saves.
+ * The daily write budget for proofs. A worker writes less than 5 GB a day: normally 3 GB for saves and `own` bytes for
+ * proofs. Proofs may use up to `max` bytes by borrowing from the budget for saves.
  */
 const PROOF_BYTES_PER_DAY = { own: 1.8e9, max: 4.3e9 };
-/** Saves keep at least this share of their bytes, even if the user asks for a very high power. */
+/** Saves keep at least this share of their write budget, even with a very high proof power. */
 const MIN_SHARE_FOR_SAVES = 1 / 20;
 /**
  * The daily write limits count a test as at least this long. Shorter tests have a proof only on request, which the
@@ -33,7 +33,7 @@ const MIN_SHARE_FOR_SAVES = 1 / 20;
 const MIN_COUNTED_SECONDS = 60;
 /** Other nodes ignore a proof below this power if its check takes them over a minute. */
 const ALWAYS_CHECKED_POWER = 5;
-/** Well below the minute that other nodes allow for checking a proof, because they may be slower. */
+/** The target duration of a proof check. It is well below the minute that other nodes allow, as they may be slower. */
 const QUICK_CHECK_SECONDS = 20;
 
 /** The default power for this exponent, or 0 if a proof is not worthwhile. */
@@ -89,8 +89,8 @@ export function saveBytesBesideProof(usual: number, exponent: number, power: num
 }
 
 /**
- * Each test writes its residues, its proof and a last save of four residues. A node also downloads about one proof for
- * each that it makes.
+ * Estimates the daily disk writes caused by proofs. Each test writes its residues, its proof and a last save of four
+ * residues. A node also downloads about one proof for each that it makes.
  */
 function proofBytesPerDay(exponent: number, power: number, testSeconds: number): number {
 	const bytes = residueDiskBytes(exponent, power) + 2 * proofFileBytes(exponent, power) + 4 * Math.ceil(exponent / 8);

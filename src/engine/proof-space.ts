@@ -20,7 +20,7 @@ const RESIDUES_IN_SAVES = 9;
 const FULL_DISK_POLL_MS = 1_000;
 
 interface ProofSpaceRequest {
-	/** An existing folder. */
+	/** The data folder, which must exist. */
 	readonly dataDir: string;
 	readonly exponent: number;
 	/** How many tests may run at the same time. */
@@ -34,8 +34,7 @@ interface PlanRequest extends ProofSpaceRequest {
 }
 
 /**
- * Makes the plan wait while the disk is absent or full. A plan made at such a moment would leave a test of months
- * without its proof.
+ * Makes planProof() wait while the disk is unreachable or full, instead of planning a months-long test without a proof.
  */
 export interface Patience {
 	readonly signal: AbortSignal | undefined;
@@ -49,8 +48,8 @@ interface ProofPlan {
 }
 
 /**
- * Chooses the highest power up to `wanted` that fits into `maxBytes` and the test's part of the disk, which is
- * `diskBytes`, and tells the other jobs on the disk.
+ * Chooses the highest power up to `wanted` that fits into `maxBytes` and into the test's share of the disk. Stores the
+ * plan, so that other jobs on the disk can allow for it.
  */
 export async function planProof(request: PlanRequest, freeBytesOf = freeDiskBytes): Promise<ProofPlan> {
 	const { dataDir, wanted, maxBytes, patience } = request;
@@ -95,8 +94,8 @@ async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
 }
 
 /**
- * The bytes that a plan has yet to write. Residue files are counted rather than sized, since a thousand jobs have half
- * a million.
+ * The bytes that a plan has yet to write. Residue files are counted rather than sized, since a thousand jobs can have
+ * half a million of them.
  */
 async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<number> {
 	const residues = (await namesIn(residueFolder(dataDir, exponent))).length;

@@ -35,7 +35,7 @@ export async function describeShortage(exponent: number, { dataDir, workers }: P
 		);
 	}
 	if (problems.length === 0) return undefined;
-	// Measuring the speed would take the memory that may be missing.
+	// Uses a typical machine's speed, because a benchmark would need the memory that may be missing.
 	const days = Number((new CostModel().testSeconds(exponent) / DAY_SECONDS).toPrecision(2));
 	return `M${exponent}: ${problems.join("; ")}; a whole test takes about ${days} days on one typical core`;
 }

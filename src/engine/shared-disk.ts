@@ -1,4 +1,4 @@
-// Lets the jobs of a search share one disk. Their folders lie side by side, as node-1, node-2, ... or work-1, work-2,
+// Lets the jobs of a search share one disk. Their folders are siblings, named node-1, node-2, ... or work-1, work-2,
 // ... A test takes weeks to write what it has planned, so the free space says little about what is left. Each folder
 // therefore lists its plans in a file, and the others subtract what is still to be written. Jobs that have not planned
 // yet are left an equal part. This needs no lock, and counts jobs that wait in a queue like those that run.

@@ -35,7 +35,7 @@ export function nearestGiantIndex(number: number, step: number): number {
 	return Math.round(number / step);
 }
 
-/** Returns the end of the numbers that are nearest to the giant step index * step. */
+/** Returns the upper end of the range that the giant step index * step covers. */
 export function endOfGiantStep(index: number, step: number): number {
 	return (index + 0.5) * step;
 }

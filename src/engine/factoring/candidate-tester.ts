@@ -30,8 +30,9 @@ export interface CandidateTester {
 }
 
 /**
- * `words` is the number of doubles or integers that the test uses for a candidate. `memory` is where the test reads its
- * parameters. Testers can share the memory if each sets all parameters before it is used.
+ * Creates the driver for one test function. `words` is the number of doubles or integers that the test uses for a
+ * candidate. `memory` is where the test reads its parameters. Testers can share the memory if each sets all parameters
+ * before it is used.
  */
 export type CreateTester = (test: TestFunction, words: 1 | 2, memory: Float64Array) => CandidateTester;
 

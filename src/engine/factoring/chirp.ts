@@ -54,7 +54,7 @@ export class Chirp {
 			const newRatios = ratios.map((ratio): Product => [ratio, ratio, this.#options.growth]);
 			yield* this.#arithmetic.multiplyEach(newValues);
 			yield* this.#arithmetic.multiplyEach(newRatios);
-			// Chains that had no turn in a short last round come first in the next call.
+			// If the last round was partial, the chains that it skipped come first in the next call.
 			this.#ratios = [...this.#ratios.slice(ratios.length), ...ratios];
 		}
 	}

@@ -4,7 +4,7 @@
 // 4.5.4.
 
 const STEPS_PER_UNIT = 1024;
-/** rho(10) is below 10^-10, which is less than the error of the table. */
+/** The end of the table. rho(10) is below 10^-10, which is less than the table's error. */
 const MAX_U = 10;
 /** Computed on first use, so that processes that do not need it start sooner. */
 let rhoTable: Float64Array | undefined;
@@ -19,10 +19,7 @@ export function dickman(u: number): number {
 	return rhoTable[Math.round(u * STEPS_PER_UNIT)] ?? 0;
 }
 
-/**
- * rho(u) is 1 up to u = 1, and after that follows rho'(u) = -rho(u - 1) / u. This integrates the equation with the
- * trapezoidal rule.
- */
+/** Tabulates rho by integrating rho'(u) = -rho(u - 1) / u with the trapezoidal rule. rho(u) is 1 up to u = 1. */
 function dickmanTable(): Float64Array {
 	const rho = new Float64Array(MAX_U * STEPS_PER_UNIT + 1).fill(1);
 	// The decrease of rho over one step, at u = i / STEPS_PER_UNIT.

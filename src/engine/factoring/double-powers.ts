@@ -26,7 +26,7 @@ const QUOTIENT_BIAS = 5;
 /** By how many bits the start value may exceed the smallest candidate, with 1 and with 2 doubles. */
 const START_EXTRA_BITS = { 1: 47, 2: 87 } as const;
 
-/** `test` is the SIMD function, which reads its parameters from `memory`. */
+/** Creates the driver for a floating-point SIMD function, `test`, which reads its parameters from `memory`. */
 export function createDoubleTester(test: TestFunction, doublesPerNumber: 1 | 2, memory: Float64Array): CandidateTester {
 	const parameters = new ParameterRecord(memory, DOUBLE_PARAMETERS);
 	const result = parameters.vectorOfDoubles("result");
@@ -55,7 +55,7 @@ export function createDoubleTester(test: TestFunction, doublesPerNumber: 1 | 2, 
 	};
 }
 
-/** The candidates are q = first + distance * j, and `first` is split into high + low. */
+/** Passes the candidates q = first + distance * j to the kernel, with `first` split into high + low. */
 function writeCandidates(parameters: DoubleParameters, { first, distance }: Candidates, log2W: number): void {
 	const low = BigInt.asIntN(log2W, first);
 	parameters.setDouble("low", low);

@@ -1,5 +1,5 @@
-// The greatest common divisor with 2^p - 1, and the inverse modulo it, for P-1 factoring. At record size each takes
-// longer than a short job on a cluster, so it runs in a thread, in steps between which it can be saved.
+// Computes the gcd with 2^p - 1 and the inverse modulo 2^p - 1, for P-1 factoring. For record-size numbers, either can
+// outlast a short cluster job, so they run in a worker thread and save checkpoints.
 import { join } from "node:path";
 import { runInThread } from "../host/thread-task.ts";
 import { type EuclidState, euclidStep, gcd, HALF_GCD_MODULE, inverse, inverseFrom } from "../integers/half-gcd.ts";
@@ -11,7 +11,7 @@ import { reportingPause } from "../task/step-progress.ts";
 
 /** Up to this exponent, the whole algorithm takes a fraction of a second, and needs no thread or save. */
 export const MAX_QUICK_EXPONENT = 1_200_000;
-/** A step with this many leading bits takes about 20 s. */
+/** The number of leading bits that one step of the algorithm reduces. A step takes about 20 s. */
 const STEP_BITS = 2 ** 24;
 
 type Context = Pick<WorkContext, "dataDir" | "saveIntervalMs" | "saveBytesPerDay" | "signal" | "onStep" | "onWarning">;

@@ -22,8 +22,8 @@ export interface FactorTest extends TestProperties {
 }
 
 /**
- * The sieve uses up to this many odd primes for a segment of the maximum length. Before a fast test, more would take
- * longer than the tests that they save. Before a slower test, the sieve uses all its primes.
+ * How many odd primes sieve a segment of the maximum length. Fast tests use fewer, because further sieving would cost
+ * more than testing the candidates that it removes.
  */
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;

@@ -32,7 +32,8 @@ export interface FactoringContext extends Omit<WorkContext, "onProgress"> {
 }
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError if this machine cannot do the search.
+ * Runs a factor search. If aborted, it saves and rejects with the signal's reason. Rejects with EngineError if this
+ * machine cannot run the search.
  */
 export async function searchFactor(
 	{ exponent, search }: FactorOrder,
@@ -63,7 +64,7 @@ async function runTrialFactoring(
 	const bits = Math.max(from, search.bits ?? defaultBits());
 	// Nothing to do. This also happens if the search should start beyond the worthwhile size, such as at 99 bits.
 	if (bits === from) return { method: "TF", from, bits, factor: undefined } as const;
-	// The search ends at the square root of 2^p - 1 at the latest.
+	// The search never goes beyond the square root of 2^p - 1.
 	const fromK = kForBits(Math.min(from, exponent / 2), exponent);
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
@@ -100,8 +101,8 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 }
 
 /**
- * The best bounds depend on the memory, and may have changed since the search began. Its saved work is kept unless it
- * is still in stage 1 with a B1 that is far too small.
+ * Chooses the bounds for a resumed P-1 search. The best bounds depend on the memory, and may have changed since the
+ * search began. Its saved work is kept unless it is still in stage 1 with a B1 that is far too small.
  * `slots` is the memory, in numbers of p bits.
  */
 function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bounds, slots: number): Bounds {

@@ -52,7 +52,7 @@ export const KERNEL_TESTS: Readonly<Record<FactorKernelName, KernelTests>> = {
 	},
 };
 
-/** `squaringNs` is the time of testTwoDoubles. The others were measured relative to it. */
+/** Lists the tests of an FMA kernel. `squaringNs` is the time of testTwoDoubles; the others are relative to it. */
 function withFusedMultiplyAdd(squaringNs: number): KernelTests {
 	return {
 		createTester: createDoubleTester,

@@ -11,12 +11,12 @@ import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";
 
 /**
- * The kernels do not reduce x fully, so for a factor x - 1 may be a small multiple of q rather than 0. Each SIMD lane
- * reports the smallest quotient (x - 1) / q that it has seen, modulo the word size. For a factor it is at most 2, and 4
- * leaves a margin. About 1 in 2^45 others, or fewer, get this close.
+ * The largest quotient (x - 1) / q, modulo the word size, that counts as a hit. The kernels don't reduce x fully, so a
+ * factor gives a quotient of up to 2 instead of 0, and 4 leaves a margin. Each lane reports its smallest quotient. At
+ * most about 1 in 2^45 non-factors is a false hit.
  */
 const MAX_QUOTIENT = 4;
-/** As a mask, this selects all lanes. As an unsigned integer, it is the largest. */
+/** All bits set: the mask for all lanes, and the largest unsigned integer. */
 const ALL_BITS = -1n;
 
 /** Creates the tester for the native integer kernel. See CreateTester. */

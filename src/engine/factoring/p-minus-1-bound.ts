@@ -26,8 +26,8 @@ interface BoundsOptions {
 /** The first stage does about B1 / ln 2 squarings. Half of them also multiply by 3, which takes 4 % longer. */
 const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
 /**
- * The greatest common divisor takes 2,300 squarings at 130,000 bits and 3,600 at a million. The rest is for starting
- * stages and saving.
+ * The fixed cost of P-1, in squarings. The gcd takes 2,300 squarings at 130,000 bits and 3,600 at a million. The rest
+ * is for starting stages and saving.
  */
 const FIXED_SQUARINGS = 7_000;
 /**

@@ -53,8 +53,7 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	const product =
 		b2 > b1 ? await runStageTwo(exponent, bounds, h, { ...context, store: secondStore, euclid }) : valueOf(h) - 1n;
 	let divisor = await euclid.gcd(product);
-	// A divisor of N itself is useless: all factors were found at once. The first stage alone may have found only some of
-	// them.
+	// A gcd equal to N is useless: it contains all factors. The first stage alone may have found only some.
 	if (divisor === modulus) divisor = await euclid.gcd(valueOf(h) - 1n);
 	await euclid.removeSaves();
 	if (modulus % divisor !== 0n) {
@@ -108,7 +107,7 @@ async function runStageTwo(
 	const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
-	// This may skip the smallest primes, because a multiple of each below B2 serves as well.
+	// The start may skip the smallest primes, because each is covered by one of its multiples below B2.
 	const from = stageTwoStart(covered, b2);
 	const productSoFar = saved?.state.current.residue ?? toBytes(valueOf(h) - 1n);
 	if (from >= b2) return bytesToBigInt(productSoFar);

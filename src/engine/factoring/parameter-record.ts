@@ -2,7 +2,6 @@
 // returns its result. ../kernel/factor-parameters.ts defines the layouts.
 
 const FIELD_BYTES = 8;
-/** A vector has at most this many numbers. */
 const MAX_LANES = 8;
 
 export class ParameterRecord<Field extends string> {

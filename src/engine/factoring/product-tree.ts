@@ -38,7 +38,7 @@ export function resultFrom(firstPower: number, slots: readonly Slot[]): Slot[] {
 	return Array.from({ length }, (_, power) => slots[power - firstPower] ?? NO_SLOT);
 }
 
-/** Each h^d is the previous one times h^gap. There are few different gaps, so these are cached. */
+/** Stores h^d for each baby step d, as the previous power times h^gap. The few distinct h^gap are cached. */
 function* storePowersOfH(
 	arithmetic: SlotArithmetic,
 	babySteps: readonly number[],
@@ -68,9 +68,7 @@ function* productOfAll(arithmetic: SlotArithmetic, factors: readonly Polynomial[
 	return yield* productOfAll(arithmetic, products);
 }
 
-/**
- * Both factors have the constant term 1, as does their product, whose other coefficients overwrite the factors' slots.
- */
+/** Multiplies two polynomials with the constant term 1. The product's other coefficients overwrite their slots. */
 function* multiplyInPlace(arithmetic: SlotArithmetic, a: Polynomial, b: Polynomial): Work<Polynomial> {
 	const higherCoefficients = [...a.slice(1), ...b.slice(1)];
 	yield* arithmetic.multiplyPolynomials(a, b, resultFrom(1, higherCoefficients));

@@ -65,7 +65,7 @@ function decode(text: string, exponent: number): FactoringProgress | undefined {
 	return isIntact && content.exponent === exponent ? content : undefined;
 }
 
-/** Files of the first versions have no checksum, so only the types of their fields can be checked. */
+/** Validates a file from an early version. Those have no checksum, so only the field types can be checked. */
 function isValidOldFile({ exponent, tried, b1 = 0, b2 = 0, b1Done = false, ...others }: Content): boolean {
 	return (
 		[exponent, tried, b1, b2].every(Number.isSafeInteger) &&

@@ -27,14 +27,14 @@ export class SlotArithmetic {
 		return this.multiplyEach([[to, a, b]]);
 	}
 
-	/** The products must not depend on each other, because several threads may compute them. */
+	/** Computes several products. They must be independent, because they may run in different threads. */
 	*multiplyEach(products: readonly Product[]): Work {
 		for (const shareDone of this.#squarer.multiplySlots(products)) {
 			yield shareDone * products.length * COST.product;
 		}
 	}
 
-	/** Each list has the slots of the coefficients. NO_SLOT in `result` discards that coefficient. */
+	/** Multiplies two polynomials, given as the slots of their coefficients. NO_SLOT in `result` discards one. */
 	*multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Work {
 		const storedCount = result.filter((slot) => slot !== NO_SLOT).length;
 		const cost = convolutionCost(result.length) + COST.carry * storedCount;

@@ -46,7 +46,7 @@ export class StageOne extends GerbiczSequence {
 		this.squarer.raise(this.#bitsFrom(this.iteration, count));
 	}
 
-	/** The lowest L bits of S come in with the L squarings, and the others before them. */
+	/** Starts the check with product * 3^(S >> L). The low L bits of S are applied during the check's L squarings. */
 	protected override beginCheck(product: Digits): void {
 		this.squarer.load(1n);
 		this.squarer.raise(this.#sumOfBlocks().subarray(0, -this.blockLength));
@@ -68,7 +68,7 @@ export class StageOne extends GerbiczSequence {
 		return toBits(sum.toString(2).padStart(this.blockLength, "0"));
 	}
 
-	/** The last block continues with zeros after the end of E. */
+	/** Returns `count` bits of E, padded with zeros after its end. */
 	#bitsFrom(start: number, count: number): Uint8Array {
 		const bits = new Uint8Array(count);
 		bits.set(this.#bits.subarray(start, start + count));
@@ -81,7 +81,7 @@ function toBits(binary: string): Uint8Array {
 	return Buffer.from(binary, "latin1").map((digit) => digit & 1);
 }
 
-/** Earlier versions did not check this stage, so the check of their saves begins where they stopped. */
+/** Upgrades a save from a version without the error check, by treating its current residue as verified. */
 function withErrorCheck(state: SequenceState): SequenceState {
 	if (state.gerbicz !== undefined) return state;
 	const current = withChecksum(state.current);

@@ -1,4 +1,4 @@
-// What the second stage of P-1 factoring (stage-two.ts) requires of its three methods.
+// The interface between the second stage of P-1 factoring (stage-two.ts) and its three methods.
 //
 // The first stage has computed a number h. The second builds one product, modulo 2^p - 1, that is a multiple of h^r - 1
 // for every prime r in a range. We say that the product "covers" r. A method is one way to build it:
@@ -27,7 +27,7 @@ export const INPUT_SLOTS = {
 	base: 1,
 } as const satisfies Record<string, Slot>;
 
-/** How far a product has got. */
+/** The progress of the second stage. */
 export interface Position {
 	/** The product covers all primes up to this number. */
 	readonly coveredUpTo: number;
@@ -50,7 +50,7 @@ export interface StageTwoFields {
 	readonly position: Position;
 	/** The position at the last check, to which a rollback returns. */
 	readonly verifiedPosition: Position;
-	/** Where and when this process began. */
+	/** The position and time at which this process started working on the stage. */
 	readonly start: { readonly position: Position; readonly at: number };
 	/** During the preparation, the squarer holds intermediate values instead of the product. */
 	readonly isPreparing: boolean;

@@ -14,7 +14,7 @@ import { COST } from "./stage-two-costs.ts";
 import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The squarer's memory cells that lead from one giant step to the next by two multiplications. */
+/** The slots that advance from one giant step to the next, with two multiplications. */
 const SLOT = {
 	/** h^(m^2) */
 	giant: 2,

@@ -104,7 +104,7 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 // The recurrence (stage-two-recurrence.ts). It goes through the giant steps in several "sweeps". A sweep of width n
 // treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
 
-/** With memory for wider sweeps, polynomials are faster. */
+/** The maximum sweep width. With memory for wider sweeps, the polynomial method is faster. */
 const MAX_SWEEP_WIDTH = 64;
 /** These shares of the largest width are tried, because narrow sweeps need less setup. */
 const WIDTH_SHARES = [1, 0.75, 0.5] as const;
@@ -144,7 +144,7 @@ function sweepCost({ step, giantSteps }: Task, width: number): number {
 	return setupCost + costPerValue * valuesAfterSetup + COST.term * giantSteps;
 }
 
-/** The recurrence computes its values in blocks. This length minimizes the reads in sweepCost(). */
+/** How many values the recurrence computes per block. This length minimizes the reads in sweepCost(). */
 export function blockLength(width: number): number {
 	return Math.min(MAX_SUMS, width, Math.round(Math.sqrt(3 * width)));
 }

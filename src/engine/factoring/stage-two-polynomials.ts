@@ -44,7 +44,7 @@ export class PolynomialMethod implements StageTwoMethod {
 	readonly #chirp: Chirp;
 	/** F[0] to F[n], and later A[0] to A[n]. */
 	readonly #coefficients: readonly Slot[];
-	/** In ascending order of k. Between two multiplications, only the first 2 n are filled. */
+	/** The chirp values G[k], in ascending order of k. Between multiplications, only the first 2 n are filled. */
 	#window: readonly Slot[];
 
 	constructor(squarer: Squarer, state: StageTwoState) {

@@ -33,8 +33,8 @@ const METHODS = { pairs: PairMethod, recurrence: RecurrenceMethod, polynomials: 
 /** Squarings between two checks. A check takes as long as about 100 squarings. */
 const CHECK_INTERVAL = 25_000;
 /**
- * Every process must set up the tables again, which with much memory can take longer than a job on a cluster lasts. If
- * a process has worked this long without getting further, the next uses half the slots.
+ * If a process has made no progress after this long, the next one uses half the slots. Each process must rebuild the
+ * tables, which with a lot of memory can outlast a cluster job.
  */
 const LONG_SET_UP_MS = 120_000;
 const MIN_HALVED_SLOTS = 16;
@@ -56,7 +56,9 @@ interface StageTwoOptions {
 	readonly maxSlots?: number | undefined;
 }
 
-/** The work is not plain squarings, so `iteration` counts its estimated cost in squarings. */
+/**
+ * Runs the second stage of P-1. Its work is not plain squarings, so `iteration` counts the estimated cost in squarings.
+ */
 export class StageTwo extends Sequence {
 	readonly kind = "P-1 stage 2";
 	readonly #state: StageTwoState;
@@ -108,7 +110,7 @@ export class StageTwo extends Sequence {
 		return this.iteration - startIteration;
 	}
 
-	/** The main purpose of this check is to record a product and its position to roll back to. */
+	/** Records the product and its position for rollbacks. The only error detected is a product of zero. */
 	check(): Promise<boolean> {
 		const point = this.point();
 		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic (no transform),
@@ -171,7 +173,7 @@ export class StageTwo extends Sequence {
 	}
 }
 
-/** Equal for two positions whose products have the same terms, even if only one has begun a sweep. */
+/** Returns a key for comparing positions. A sweep that has just started has the same key as no sweep. */
 function progressOf({ coveredUpTo: covered, sweep }: Position): string {
 	return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
 }

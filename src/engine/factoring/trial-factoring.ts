@@ -77,7 +77,7 @@ interface Segment {
 /** Added to a size in bits, because the logarithm may have been rounded down. */
 const BITS_MARGIN = 1e-9;
 
-/** The segments start short and double in length, because small factors are the most likely. */
+/** Splits the range into segments that start short and double in length, since small factors are the most likely. */
 function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: number): Generator<Segment> {
 	const testFor = (first: number, length: number): FactorTest | undefined => {
 		const spansFactorOfTwo = length > first;
@@ -131,7 +131,7 @@ function possibleClasses(exponent: number, modulus: number): number[] {
 	return Array.from({ length: modulus }, (_, k) => k).filter(isPossible);
 }
 
-/** The time per k of the kernel's sieve, which drops candidates with other small factors. */
+/** The cost of sieving on a typical machine, in nanoseconds per value of k. */
 const SIEVE_NS = 0.13;
 /** Computing 2^p takes one squaring per bit of p, except for the leading bits, which give the start value. */
 const SKIPPED_SQUARINGS = 6;
@@ -180,7 +180,7 @@ export function worthwhileK(kernel: FactorKernel, exponent: number, testSeconds:
 		if (savedSeconds * 1e9 <= slownessPerK * nsPerK(kernel, exponent, next)) break;
 		bits = next;
 	}
-	// The search as a whole must also repay its start.
+	// The expected saving must also exceed the fixed cost of starting a search.
 	const factorProbability = 1 - minBits / bits;
 	const saved = testSeconds * factorProbability;
 	return saved > START_SECONDS ? Math.floor(kForBits(bits, exponent)) : 1;

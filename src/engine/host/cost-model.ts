@@ -40,14 +40,15 @@ export class CostModel {
 	 * is the part of that time that counts, without the pauses of a throttle.
 	 */
 	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
-		// Only the results of tests that have squared have a `kind`.
+		// Only results with a residue have a `kind`.
 		if ("kind" in result && !result.prime) {
 			this.#learn(result.exponent, (busyShare * result.seconds * 1000) / result.iterations);
 		}
 	}
 
 	/**
-	 * Extrapolates from the nearest measured octave. This also works for exponents that can only be factored, not tested.
+	 * Estimates the time of one squaring from the nearest measured octave. This also works for exponents that can only be
+	 * factored, not tested.
 	 */
 	msPerIteration(exponent: number): number {
 		const distance = (octave: number): number => Math.abs(octave + 0.5 - Math.log2(exponent));

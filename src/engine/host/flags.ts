@@ -25,8 +25,8 @@ const FFI_FLAG = "--experimental-ffi";
 export const HAS_SHARED_MEMORY = true;
 
 /**
- * V8 dropped "experimental" from the flag's name after version 14.6 (Node 26). Listing V8's options spawns a process,
- * so it is done only for later versions.
+ * Returns the name of the revectorizer's flag. V8 dropped "experimental" from the flag's name after version 14.6 (Node
+ * 26). Listing V8's options spawns a process, so it is done only for later versions.
  */
 export function revectorizeFlag(v8Version: string, listOptions: () => string): string {
 	const [major = 0, minor = 0] = v8Version.split(".").map(Number);
@@ -73,7 +73,7 @@ export function flagsFor(crashCount: number): string[] {
 }
 
 /**
- * Only V8 for x64 has the flag. Node's list of allowed flags does not include V8's, so this looks at the build
+ * Whether V8 has the revectorizer (x64 only). Node's list of allowed flags omits V8's, so this reads the build
  * configuration.
  */
 function canRevectorize(): boolean {
@@ -81,7 +81,7 @@ function canRevectorize(): boolean {
 	return variables.some(([name, value]) => name === "v8_enable_wasm_simd256_revec" && Number(value) === 1);
 }
 
-/** Frees unused memory at once. This takes a few milliseconds. */
+/** Forces a garbage collection, which takes a few milliseconds. */
 export function collectGarbage(): void {
 	if (globalThis.gc === undefined) {
 		setFlagsFromString("--expose-gc");

@@ -52,7 +52,6 @@ export function maxMemoryMib(): number {
 	return Math.max(defaultMemoryMib(), Math.floor((memoryBytes() * (1 - RESERVE.share)) / MIB) - RESERVE.mib);
 }
 
-/** Default memory for P-1. */
 export function defaultMemoryMib(): number {
 	return Math.floor((memoryBytes() * MEMORY_SHARE) / MIB);
 }

@@ -47,7 +47,7 @@ export function lucasLehmerSymbol(residue: Uint8Array, exponent: number): number
 
 type Pair = [a: bigint, b: bigint];
 
-/** Overwrites the pair, so that the memory of the earlier numbers is freed after each step. */
+/** Computes the Jacobi symbol. It overwrites the pair, so that each step's large inputs can be garbage-collected. */
 function jacobiInPlace(pair: Pair, stepBits: number): number {
 	const symbol = new JacobiSign(...pair);
 	const step = (): void => {
@@ -74,8 +74,8 @@ export function inverseFrom([a, , u, v]: EuclidState, modulus: bigint): bigint {
 }
 
 /**
- * Euclid's algorithm on a value and a modulus has reached a and b, with a = u * value and b = -v * value modulo the
- * modulus. It starts with u = 1 and v = 0, or with two zeros if they are not needed, and ends when a or b is zero.
+ * The state of the extended Euclidean algorithm: a = u * value and b = -v * value, modulo the modulus. It starts with
+ * u = 1 and v = 0 (both 0 if no inverse is needed), and ends when a or b is zero.
  */
 export type EuclidState = readonly [a: bigint, b: bigint, u: bigint, v: bigint];
 
@@ -137,7 +137,10 @@ function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced 
 	}
 }
 
-/** Finds steps without the lowest bits, and applies them to a and b. Returns undefined if there are none. */
+/**
+ * Computes Euclidean steps from the upper bits of a and b, and applies them to the whole numbers. Returns undefined if
+ * the upper bits allow no step.
+ */
 function reduceByUpperBits(
 	a: bigint,
 	b: bigint,
@@ -156,7 +159,7 @@ function reduceByUpperBits(
 	return { matrix, a: (upper.a << shift) + lower.a, b: (upper.b << shift) + lower.b };
 }
 
-/** Extends the reduced upper bits by one piece of the lower bits of a and b after another. */
+/** Applies the steps in `upper` to the lower bits of a and b, one piece at a time to limit memory use. */
 function applyInPieces(upper: Reduced, a: bigint, b: bigint, lowerBits: number): Reduced {
 	const reduced = { ...upper };
 	const append = (start: number, bits: number): void => {
@@ -220,7 +223,7 @@ function multiplyMatrices([a00, a01, a10, a11]: Matrix, [b00, b01, b10, b11]: Ma
 	return [a00 * b00 + a01 * b10, a00 * b01 + a01 * b11, a10 * b00 + a11 * b10, a10 * b01 + a11 * b11];
 }
 
-/** For a number below 2^1024 that is close to a power of 2, the result may be one too large. */
+/** Returns the bit length, which may be one too large for a number below 2^1024 that is close to a power of 2. */
 function bitLength(value: bigint): number {
 	const short = Number(value);
 	if (short < Number.POSITIVE_INFINITY) return short === 0 ? 0 : Math.floor(Math.log2(short)) + 1;

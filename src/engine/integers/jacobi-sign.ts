@@ -7,7 +7,7 @@
 //
 // For example, (3 | 7) = -(7 | 3) = -(1 | 3) = -1.
 
-/** The positions of the two numbers. */
+/** The indices of a and b. */
 export const A = 0;
 export const B = 1;
 type Position = typeof A | typeof B;
@@ -22,7 +22,7 @@ export class JacobiSign {
 		this.#modulo8 = [Number(a & 7n), Number(b & 7n)];
 	}
 
-	/** Records that a multiple of the other number was subtracted from this one. */
+	/** Records that a multiple of the other number was subtracted from the number at `position`. */
 	subtract(position: Position, multipleModulo8: number): void {
 		const otherPosition = position === A ? B : A;
 		const other = this.#modulo8[otherPosition];

@@ -4,9 +4,9 @@
 //
 //     test(parameters, list, count)
 //
-// `parameters` is the address of one of the records below, whose values are offsets in bytes. A vector takes 64 of
-// them, and starts at a multiple of 64.
-// `list` is the address of `count` numbers j, which select the candidates q = first + distance * j.
+// `parameters` is the address of one of the records below, whose values are offsets in bytes. A vector takes 64 bytes,
+// and starts at a multiple of 64. `list` is the address of `count` numbers j, which select the candidates
+// q = first + distance * j.
 //
 // The power begins as `start`. It is then squared `steps` times, and doubled after some of the squarings: 2^5, 2^11,
 // 2^23. Each of the two methods of reducing it modulo q has its own record.
@@ -19,7 +19,7 @@ export const GROUP_SIZE = 64;
 /** Adding 2^i times this number to a much smaller double rounds that to a multiple of 2^i. */
 export const ROUNDING = 1.5 * 2 ** 52;
 
-/** For Montgomery's reduction. Machine code takes integers, and WebAssembly doubles. */
+/** The parameter offsets for Montgomery reduction. Machine code takes integers, and WebAssembly takes doubles. */
 export const MONTGOMERY_PARAMETERS = {
 	/** first = low + 2^52 high in integers, and low + high in doubles. `low` is one word (see below). */
 	low: 0,
@@ -42,8 +42,8 @@ export const MONTGOMERY_PARAMETERS = {
 export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 48 } as const;
 
 /**
- * For Barrett's reduction (generator/barrett-steps.ts). All are doubles, except `steps` and `exponent`. It splits a
- * long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
+ * The parameter offsets for Barrett reduction (generator/barrett-steps.ts). All are doubles, except `steps` and
+ * `exponent`. It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
  */
 export const DOUBLE_PARAMETERS = {
 	/** A vector that contains 0 if there is a factor. */

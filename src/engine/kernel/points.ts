@@ -51,7 +51,7 @@ export const MAX_ODD_RADIX_OF_LANES = 7;
 /** The odd radices (F) that may divide the first-stage radix. They are then a single stage with twiddles. */
 export const TWIDDLED_RADICES: readonly number[] = [3, 5];
 
-/** Whether this is the Cooley-Tukey case. Here and below, `firstRadix` is T and `oddRadix` is F. */
+/** Whether the odd stage needs twiddle factors (Cooley-Tukey), because `oddRadix` (F) divides `firstRadix` (T). */
 export function hasOddTwiddles(firstRadix: number, oddRadix: number): boolean {
 	return oddRadix > 1 && firstRadix % oddRadix === 0;
 }
@@ -117,12 +117,12 @@ function coprimeRadices(firstRadix: number, oddRadix: number): number[] {
 }
 
 /**
- * P-1 factoring multiplies polynomials by a separate FFT, over their coefficients. That one may begin with one of these
- * radices; the rest is radix 4. The first that fits is used, and 8 saves a pass over 2.
+ * The first-stage radices of the FFT over polynomial coefficients in P-1; later stages have radix 4. The first radix
+ * that fits is used, so 8 precedes 2, which needs one more pass.
  */
 export const POLYNOMIAL_RADICES: readonly number[] = [3, 5, 7, 9, 8, 2, 6, 10];
 
-/** Returns the shortest length of that FFT for this many coefficients: 20 = 5 * 4 for 17. */
+/** Returns the shortest supported FFT length for a polynomial: for example, 20 = 5 * 4 for 17 coefficients. */
 export function polynomialLength(coefficients: number): number {
 	const lengths = [1, ...POLYNOMIAL_RADICES].map((radix) => {
 		let length = radix;

@@ -35,7 +35,7 @@ process.on("SIGTERM", close);
 // An explicit exit avoids a crash: at a normal end, Node frees the functions of node:ffi while V8 may still be
 // compiling code that calls them.
 process.once("beforeExit", () => process.exit());
-// If the parent ended while this file was loading, the event is lost, but its orders still arrive.
+// If the parent exited while this file was loading, "disconnect" was missed, but its orders still arrive.
 if (!process.connected) close();
 
 function onOrder(order: Order): void {
@@ -59,8 +59,8 @@ function onOrder(order: Order): void {
 }
 
 /**
- * Start-up runs at normal priority: at the lowest one, its few milliseconds would become seconds when many nodes start
- * at once.
+ * Sets up the process, and only then lowers its priority. At the lowest priority, a start-up of milliseconds would take
+ * seconds when many nodes start together.
  */
 async function createRunner(settings: ComputeSettings): Promise<OrderRunner> {
 	if (settings.dataDir !== null) await removeOldFiles(testsFolder(settings.dataDir));

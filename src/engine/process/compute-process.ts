@@ -41,7 +41,7 @@ interface ComputeProcessListener {
 }
 
 export class ComputeProcess {
-	/** Undefined if the system refused the fork at once, as it does without memory. */
+	/** Undefined if fork() failed synchronously, for example for lack of memory. */
 	readonly #child: ChildProcess | undefined;
 	readonly #ended: Promise<void>;
 	readonly #nice: number;
@@ -118,7 +118,7 @@ export class ComputeProcess {
 	hurry(): () => void {
 		let seconds = 0;
 		const timer = setInterval(() => {
-			// This is repeated, because a process that was still starting lowers its priority afterwards.
+			// Set on every tick, because a process that is still starting up will lower its priority again.
 			this.#setPriority(NORMAL_PRIORITY);
 			if (++seconds === GRACE_SECONDS) this.kill();
 		}, 1_000);
@@ -149,8 +149,8 @@ export class ComputeProcess {
 const ENVIRONMENT = { MALLOC_MMAP_THRESHOLD_: String(2 ** 20) };
 
 /**
- * On Windows the child is detached, so that it can save its work when the console is closed. Otherwise it would be
- * killed together with its parent.
+ * Forks a compute process. On Windows the child is detached, so that it can save its work when the console is closed.
+ * Otherwise it would be killed together with its parent.
  */
 function start(flags: readonly string[], nice: number): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);

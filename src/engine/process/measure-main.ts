@@ -66,7 +66,7 @@ function kernelsFor(choice: KernelChoice): KernelReport & { readonly kernels: re
  */
 const MIN_LENGTH = 1_024;
 const MAX_LENGTH = 7.5 * 2 ** 20;
-/** A row is one kernel with one length. Each takes about one second on a common machine. */
+/** The target duration of a run of one kernel with one transform length, on a typical machine. */
 const ROW_NS = 1e9;
 const NS_PER_WORD = 3;
 /**
@@ -75,8 +75,8 @@ const NS_PER_WORD = 3;
  */
 const EXPONENT_SHARE = 0.995;
 /**
- * Rows are visited in steps of this size. It is coprime to their number, so a long run covers every row, and a short
- * one a mix of sizes.
+ * The stride through the list of (kernel, length) pairs. It is coprime to the list's length, so a long run covers every
+ * pair, and a short run a mix of sizes.
  */
 const STRIDE = 61;
 

@@ -148,10 +148,7 @@ export function createOrderRunner(
 		trySetPriority(nice);
 	}
 
-	/**
-	 * Sends the resources used since the last report first, so that a node's metrics stay current during work that takes
-	 * hours.
-	 */
+	/** Sends a report, preceded by the resource usage since the last one, to keep metrics current during long work. */
 	function sendWithUsage(report: Report): void {
 		const totalCpuSeconds = cpuSeconds();
 		send({ type: "spent", squarings: unreportedSquarings, cpuSeconds: totalCpuSeconds - reportedCpuSeconds });
@@ -163,10 +160,10 @@ export function createOrderRunner(
 	return run;
 }
 
-/** Modules that few orders need are imported on demand, so that small tests start sooner. */
+/** Runs an order. Rarely needed modules are imported on demand, so that small tests start sooner. */
 async function execute(order: WorkOrder, context: TestContext): Promise<WorkResult> {
 	const isTrialFactoring = order.type === "factor" && order.search.method === "TF";
-	// The exponent of a verification is in its file.
+	// A verification's exponent is unknown until its proof file is read.
 	if (order.type !== "verify" && !isTrialFactoring) await context.checkRequirements?.(order.exponent);
 	switch (order.type) {
 		case "test": {

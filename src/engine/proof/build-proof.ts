@@ -25,7 +25,7 @@ import { Challenge, encodeHeader } from "./proof-file.ts";
 
 interface ProofSource {
 	readonly power: number;
-	/** The proof of a cofactor differs only in its header. */
+	/** The known factors, for a cofactor's proof. They affect only the header. */
 	readonly knownFactors?: readonly string[] | undefined;
 	/** Returns the residue after point / 2^power of the test, for the points 1 to 2^power, little-endian. */
 	readonly residue: (point: number) => Promise<Uint8Array>;
@@ -78,8 +78,8 @@ function savePathOf(path: string): string {
 }
 
 /**
- * Evaluates a middle's formula (see the file header) from left to right, with a stack of its brackets. A single residue
- * has the depth 0, and two brackets of one depth merge into one of the next: left^h * right.
+ * Computes one middle residue, evaluating its formula (see the file header) from left to right with a stack of partial
+ * products. A single residue has depth 0, and two products of equal depth merge as left^h * right.
  */
 async function computeMiddle(
 	{ power, residue, squarer, onProgress }: ProofSource,
@@ -129,7 +129,10 @@ async function writeAt(file: FileHandle, offset: number, bytes: Uint8Array): Pro
 	}
 }
 
-/** With power 3, M(0) uses the point 4, M(1) uses 2 and 6, and M(2) uses 1, 3, 5 and 7. */
+/**
+ * Returns the stored points that make up M(level). With power 3, M(0) uses the point 4, M(1) uses 2 and 6, and M(2)
+ * uses 1, 3, 5 and 7.
+ */
 function pointsOfMiddle(level: number, power: number): number[] {
 	const spacing = 2 ** (power - level);
 	return Array.from({ length: 2 ** level }, (_, i) => spacing / 2 + i * spacing);

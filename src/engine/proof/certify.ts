@@ -15,8 +15,8 @@ import { open } from "../../platform/retrying-files.ts";
 import { squareChecked } from "./checked-squarings.ts";
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError for a bad start value or an unreliable
- * machine.
+ * Runs a certification. If aborted, it saves and rejects with the signal's reason. Rejects with EngineError for a bad
+ * start value or an unreliable machine.
  */
 export async function certify(
 	{ exponent, squarings, file }: CertificateRequest,

@@ -13,13 +13,16 @@ interface Squarings {
 	/** Returns the start value. Called again if the run has to restart. */
 	readonly start: () => Promise<Unshifted>;
 	readonly squarings: number;
-	/** The store's name must depend on the start value. Its saves are removed at the end. */
+	/** Stores checkpoints, which are removed at the end. Its name must depend on the start value. */
 	readonly store: SaveStore | undefined;
-	/** What progress reports call the work. */
+	/** The kind of work shown in progress reports. */
 	readonly kind: "cert" | "verify";
 }
 
-/** Rejects with the signal's reason when aborted and saved, and with EngineError on an unreliable machine. */
+/**
+ * Runs the squarings with the Gerbicz check. If aborted, it saves and rejects with the signal's reason. Rejects with
+ * EngineError on an unreliable machine.
+ */
 export function squareChecked(
 	{ exponent, start, squarings: iterations, store, kind }: Squarings,
 	context: WorkContext,

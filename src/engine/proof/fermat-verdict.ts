@@ -26,7 +26,7 @@ interface VerdictOptions {
 	/** Does the arithmetic modulo N. */
 	readonly squarer: Squarer;
 	readonly pause: Pause;
-	/** A proof that this process has built is not checked for the cheat described at rootsExponent(). */
+	/** Whether this process built the proof. If so, the check for the attack described at rootsExponent() is skipped. */
 	readonly isOwn: boolean;
 }
 
@@ -106,8 +106,8 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 }
 
 /**
- * With a larger prime, the cheat described at rootsExponent() takes more than this many attempts on average. The limit
- * must be below 2^26 for smallPowerOfTwo().
+ * The largest prime that rootsExponent() considers. With a larger one, the attack takes more than this many attempts on
+ * average. smallPowerOfTwo() requires a limit below 2^26.
  */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;

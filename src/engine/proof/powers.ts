@@ -5,7 +5,7 @@ import type { Residue, Squarer } from "../squaring/squarer.ts";
 
 /** Number of the squarer's slots that these functions use. */
 export const POWER_SLOTS = 1;
-/** There is a pause whenever this many bits have been squared in total, which typically takes about 30 ms. */
+/** The work between two pauses, in squarings times bits (typically about 30 ms). */
 const STEP_BITS = 2e8;
 
 /** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */

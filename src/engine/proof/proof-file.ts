@@ -61,7 +61,10 @@ function parseInRange(text: string | number | undefined, name: string, min: numb
 
 export type ProofFile = Awaited<ReturnType<typeof openProof>>;
 
-/** Rejects with InvalidProofError if the file is not a proof, and with EngineError if the system cannot read it. */
+/**
+ * Opens a proof file and checks its header and size. Rejects with InvalidProofError if it is not a proof, and with
+ * EngineError if it cannot be read.
+ */
 export async function openProof(path: string) {
 	const explain = (error: unknown): unknown =>
 		isSystemError(error) ? new EngineError(explainFileError(error, path)) : error;
@@ -84,7 +87,7 @@ export async function openProof(path: string) {
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
-			// At record size, a BigInt would take several times the memory.
+			// Mersenne residues are checked as bytes, because a record-size BigInt would take several times the memory.
 			const isReduced = number.isMersenne ? isResidue(content, number.n) : bytesToBigInt(content) < number.modulus;
 			// A residue of zero would satisfy every equation.
 			if (isZero(content) || !isReduced) {

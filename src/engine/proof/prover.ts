@@ -48,12 +48,12 @@ const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 
 /** The largest share of the residues worth recomputing. Beyond it, lowering the proof power is cheaper. */
 const MAX_RECOMPUTED_SHARE = 1 / 64;
 
-/** The proof of a test is not valid, or shows another result. The message says which. */
+/** Thrown if a test's proof is invalid, or proves a different result. */
 class FailedProofError extends Error {
 	override readonly name = "FailedProofError";
 }
 
-/** The proof was built, but this machine has not managed to check it. It may well be false. */
+/** Thrown if a proof was built but could not be verified on this machine, so it may be invalid. */
 class UnverifiedProofError extends EngineError {}
 
 class DamagedResidueError extends Error {
@@ -206,7 +206,7 @@ export class Prover {
 		return this.#findEarlierProof(claim.result);
 	}
 
-	/** At the last try, a residue that cannot be read counts as damaged. */
+	/** Builds the proof file. On the last attempt, an unreadable residue counts as damaged. */
 	async #build(store: ResidueStore, { last, result }: Claim, isLastTry: boolean): Promise<void> {
 		const exponent = this.#exponent;
 		const { squarers, signal } = this.#context;
@@ -221,7 +221,7 @@ export class Prover {
 			if (bytes === undefined) throw new DamagedResidueError(iteration);
 			return bytes;
 		};
-		// If the target's folder cannot be made, the log says so before the long work on the proof.
+		// Create the target folder first, to fail before the long work on the proof.
 		ensureFolder(dirname(this.#pathFor(power)));
 		// After errors, the proof is built with a longer Fourier transform where possible.
 		const squarer =
@@ -255,7 +255,7 @@ export class Prover {
 		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);
 		assertSameResult(verdict, result);
 		await move(this.#unverifiedPath, target);
-		// The proof is safe by now, and the residues are removed with the saves at the latest.
+		// A failure here is harmless: the proof is complete, and leftover residues are removed with the saves.
 		await explainIfRefused(store.remove());
 		return { ...verdict.proof, file: target };
 	}
@@ -291,9 +291,7 @@ export class Prover {
 		return verdict.proof;
 	}
 
-	/**
-	 * If the file name ends with the requested power, as in "-8.proof", that is replaced by the power that the proof has.
-	 */
+	/** The path of a proof of this power. A suffix with the requested power, such as "-8.proof", is adjusted to match. */
 	#pathFor(power: number): string {
 		const { file } = this.#options;
 		const suffix = `-${this.#options.power}.proof`;

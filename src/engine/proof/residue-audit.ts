@@ -42,7 +42,7 @@ export class ResidueAudit {
 	readonly #exponent: number;
 	readonly #residues: ResidueStore;
 	readonly #context: WorkContext;
-	/** The iterations of r(0) to r(n). */
+	/** The iterations of the stored residues, starting with 0. */
 	readonly #points: readonly number[];
 
 	/** Only the residues up to `lastIteration` are used. */
@@ -94,7 +94,7 @@ export class ResidueAudit {
 		return (await this.#holds(good, end)) ? moveTo(end, { wrongAt }) : stay({ wrongAt: points[end] });
 	}
 
-	/** Whether the equation in the file header holds from r(first) to r(last). */
+	/** Whether the stored residues from index `first` to `last` satisfy the product equation in the file header. */
 	async #holds(first: number, last: number): Promise<boolean> {
 		const { squarers, signal } = this.#context;
 		const points = this.#points.slice(first, last + 1);

@@ -52,7 +52,7 @@ export class ResidueStore {
 		let { power } = options;
 		const isMissing = (point: number): boolean => point <= options.resumedAt && !existsSync(this.#path(point));
 		while (power > 0 && proofPoints(options.exponent, power).some(isMissing)) power--;
-		// On an absent disk, all files would have seemed to be missing.
+		// An unreachable disk makes all files look missing, so rule that out before lowering the power.
 		if (power < options.power) checkFences(options.folder);
 		this.#setPower(power);
 	}
@@ -118,7 +118,8 @@ export class ResidueStore {
 	}
 
 	/**
-	 * Returns undefined if the file is missing or damaged. Rejects if the system cannot read it, which may be temporary.
+	 * Reads a stored residue, or returns undefined if it is missing or damaged. Rejects on a read error, which may be
+	 * temporary.
 	 */
 	async read(iteration: number): Promise<Buffer | undefined> {
 		const maxBytes = this.#options.exponent / 8 + 1_024;
@@ -165,7 +166,7 @@ export class ResidueStore {
 		}
 	}
 
-	/** Earlier versions gave a residue the suffix ".unverified" until an error check had covered it. */
+	/** Renames the ".unverified" files, in which earlier versions kept residues until the next error check. */
 	#renameOldFiles(): void {
 		const { folder } = this.#options;
 		for (const name of readdirSync(folder)) {

@@ -65,7 +65,7 @@ export class VerificationSaves {
 		const store = saveStoreFor(dataDir, VERIFICATION_PREFIX + hash("sha256", run.join()), onWarning);
 		if (store !== undefined) this.#stores.push(store);
 		const saved = await store?.read({ exponent, kind: "PRP", iterations }).catch((error: unknown) => {
-			// A proof can be verified in a folder that this user may not read.
+			// Verification must also work if the user cannot read the folder of saves.
 			if (!(error instanceof EngineError)) throw error;
 		});
 		squarer.load(saved?.state.current.residue ?? folded.a);

@@ -34,10 +34,7 @@ interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs" |
 
 /** The approximate cost in squarings of raising a residue to a challenge. It is used for progress reports. */
 const POWER_SQUARINGS = 90;
-/**
- * There is a pause whenever this many bits have been squared in total, which typically takes less than a tenth of a
- * second.
- */
+/** The work between two pauses, in squarings times bits (typically less than 0.1 s). */
 const STEP_BITS = 5e8;
 
 const NO_RESULT = { prime: false, res64: "0".repeat(16), residueType: RESIDUE_TYPE.final } as const;
@@ -47,8 +44,8 @@ const INCONCLUSIVE: Outcome = { ...NO_RESULT, refusal: "the round-off is too lar
 const DAMAGED: Outcome = { ...NO_RESULT, refusal: "its final residue has changed in memory during the check" };
 
 /**
- * Rejects with the signal's reason when aborted and saved, and with EngineError if the file is not a proof that can be
- * verified here.
+ * Verifies a proof file. If aborted, it saves and rejects with the signal's reason. Rejects with EngineError if the
+ * file is not a proof that can be verified here.
  */
 export async function verifyProof(path: string, context: VerifyContext): Promise<ProofVerdict> {
 	try {
@@ -158,7 +155,7 @@ class Attempt {
 		}
 		const interpret = (skipsCheat: boolean): Promise<Outcome> =>
 			fermatVerdict(file.header, final.residue, { squarer, pause, isOwn: skipsCheat });
-		// No equation covers this last step, so it is done twice.
+		// The proof does not protect the verdict against hardware errors, so it is computed twice.
 		const expected = checksumOfResult(await interpret(true));
 		const outcome = await interpret(isOwn);
 		if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
@@ -244,7 +241,7 @@ async function fold(
 	const challenge = new Challenge(final, hashSize);
 	const challenges: bigint[] = [];
 	const stored = await save.read();
-	// With a damaged count of steps, the fold would read beyond the file's end, and blame the proof.
+	// Ignore a save with a corrupt step count: the fold would read past the end of the file and reject the proof.
 	const saved = (stored?.position[0] ?? 0) <= 2 * power ? stored : undefined;
 	let [steps = 0] = saved?.position ?? [];
 	let [a = start, b = final] = saved?.values ?? [];

@@ -25,7 +25,7 @@ const FERMAT_RESIDUE_TYPES = new Set([1, 5]);
 const RESULT_BYTES = 512 + 16;
 /** The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none. */
 const MIN_PRP_VERSION = 6;
-/** Prime95 itself goes up to 12. */
+/** The highest proof power accepted in a save. Prime95 itself goes up to 12. */
 const MAX_PROOF_POWER = 16;
 /** The first words of a PRP test, in file order. */
 const PRP_FIELDS = [
@@ -101,7 +101,7 @@ export function exponentOfPrime95(file: Buffer): number | undefined {
 	return isMersenne ? file.readUInt32LE(OFFSET.n) : undefined;
 }
 
-/** Throws InvalidSaveError if the file is damaged or cannot be converted. */
+/** Converts a Prime95 save to our format. Throws InvalidSaveError if the file is damaged or cannot be converted. */
 export function decodePrime95Save(file: Buffer): Prime95Save {
 	const exponent = exponentOfPrime95(file);
 	if (exponent === undefined || ![LL_MAGIC, PRP_MAGIC].includes(file.readUInt32LE(OFFSET.magic))) {
@@ -187,7 +187,7 @@ function pointToResumeFrom(record: PrpRecord): Point {
 	}
 }
 
-/** Counters decide how long loops run, so they are checked before they are used, whatever the checksum says. */
+/** Checks a counter's range. Counters control loops, so they are validated before use, regardless of the checksum. */
 function assertOrdered(min: number, counter: number, max: number): void {
 	if (counter < min || counter > max) throw new InvalidSaveError("it is damaged: one of its counters is out of range");
 }

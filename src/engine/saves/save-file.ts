@@ -56,7 +56,7 @@ export interface SequenceState {
 	readonly needsMargin?: boolean | undefined;
 }
 
-/** How far proof/residue-audit.ts has got. */
+/** The progress of an audit of the stored residues (proof/residue-audit.ts). */
 export interface AuditState {
 	/** An iteration whose stored residue does not follow from the current point. */
 	readonly wrongAt?: number | undefined;
@@ -145,7 +145,7 @@ export function* encodeSave({ iterations, state, history }: Save): Generator<Uin
 	yield hash.digest();
 }
 
-/** Throws InvalidSaveError if the file is damaged. */
+/** Parses a save file. Throws InvalidSaveError if it is damaged. */
 export function decodeSave(file: Uint8Array): Save {
 	const { header, start } = decodeHeader(file);
 	const body = file.subarray(0, file.length - DIGEST_BYTES);
@@ -203,8 +203,8 @@ export function summaryOf(firstBytes: Uint8Array): {
 }
 
 /**
- * Only the form of the header is checked here. The SHA-256 at the end of the file covers its content, but does not show
- * what was damaged before it was computed.
+ * Parses a save's header and validates its structure. The file's SHA-256 covers the content, but cannot reveal damage
+ * from before the file was written.
  */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");

@@ -8,12 +8,12 @@ const MAX_SAVE_SHARE = 0.01;
 const RESIDUES_PER_SAVE = 3;
 const DAY_MS = 86_400_000;
 /**
- * However rare saves must be to spare the disk, a computation makes its first one after this time. So it advances even
- * in jobs of ten minutes that are killed without warning.
+ * The daily write limit never delays the first save beyond this time, so that even ten-minute jobs that are killed
+ * without warning make progress.
  */
 const FIRST_SAVE_MS = 240_000;
 
-/** As in WorkContext. Without `saveIntervalMs`, no save is ever due. */
+/** Limits on how often to save (see WorkContext). Without `saveIntervalMs`, no save is ever due. */
 export interface SaveLimits {
 	readonly saveIntervalMs?: number;
 	readonly saveBytesPerDay?: number;
@@ -33,7 +33,7 @@ export class SaveTimer {
 		return now() >= this.#dueAt;
 	}
 
-	/** Call this after a save that began at this time. */
+	/** Schedules the next save. Call it after each save, with the time at which that save began. */
 	recordSave(startedAt: number): void {
 		const tookMs = now() - startedAt;
 		this.#dueAt = startedAt + (this.#intervalMs === 0 ? 0 : Math.max(this.#intervalMs, tookMs / MAX_SAVE_SHARE));

@@ -16,7 +16,7 @@ export async function savedTests(folder: string): Promise<{ readonly exponent: n
 	for (const name of await namesIn(folder)) {
 		const { exponent, work } = SAVE_NAME.exec(name)?.groups ?? {};
 		if (exponent === undefined) continue;
-		// The engine reports a save that cannot be read when it tries to continue from it.
+		// Unreadable saves are skipped here. The engine reports them when it tries to resume.
 		const summary = await readSummary(join(folder, name)).catch(() => undefined);
 		const hasTestBegun = work === "ll" || work === "prp";
 		if (summary !== undefined) tests.push({ exponent: Number(exponent), done: hasTestBegun ? summary.done : 0 });
@@ -28,7 +28,7 @@ export function namesIn(folder: string): Promise<string[]> {
 	return readdir(folder).catch(() => []);
 }
 
-/** Returns undefined if the file is not a save or does not exist. */
+/** Reads a save's header. Returns undefined if the file is missing or is not a save. */
 export async function readSummary(path: string): Promise<ReturnType<typeof summaryOf> | undefined> {
 	await using file = await open(path, "r").catch(() => undefined);
 	if (file === undefined) return undefined;

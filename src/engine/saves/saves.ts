@@ -16,7 +16,7 @@ import { decodeSave, encodeSave, type Save, InvalidSaveError, type SequenceState
  */
 export const SHORT_TEST_SECONDS = 60;
 
-/** The saves of the verification of a proof have names that start like this. */
+/** The file name prefix of the saves of proof verifications. */
 export const VERIFICATION_PREFIX = "verify-";
 
 /** A save has a header and up to five residues of exponent / 8 bytes. This bound leaves a wide margin. */

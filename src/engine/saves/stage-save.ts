@@ -20,14 +20,14 @@ export interface StageState<Value> {
 	readonly values: readonly Value[];
 }
 
-/** Values are converted one at a time, because each may take 35 MB. */
+/** Converts a stage's values to and from bytes, one at a time because each may take 35 MB. */
 export interface ValueFormat<Value> {
 	readonly exponent: number;
 	bytesOf(value: Value): Uint8Array;
 	digitsOf(bytes: Uint8Array): Value;
 }
 
-/** For values that are held as bytes, which take about half the memory of a squarer's digits. */
+/** The format for values held as bytes, which take about half the memory of a squarer's digits. */
 export function plainBytes(exponent: number): ValueFormat<Uint8Array> {
 	return { exponent, bytesOf: (bytes) => bytes, digitsOf: (bytes) => bytes };
 }
@@ -77,7 +77,7 @@ export class StageSave<Value> {
 		}
 	}
 
-	/** A failure, such as a full disk, is only logged. */
+	/** Saves the state. A failure, such as a full disk, is only logged. */
 	async write(state: StageState<Value>): Promise<void> {
 		if (this.#path === undefined) return;
 		const startedAt = now();

@@ -9,10 +9,13 @@ import type { Point } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 import type { Sequence } from "./sequence.ts";
 
-/** Shorter residues could resemble each other by chance. */
+/** The minimum size for comparing residues byte by byte. Shorter ones could resemble each other by chance. */
 const MIN_BYTES_TO_COMPARE = 16;
 
-/** The first versions did not save whether a check is due. They checked after L blocks, and after the last block. */
+/**
+ * Whether a check is due in a save from an early version, which did not record it. Those versions checked after
+ * `blockLength` blocks, and after the last block.
+ */
 export function isCheckDueInOldSave(
 	{ iteration, iterations }: Pick<Sequence, "iteration" | "iterations">,
 	verified: Point,
@@ -41,7 +44,7 @@ export async function recoverOldVerified(
 	const equalBytes = quotient.reduce((count, byte, i) => count + Number(byte === verified.residue[i]), 0);
 	const canCompare = quotient.length >= MIN_BYTES_TO_COMPARE;
 	if (canCompare && equalBytes > quotient.length / 2) return withChecksum({ ...verified, residue: quotient });
-	// The error may also be a wrong iteration, which only a shift other than 0 rules out.
+	// The saved iteration number could be the corrupt value instead. Only a non-zero shift rules that out.
 	if (canCompare && verified.shift !== 0) return withChecksum(verified);
 	throw new DamagedStateError("its save fails the error check", { isInSave: true });
 }

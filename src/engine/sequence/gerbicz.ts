@@ -33,9 +33,7 @@ const MAX_UNCHECKED_SQUARINGS = 1_000_000;
 const BLOCK_COST_RATIO = 3 / 1.5;
 /** BLOCK_COST_RATIO for multiplications that convert their residues, as in SIMD lanes and in the saves of 1.3.0. */
 export const CONVERTING_COST_RATIO: number = 12 / 1.5;
-/**
- * A check pauses whenever it has squared this many bits in total, which typically takes less than a tenth of a second.
- */
+/** The work between two pauses of a check, in squarings times bits (typically less than 0.1 s). */
 const CHECK_STEP_BITS = 2e8;
 
 export interface GerbiczOptions extends SequenceOptions {
@@ -74,8 +72,8 @@ export abstract class GerbiczSequence extends Sequence {
 		this.#product = squarer.digitsOf(gerbicz?.product ?? this.verified.residue);
 		this.#begunCheck = gerbicz?.checking;
 		this.#isCheckDue = gerbicz?.checkDue ?? isCheckDueInOldSave(this, this.verified, this.blockLength);
-		// A test that is resumed from Prime95's save or from its stored residues may stand exactly at its last iteration.
-		// Its current point is then the result.
+		// A test that is resumed from Prime95's save or from its stored residues may be exactly at its last iteration. Its
+		// current point is then the result.
 		this.#final = gerbicz?.final ?? (this.iteration === this.iterations ? resume?.current : undefined);
 	}
 
@@ -165,7 +163,7 @@ export abstract class GerbiczSequence extends Sequence {
 
 	override assertCountersAgree(): void {
 		super.assertCountersAgree();
-		// The equation reveals a wrong block length, but only if the block ever ends.
+		// The Gerbicz check detects a corrupt block length only at the end of the block, which may never come.
 		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations, CONVERTING_COST_RATIO));
 		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
 		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
@@ -247,8 +245,9 @@ export abstract class GerbiczSequence extends Sequence {
 	}
 
 	/**
-	 * A check is due after the last block, or after the number of squarings for which this block length is the best. A
-	 * save without checksums is checked as soon as possible.
+	 * Multiplies the residue into the running product, unless a check is due. A check is due after the last block, or
+	 * after the number of squarings for which this block length is the best. A save without checksums is checked as soon
+	 * as possible.
 	 */
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;
@@ -261,7 +260,7 @@ export abstract class GerbiczSequence extends Sequence {
 		this.squarer.multiplyIntoProduct();
 	}
 
-	/** This is a separate method so that the digits can be freed when it returns. */
+	/** Moves the running product into the squarer. A separate method lets the digits be freed on return. */
 	#handOverProduct(): void {
 		if (this.#product !== undefined) this.squarer.restoreProduct(this.#product);
 		this.#product = undefined;
@@ -271,7 +270,7 @@ export abstract class GerbiczSequence extends Sequence {
 		return this.#product ?? this.squarer.saveProduct();
 	}
 
-	/** This is a separate method so that the converted residue can be freed when it returns. */
+	/** Multiplies the squarer's value by a residue. A separate method lets the converted copy be freed on return. */
 	#multiplyBy(residue: Uint8Array): void {
 		this.squarer.multiply(this.squarer.digitsOf(residue));
 	}

@@ -29,7 +29,7 @@ export class LaneSequences {
 	readonly #iterationCounts: readonly number[];
 	readonly #starts: readonly Point[];
 	#shifts: readonly number[];
-	/** Infinite for LL, which has no blocks. */
+	/** The Gerbicz block length. It is infinite for LL, which has no blocks. */
 	readonly #blockLength: number;
 	/** Each test's running product at the end of the last block, and at the end of the block before it. */
 	#products: readonly Digits[];

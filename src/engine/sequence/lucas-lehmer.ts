@@ -20,8 +20,8 @@ import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
 /**
- * A Jacobi check cannot be saved midway. So a process first squares for this many times as long as one takes, and the
- * test advances even in jobs that are too short for a check.
+ * A process squares for this many times the duration of a Jacobi check before it runs one. A check cannot be saved
+ * midway, so jobs that are too short for it would otherwise make no progress.
  */
 const FIRST_INTERVAL_FACTOR = 3;
 /** The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits. */

@@ -26,14 +26,14 @@ export class ProbablePrime extends GerbiczSequence {
 		return Math.min(this.#residues?.nextIteration(this.iteration) ?? this.iterations, this.iterations);
 	}
 
-	/** Continues from the bytes that were stored, so that the next check covers them. */
+	/** Stores a residue for the proof, and reloads the stored bytes so that the next check covers them. */
 	protected override keepResidue(): void {
 		if (this.#residues === undefined) return;
 		this.assertCountersAgree();
 		this.squarer.load(this.#storeResidue(this.#residues));
 	}
 
-	/** This is a separate method so that the unshifted bytes can be freed when it returns. */
+	/** Stores the unshifted residue, and returns it shifted again. A separate method lets the copy be freed on return. */
 	#storeResidue(residues: ResidueStore): Uint8Array {
 		const bytes = unshiftedBytes(this.readPoint(), this.exponent);
 		residues.add(this.iteration, bytes);

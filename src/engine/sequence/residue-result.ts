@@ -9,8 +9,8 @@ import type { Unshifted } from "./shifts.ts";
 type Details = History & Pick<ResidueResult, "kind" | "exponent" | "iterations" | "transformLength">;
 
 /**
- * A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. Throws DamagedStateError rather than
- * return a wrong result.
+ * Builds a test's result. A full test reports a prime if LL ends with 0, or if PRP finds 3^(2^p - 2) = 1. Throws
+ * DamagedStateError rather than return a wrong result.
  */
 export function residueResult(last: Unshifted, details: Details): WithChecksum<ResidueResult> {
 	const result = computeTwice(() => resultWithChecksum(interpret(last, details)));

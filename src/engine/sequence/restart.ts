@@ -3,7 +3,7 @@
 import { DamagedStateError } from "../checksums.ts";
 import { EngineError, type OnWarning, UNRELIABLE } from "../engine.ts";
 
-/** One fault can need three restarts: for the memory, and for each of the two saves. */
+/** The restart limit. One fault can need three restarts: one for the memory and one for each of the two saves. */
 const MAX_RESTARTS = 5;
 
 interface RestartContext {

@@ -47,7 +47,7 @@ export interface WorkContext {
 	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first.
 	 */
 	readonly signal: AbortSignal;
-	/** The Pick drops the private members, so that tests can pass a plain object. */
+	/** The factory for squarers. Pick drops the private members, so that tests can pass a plain object. */
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
 	readonly onProgress: (progress: TestProgress) => void;
 	readonly onStep?: (progress: StepProgress) => void;
@@ -115,7 +115,7 @@ class SequenceRun {
 	#hasRolledBack = false;
 	#hasSaved = false;
 	#squaringsPerStep: number;
-	/** A moving average. It is unknown at the start and after an error. */
+	/** The moving average of the time per squaring. Undefined at the start and after an error. */
 	#msPerIteration: number | undefined;
 	#squaringsAveraged = 0;
 	readonly #startedAt = now();
@@ -179,7 +179,7 @@ class SequenceRun {
 		if (this.#saveTimer.isDue) await this.save();
 	}
 
-	/** A failure, such as a full disk, is only logged. The next save may succeed. */
+	/** Saves the state. A failure, such as a full disk, is only logged, since the next save may succeed. */
 	async save(): Promise<void> {
 		const { store, onWarning } = this.#context;
 		const { exponent, iterations } = this.#sequence;

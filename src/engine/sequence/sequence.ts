@@ -31,7 +31,7 @@ export abstract class Sequence {
 	/** The squarings requested. A sequence may run past them in order to check the last ones. */
 	readonly iterations: number;
 	squarer: Squarer;
-	/** See SequenceState. */
+	/** Set after a failure at the transform's size limit. A resumed PRP test then avoids the shortened transform. */
 	needsMargin: boolean;
 	protected shift: number;
 	/** The last point that passed a check, or the start. */
@@ -131,12 +131,12 @@ export abstract class Sequence {
 		return point;
 	}
 
-	/** The current point, for a caller that has another way to notice an error in reading it. */
+	/** Reads the current point without verifying it, for callers whose own check would detect a read error. */
 	protected readPoint(): Point {
 		return withChecksum({ iteration: this.iteration, shift: this.shift, residue: this.squarer.readBytes() });
 	}
 
-	/** Loads the residue into the squarer, and makes sure that the squarer has what the checksum says. */
+	/** Loads the residue into the squarer, and reads it back to verify it against the checksum. */
 	protected load(point: Point): void {
 		const expected = point.checksum ?? withChecksum(point).checksum;
 		this.squarer.load(point.residue);

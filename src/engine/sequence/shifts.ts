@@ -1,5 +1,5 @@
-// A sequence holds its residue modulo 2^p - 1 rotated left by some bits, its "shift" (sequence.ts). Each squaring
-// doubles the shift, modulo p.
+// Helpers for shifted residues. A sequence holds its residue modulo 2^p - 1 rotated left by some bits, its "shift"
+// (sequence.ts). Each squaring doubles the shift, modulo p.
 import { assertIntact, computeTwice, type Point, withChecksum } from "../checksums.ts";
 import { powerOfTwo } from "../integers/primes.ts";
 import { rotateBytes } from "../integers/residue-bytes.ts";
@@ -9,7 +9,7 @@ export type Unshifted = Point;
 
 type Position = Pick<Point, "iteration" | "shift">;
 
-/** Never returns 0, because in published results a shift of 0 marks a residue taken from a proof. */
+/** Returns a random shift other than 0, which in published results marks a residue taken from a proof. */
 export function randomShift(exponent: number): number {
 	return 1 + Math.floor(Math.random() * (exponent - 1));
 }

@@ -61,7 +61,6 @@ export class BigIntSquarer implements Squarer {
 		for (let i = 0; i < count; i++) this.#residue = this.#reduce(this.#residue * this.#residue);
 	}
 
-	/** From 1, this computes 3^n, where n has these bits, the highest first. */
 	raise(bits: Uint8Array): void {
 		for (const bit of bits) {
 			this.square(1);
@@ -69,7 +68,6 @@ export class BigIntSquarer implements Squarer {
 		}
 	}
 
-	/** Lucas-Lehmer steps s := s^2 - 2, where the residue is s * 2^shift. Returns the new shift. */
 	squareMinusTwo(count: number, shift: number): number {
 		for (let i = 0; i < count; i++) {
 			shift = (shift * 2) % this.exponent;
@@ -133,7 +131,7 @@ export class BigIntSquarer implements Squarer {
 		}
 	}
 
-	/** Nothing is rounded. But a modulus that has changed in memory must be reported like an error. */
+	/** Returns 0, since BigInt is exact. A corrupted modulus gives 0.5, so that callers treat it as an error. */
 	takeRoundOff(): number {
 		return this.#isDamaged ? 0.5 : 0;
 	}

@@ -15,8 +15,8 @@ import { NO_SLOT, ROUND_OFF_LIMIT, type Sum } from "./squarer.ts";
 import { LaneSquarer } from "./transform-squarer.ts";
 
 /**
- * Two squarings, because they take different code paths: a new squarer's first checks the rounding of all words, and
- * its second only of a part.
+ * The check squares twice to cover both code paths: the first squaring measures the round-off of all words, and the
+ * second only samples it.
  */
 const CHECK_SQUARINGS = 2;
 /** The transform splits the test number into words of this size, about as in a real test. */
@@ -24,7 +24,7 @@ const BITS_PER_WORD = 19;
 /** The check stores numbers in two slots, the memory cells of a squarer. */
 const [A, B] = [0, 1];
 const SLOT_COUNT = 2;
-/** Where a product of polynomials goes: 12 coefficients exercise radix 3 and 4, and one is kept, in A. */
+/** The result slots of the test's polynomial product. Twelve coefficients exercise radix 3 and 4; one is kept. */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? A : NO_SLOT));
 /** A sum with every kind of term: A := A (A + A) + A A + A + A - A. */
 const CHECK_SUM: Sum = {
@@ -74,7 +74,7 @@ export function agreesWithBigInt(
 	}
 }
 
-/** Each operation uses the result of the one before, so that any error shows in the end. */
+/** Runs each kind of multiplication on the previous result, so that any error reaches the final value. */
 function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPolynomials: boolean): void {
 	// The squarer's value x becomes (3 x^2)^2, and keep() copies it to a slot.
 	squarer.raise(Uint8Array.of(1, 0));
@@ -102,7 +102,7 @@ function revealingShift(words: number): number {
 
 /** Each number of row stages up to this one counts as a code path. Rows with more are "long". */
 const ORDINARY_ROW_STAGES = 3;
-/** A further check must be this many times shorter than the transform, to take little time. */
+/** An extra shape is checked only if it is at least this many times shorter than the real one, to save time. */
 const MIN_LENGTH_RATIO = 16;
 
 /** Returns small shapes that together exercise the same code paths as `shape`. */
@@ -123,7 +123,7 @@ function radixFourShapes(lanes: number, columnStages: number, rowStages: number)
 	return shapesFor(length, lanes).filter((shape) => shape.rowStages === rowStages);
 }
 
-/** Removes all stages of radix 4 but one, and adds them again until the same code runs. */
+/** Returns the shortest shape that runs the same code path, by reducing the number of radix-4 stages. */
 function smallestEquivalent(shape: Shape): Shape {
 	const code = codePathOf(shape);
 	const removableStages = shape.columnStages + shape.rowStages - 1;
@@ -135,7 +135,7 @@ function smallestEquivalent(shape: Shape): Shape {
 	}
 }
 
-/** Shapes with the same string run the same code, apart from the code for long rows and columns. */
+/** Returns a key that is equal for shapes that run the same code, ignoring the code for long rows and columns. */
 function codePathOf(shape: Shape): string {
 	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
 	const hasTwoOddStages = COPRIME_STAGES.get(shape.oddRadix)?.length === 2;

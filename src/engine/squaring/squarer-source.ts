@@ -42,7 +42,7 @@ interface IntendedUse {
 	readonly coefficients?: number;
 }
 
-/** With BigInt, the exponents are so small that the memory hardly matters. */
+/** The fixed slot count with BigInt, whose exponents are so small that memory hardly matters. */
 const BIGINT_SLOTS = 500;
 
 /** The duration of the quick timing in msPerIteration(), which is used only for estimates. */
@@ -53,12 +53,12 @@ const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
 
 /** Reading and saving a residue takes as much additional memory as this many slots. */
 const SLOTS_FOR_READING = 4;
-/** WebAssembly has addresses of 32 bits, and there must be room for a longer transform after an error. */
+/** The memory limit for WebAssembly. It leaves room within 4 GiB for a longer transform after an error. */
 const MAX_WEB_ASSEMBLY_BYTES = 3 * 2 ** 30;
-/** More slots would save almost no time. */
+/** The maximum slot count. More slots would save almost no time. */
 const MAX_SLOTS = 5_000;
 
-/** What to create. Without `kernel`, #settingsFor() chooses one. */
+/** The parameters of a new squarer. Without `kernel`, #settingsFor() chooses one. */
 interface SquarerSpec {
 	readonly length: number;
 	readonly slots: number;
@@ -71,7 +71,7 @@ interface SquarerSourceOptions extends TuningOptions {
 	readonly memoryBytes?: number;
 	/** The memory that the machine can spare, which may be less than `memoryBytes`. Default: no limit. */
 	readonly maxMemoryBytes?: number | undefined;
-	/** The share of the slots that fit which may really be used. Default: 1. */
+	/** Scales down the number of slots that fit into memory. Default: 1. */
 	readonly slotShare?: number;
 	/** Called with one line for the user if a kernel failed its check. */
 	readonly onRefused?: (line: string) => void;

@@ -71,7 +71,7 @@ export interface Squarer {
 	 * the new shift.
 	 */
 	squareMinusTwo(count: number, shift: number): number;
-	/** x := x * y. */
+	/** Multiplies x by `digits`. */
 	multiply(digits: Digits): void;
 	/** Sets a second value, the running product. multiply() may overwrite it. */
 	restoreProduct(digits: Digits): void;
@@ -79,7 +79,6 @@ export interface Squarer {
 	multiplyIntoProduct(): void;
 	/** Returns a copy of the running product. */
 	saveProduct(): Digits;
-	/** The number of slots. */
 	readonly slots: number;
 	/** Stores x in a slot. */
 	keep(slot: Slot): void;

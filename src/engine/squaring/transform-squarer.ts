@@ -27,7 +27,7 @@ const PIECE_BYTES = 2 ** 22;
 export class TransformSquarer extends Transform implements Squarer {
 	readonly exponent: number;
 	readonly kernel: KernelName;
-	/** Room for a copy of x. It is freed whenever a conversion needs memory. */
+	/** A buffer for a copy of the current residue. It is freed whenever a conversion needs memory. */
 	#spare: Float64Array | undefined;
 
 	constructor({ exponent, ...settings }: TransformOptions) {

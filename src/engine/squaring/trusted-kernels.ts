@@ -22,7 +22,7 @@ export class TrustedKernels {
 	readonly #checked = new Set<string>();
 	readonly #failed = new Set<string>();
 
-	/** reasons: why other kernels cannot be used, for the user. */
+	/** `reasons` tells the user why the other kernels cannot be used. */
 	constructor(candidates: readonly KernelName[], reasons: readonly string[] = []) {
 		this.#candidates = candidates;
 		this.#reasons = reasons;

@@ -28,10 +28,7 @@ interface TuneOptions {
 
 /** If one shape of another kernel is this many times slower, its other shapes are skipped. */
 const HOPELESS_RATIO = 1.15;
-/**
- * If the measurement got a smaller share of the processor, other programs disturbed it. On an idle machine it gets at
- * least 0.96.
- */
+/** A measurement with a lower CPU share counts as disturbed by other programs. An idle machine gives at least 0.96. */
 const MIN_CPU_SHARE = 0.88;
 /**
  * The speed of a shared machine can change by half within seconds. So each candidate is timed in turns with the best

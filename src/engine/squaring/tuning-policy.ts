@@ -14,9 +14,9 @@ const TUNING_SQUARINGS = 700;
 const MIN_TUNING_MS = 100;
 /** The approximate time of a squaring, per word of the transform. */
 const NS_PER_WORD = 2.5;
-/** One process measures a length at most this often, even if no two results in a row agree. */
+/** One process measures a length at most this many times, even if no two results in a row agree. */
 const MAX_MEASUREMENTS = 4;
-/** Above this, a measurement runs in another thread, so that it does not block the event loop. */
+/** Larger exponents are benchmarked in a worker thread, to avoid blocking the event loop. */
 const MAX_EXPONENT_WITHOUT_THREAD = 100_000;
 /**
  * From this length on, machine code keeps its default shape. On Zen 3 and Skylake no other shape gained more than 1 %,
@@ -65,7 +65,7 @@ export class TuningPolicy {
 		}
 	}
 
-	/** The first kernel is the preferred one. If it is machine code or the user chose it, no other is tried. */
+	/** Returns the kernels to benchmark: only the preferred one if it is native or was chosen by the user. */
 	#kernelsToMeasure(length: number): readonly KernelName[] {
 		const { kernels, isNamed = false } = this.#options;
 		const { first } = kernels;

@@ -33,7 +33,7 @@ export async function withCofactorVerdict(
 	if (problemWithFactors(exponent, knownFactors) !== undefined) {
 		throw new EngineError(`M${exponent}: its known factors have changed in memory: ${UNRELIABLE}`);
 	}
-	// No equation covers this arithmetic, so it gets a longer transform and is done twice.
+	// The Gerbicz check does not cover the verdict, so it is computed twice, with a longer transform.
 	const squarer = squarers.different(exponent, transformLength, POWER_SLOTS);
 	const decide = async (): Promise<WithChecksum<ResidueResult>> => {
 		const number = new ProvedNumber(numberName(exponent, knownFactors));

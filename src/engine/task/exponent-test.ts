@@ -68,8 +68,8 @@ interface Run {
 }
 
 /**
- * The methods reject with the signal's reason when aborted and saved, and with EngineError if this machine cannot do
- * the test.
+ * The factoring and primality test of one exponent. If aborted, its methods save and reject with the signal's reason.
+ * They reject with EngineError if this machine cannot run the test.
  */
 export class ExponentTest {
 	readonly #order: TestOrder;
@@ -138,7 +138,10 @@ export class ExponentTest {
 		}
 	}
 
-	/** Returns undefined if the proof has failed, and the test must be continued. */
+	/**
+	 * One attempt at the test. Returns undefined if the proof failed or an adopted save was discarded; the caller then
+	 * retries.
+	 */
 	async #testOnce(): Promise<ResidueResult | undefined> {
 		const {
 			exponent,
@@ -169,7 +172,7 @@ export class ExponentTest {
 		const isUnconfirmed = first.prime && !confirm;
 		// If the first run turned out to be wrong, its residues cannot give a valid proof.
 		const outcome = result.res64 === first.res64 ? await this.#prover?.prove({ last, result: first }) : undefined;
-		// The saves are still there, in case the result was damaged during the hours of the steps above.
+		// The steps above can take hours, so verify the result again while the saves still exist.
 		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
 		// Look for the adoption mark again, because the disk may have been absent the first time.
@@ -373,8 +376,8 @@ function createEstimate(order: TestOrder, kind: TestKind, context: TestContext):
 }
 
 /**
- * A test that resumes from a save does not compute the earlier residues for its proof again. So these must be on the
- * disk before the save is.
+ * Wraps the store so that proof residues are flushed before each save. A resumed test does not recompute earlier
+ * residues, so they must reach the disk first.
  */
 function flushingFirst(
 	residues: ResidueStore | undefined,

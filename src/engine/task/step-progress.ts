@@ -13,7 +13,9 @@ const EXPECTED_SECONDS = {
 /** At least this share of the expected time is assumed to remain. */
 const MIN_REMAINING_SHARE = 0.1;
 
-/** Returns the pause for a step that begins now. It reports to `onStep`, and rejects once the work is aborted. */
+/**
+ * Returns the Pause callback for a step that begins now. It reports to `onStep`, and rejects once the work is aborted.
+ */
 export function reportingPause(
 	exponent: number,
 	kind: Exclude<StepProgress["kind"], "proof">,

@@ -29,7 +29,7 @@ const KINDS: readonly Command["kind"][] = ["iterate", "convolve", "carry", "mult
 const ARGUMENTS = ["operation", "count", "multiplier", "subtrahend", "coefficients", "phase"] as const;
 type AnyCommand = Pick<Command, "kind"> & Partial<Record<(typeof ARGUMENTS)[number], number>>;
 
-/** Room for the kind and all ARGUMENTS. These are doubles, because addresses may exceed 32 bits. */
+/** Allocates shared memory for one command. It holds doubles, because addresses may exceed 32 bits. */
 export function createCommandBuffer(): Float64Array {
 	return new Float64Array(new SharedArrayBuffer((1 + ARGUMENTS.length) * Float64Array.BYTES_PER_ELEMENT));
 }

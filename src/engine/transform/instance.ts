@@ -1,6 +1,6 @@
 // One thread's instance of a kernel, the SIMD code that squares, in machine code or WebAssembly. All instances of a
-// transform work on the same memory, but each has its own global variables, its fields. The kernel finds even its
-// matrices through those, and this class hides that: its methods take the addresses as arguments.
+// transform work on the same memory, but each has its own global variables, its fields. The kernel reads the addresses
+// of its matrices from fields; this class's methods take them as arguments instead.
 import {
 	type Field,
 	FIELD_NAMES,
@@ -19,7 +19,7 @@ export type KernelCode = TransformName | WebAssembly.Module;
 export class KernelInstance {
 	readonly functions: KernelFunctions;
 	readonly memory: DataView;
-	/** The usual values of the fields. */
+	/** The default values of the kernel's global variables. */
 	readonly fields: ThreadFields;
 	readonly #kernel: Kernel;
 

@@ -6,8 +6,8 @@
 // vector, and one multiplication yields those of eight bands.
 //
 // The product of all three is below 8, so a word overflows up to twice, and each time halves its magic number. No
-// lane's count falls when the product of the row's and the column's weight grows. So the sum of the counts tells them
-// all, and is the flag. For a splitter it is the sum over two words.
+// lane's count falls when the product of the row's and the column's weight grows. So the sum of the counts determines
+// each of them, and serves as the flag. For a splitter it is the sum over two words.
 import {
 	EIGHT_LANE_ROOTS,
 	firstSplitter,
@@ -83,7 +83,7 @@ function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number
 	}
 }
 
-/** Mixing multiplies the lanes by their weights, and unmixing divides them (lane-roots.ts). */
+/** Folds the lane weights into the twiddle factors (lane-roots.ts): mixing multiplies by them, and unmixing divides. */
 function weightLaneRoots({ laneRoots }: TableViews, { lanes, length }: Shape, laneLogs: readonly number[]): void {
 	const weights = laneLogs.map((log) => exactPowerOfTwo(log, length));
 	const inverses = laneLogs.map((log) => exactPowerOfTwo(-log, length));

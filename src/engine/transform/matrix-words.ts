@@ -18,7 +18,7 @@ import type { Shape } from "./shape.ts";
 export class MatrixWords {
 	readonly #kernel: KernelInstance;
 	readonly #shape: Shape;
-	/** A residue is cut into one part for each row, but the rows may hold them in another order. */
+	/** For each row, the index of the part of the residue that it holds. The rows may be permuted. */
 	readonly #partOfRow: readonly number[];
 
 	constructor(kernel: KernelInstance, shape: Shape) {

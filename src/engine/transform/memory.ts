@@ -13,7 +13,7 @@ import { fillWeightTables } from "./weights.ts";
 const PAGE_BYTES = 65_536;
 const MAX_32_BIT_PAGES = 65_536;
 
-/** Throws RangeError if there is not enough memory. */
+/** Allocates a kernel's memory and fills its tables. Throws RangeError if there is not enough memory. */
 export function createMemory(
 	kernel: string,
 	shape: Shape,
@@ -36,8 +36,8 @@ export function constantParts(memory: WebAssembly.Memory, shape: Shape, layout: 
 }
 
 /**
- * Only machine code can use more than 4 GiB, and it needs only the buffer. V8 limits a WebAssembly memory to 16 GiB. A
- * growable buffer has no such limit, and unlike a plain one it is page-aligned.
+ * Allocates page-aligned memory. Above 4 GiB, which only native kernels can address, it uses a growable
+ * SharedArrayBuffer: V8 limits a WebAssembly memory to 16 GiB, and a plain buffer is not page-aligned.
  */
 function allocate(pages: number, kernel: string): WebAssembly.Memory {
 	const shared = HAS_SHARED_MEMORY;

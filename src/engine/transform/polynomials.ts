@@ -37,7 +37,7 @@ export function polynomialTables(length: number): PolynomialTables {
 	return { roots: Float64Array.from(roots), mirrors };
 }
 
-/** Every supported length is this number times a power of 4. For 48 it is 3, and for 64 it is 1. */
+/** Returns the first radix r, where length = r * 4^k: 3 for 48, and 1 for 64. */
 export function firstRadixOf(length: number): number {
 	const isPowerOfFour = (n: number): boolean => n >= 1 && Math.log2(n) % 2 === 0;
 	return POLYNOMIAL_RADICES.find((radix) => isPowerOfFour(length / radix)) ?? 1;

@@ -5,7 +5,7 @@ import { END_OF_LIST, POLYNOMIAL, type Slot, SUBTRACTION } from "../kernel/kerne
 
 const LITTLE_ENDIAN = true;
 
-/** For Lucas-Lehmer steps: each residue's exponent, and the bits by which it is rotated. */
+/** Writes each residue's exponent and shift (bit rotation) to its record for Lucas-Lehmer steps. */
 export function writeShifts(
 	memory: DataView,
 	address: number,
@@ -62,7 +62,7 @@ export interface Sum {
 	readonly minus?: readonly Slot[];
 }
 
-/** Throws RangeError if the list needs more than `capacity` entries. */
+/** Writes the list of sums for the kernel. Throws RangeError if it needs more than `capacity` entries. */
 export function writeSums(memory: DataView, address: number, capacity: number, sums: readonly Sum[]): void {
 	const list: number[] = [];
 	for (const { to, products = [], plus = [], minus = [] } of sums) {

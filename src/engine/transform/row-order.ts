@@ -70,9 +70,8 @@ export function reverseBits(index: number, count: number): number {
 }
 
 /**
- * The rows form equal ranges, or "bands", one for each point of the first DFT. The kernel carries one row of every band
- * at a time, so it wants its tables as arrays [row in the band][band].
- * With 3 bands of 2 rows, their order is 0 2 4 1 3 5.
+ * Returns a row's index in the carry's tables, which are arrays [row in the band][band] because the kernel carries one
+ * row of every band (range of rows) at a time. With 3 bands of 2 rows, the row order is 0 2 4 1 3 5.
  */
 export function rowIndex({ rows, points: bands }: Shape, row: number): number {
 	const bandRows = rows / bands;

@@ -11,10 +11,7 @@ import { PRODUCT_BYTES } from "./layout.ts";
 import { firstRadixOf } from "./polynomials.ts";
 import { readFirstSumSlot, readResultSlot } from "./records.ts";
 
-/**
- * `fields` are the global variables of the kernel (the SIMD code), and withFields() changes some for one call. `main`
- * is the address of the residue to work on.
- */
+/** Runs one work item on this thread's kernel. The kernel's field `main` selects the residue to work on. */
 export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number): void {
 	const { fields, functions, memory } = kernel;
 	switch (task.kind) {
@@ -37,7 +34,10 @@ export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number
 	}
 }
 
-/** settle() transforms back and carries, and prepareMultiplier() completes the new FFT. */
+/**
+ * Makes a product usable as a factor: settle() transforms back and carries, and prepareMultiplier() completes the new
+ * FFT.
+ */
 function finishProduct(kernel: KernelInstance, slot: Slot, { multipliesFirst }: { multipliesFirst: boolean }): void {
 	if (slot === NO_SLOT) return;
 	const address = kernel.slotAddress(slot);

@@ -25,7 +25,7 @@ export class StackTuner {
 	#callsUntilTrial = 0;
 	#pauseCalls = FIRST_PAUSE_CALLS;
 
-	/** Makes the call. `work` is the amount of work in it, so that calls of different lengths can be compared. */
+	/** Runs `call` at the chosen stack depth. Times are divided by `work`, to compare calls of different lengths. */
 	run(work: number, call: () => void): void {
 		const isTrial = this.#callsUntilTrial === 0;
 		const depth = isTrial ? this.#trialCalls % DEPTHS : this.#fastestDepth;

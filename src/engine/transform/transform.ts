@@ -53,7 +53,6 @@ export class Transform {
 	readonly #tablesChecksum: number;
 	readonly #kernel: KernelInstance;
 	readonly #words: MatrixWords;
-	/** The helper threads, if there are any. */
 	readonly #team: Team | undefined;
 	readonly #stackTuner = new StackTuner();
 	readonly #tablesByLength = new Map<number, PolynomialTables>();
@@ -98,8 +97,8 @@ export class Transform {
 	}
 
 	/**
-	 * For powers of 3: for each bit, squares the residue, and multiplies it by 3 if the bit is 1. The carry does this
-	 * multiplication at almost no cost.
+	 * Square-and-multiply with base 3: x := x^2 for each 0 bit, and x := 3 x^2 for each 1 bit. The multiplication is
+	 * merged into carry propagation, so it is almost free.
 	 */
 	raise(bits: Uint8Array): void {
 		for (let start = 0; start < bits.length; start += MAX_RAISE_BITS) {
@@ -127,8 +126,8 @@ export class Transform {
 	}
 
 	/**
-	 * Multiplies the multiplier by the current residue, which waits in `spare` meanwhile. That is much faster than
-	 * converting both to words and back. Returns the spare array, for the next call.
+	 * Computes multiplier := multiplier * residue, preserving the residue in `spare`. That is much faster than converting
+	 * both to words and back. Returns the spare array for reuse.
 	 */
 	protected multiplyIntoMultiplier(spare: Float64Array | undefined): Float64Array {
 		const main = this.#matrixAt(this.#layout.main);
@@ -209,8 +208,8 @@ export class Transform {
 	}
 
 	/**
-	 * Throws DamagedStateError if a table has changed. The round-off need not show that: a weight that is wrong by a
-	 * power of two still gives whole numbers.
+	 * Throws DamagedStateError if a table has changed. The round-off check can miss such damage: a weight that is wrong
+	 * by a power of two still gives whole numbers.
 	 */
 	assertIntact(): void {
 		const isIntact = checksumOfTables(this.#tables) === this.#tablesChecksum && this.#kernel.hasIntactFields();

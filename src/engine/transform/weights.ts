@@ -48,7 +48,10 @@ interface Run {
 	readonly sizes: WordSizes;
 }
 
-/** `exponents` has one exponent, or one for each lane if the lanes hold separate residues. */
+/**
+ * Fills the tables of weights and flags. `exponents` has one exponent, or one for each lane if the lanes hold separate
+ * residues.
+ */
 export function fillWeightTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
 	const hasWordWeights = views.wordWeights.length > 0;
@@ -102,8 +105,8 @@ function setOffsetWeights({ columnWeights }: TableViews, shape: Shape, sizes: Wo
 }
 
 /**
- * logWeight() is the integer N log2(weight), so a product of weights reaches 2 if their logs add up to N, which is
- * shape.length. `offsetLogs` has the log for each offset in a run.
+ * Flags the words of a run whose weights overflow. logWeight() is the integer N log2(weight), so a product of weights
+ * reaches 2 if their logs add up to N, which is shape.length. `offsetLogs` has the log for each offset in a run.
  */
 function flagOverflows(
 	{ flags }: TableViews,

@@ -34,7 +34,7 @@ export class WordSizes {
 		return this.logWeight(word) < this.#bigWords;
 	}
 
-	/** 2^bits */
+	/** Returns 2^b for a word of b bits. */
 	base(word: number): number {
 		return 2 ** (this.isBig(word) ? this.smallBits + 1 : this.smallBits);
 	}

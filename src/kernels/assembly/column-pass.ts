@@ -66,7 +66,7 @@ export function prepareCarry(operation: i32, iteration: i32): i32 {
 	return load<i32>(g_raiseBits + iteration * I32_BYTES) == 0 ? carryKind : TRIPLING_CARRY;
 }
 
-/** The whole pass, in one thread. */
+/** Runs the whole column pass in a single thread. */
 export function columnPass(carryKind: i32): void {
 	if (PROCESSOR.hasShortColumnPass) {
 		// If the FFT of a column has only one stage, the turn is all there is to do.
@@ -80,7 +80,7 @@ export function columnPass(carryKind: i32): void {
 	for (let segment: i32 = 0; segment < g_segments; segment++) finishSegment(segment);
 }
 
-/** Phase 1: does all that is possible without the carries into the segment. */
+/** Phase 1 of the column pass: the work on a segment that does not depend on its incoming carries. */
 export function turnSegment(segment: i32, carryKind: i32): void {
 	const carries = g_carries + segment * g_rows * VECTOR_BYTES;
 	const firstGroup = firstGroupOf(segment);
@@ -119,7 +119,7 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 	}
 }
 
-/** Phase 2: adds the carries out of the previous segment, and completes the first group. */
+/** Phase 2 of the column pass: adds the carries out of the previous segment, and completes the first group. */
 export function finishSegment(segment: i32): void {
 	const bytesPerSegment: usize = g_rows * VECTOR_BYTES;
 	let carries: usize = g_carries + (segment - 1) * bytesPerSegment;

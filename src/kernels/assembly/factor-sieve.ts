@@ -49,7 +49,7 @@ const BYTES_AFTER_FLAGS: i32 = 32768;
  */
 export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + BYTES_AFTER_FLAGS;
 const PADDING_COUNT: i32 = 64;
-/** Adding an integer j to these bits gives those of the double 2^52 + j. */
+/** The bit pattern of the double 2^52. Adding an integer j to it gives the bit pattern of 2^52 + j. */
 const BITS_OF_2_TO_52: u64 = 0x4330000000000000;
 
 const ALL_FLAGS_SET: u8 = 255;
@@ -61,8 +61,8 @@ let usedCount: i32 = 0;
 
 /** Finds the first MAX_PRIMES odd primes. Must be called once before anything else. */
 export function makePrimes(): void {
-	// The area of the list serves as a byte for each number, which is 1 if the number is composite. The primes are below
-	// 2^18, whose root is 2^9.
+	// LIST is borrowed as a sieve with one byte per number (1 = composite). All primes needed are below 2^18, so sieving
+	// up to 2^9 is enough.
 	const end: u32 = 1 << 18;
 	for (let n: u32 = 3; primeCount < MAX_PRIMES; n += 2) {
 		if (load<u8>(LIST + n) != 0) continue;
@@ -74,8 +74,8 @@ export function makePrimes(): void {
 }
 
 /**
- * Prepares the first `count` primes for p, except p itself, those that could be a q, and divisors of the modulus, for
- * which the caller skips classes.
+ * Prepares the sieve for exponent p with the first `count` primes. It skips p itself, primes large enough to be a
+ * candidate q, and divisors of the modulus, which the caller handles by skipping classes.
  */
 export function setExponent(p: u32, modulus: u32, count: i32): void {
 	usedCount = 0;

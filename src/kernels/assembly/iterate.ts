@@ -53,7 +53,10 @@ export function iterateTogether(count: i32, operation: i32): void {
 	}
 }
 
-/** Ticket 0 stands for the special rows, which belong to no pair, and each other one for a batch. */
+/**
+ * Runs this thread's share of the row pass. Ticket 0 stands for the special rows, which belong to no pair, and each
+ * other one for a batch.
+ */
 function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 	let ticket = takeTicket();
 	while (ticket <= batches) {
@@ -73,8 +76,8 @@ function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 }
 
 /**
- * turnSegment() does all that is possible without the carries out of the previous segment. Once these are known,
- * finishSegment() does the rest.
+ * Runs this thread's share of the column pass. A barrier separates the two phases, because finishSegment() needs the
+ * carries that turnSegment() produces for the previous segment.
  */
 function shareColumnPass(carryKind: i32, segments: i32): void {
 	for (let ticket = takeTicket(); ticket < segments; ticket = takeTicket()) {

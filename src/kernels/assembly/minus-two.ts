@@ -52,5 +52,5 @@ export function locateTwo(operation: i32): void {
 	}
 }
 
-/** Does the subtraction, if its place is in this group of columns (../generator/minus-two.ts). */
+/** Subtracts the 2 if it falls into this group of columns (../generator/minus-two.ts). */
 export declare function subtractTwo(group: i32, start: usize, pitch: usize, bandBytes: usize): void;

@@ -20,7 +20,7 @@ export function transformPolynomial(area: usize, count: i32, firstRadix: i32, li
 	twiddles += (firstRadix - 1) * ROOT_BYTES;
 	while (lines > 1) {
 		if (PROCESSOR.hasRadix16 && lines == 16) {
-			// The last two stages at once.
+			// One radix-16 stage replaces the last two radix-4 stages.
 			const lastTwiddles = twiddles + nodes * TWIDDLES_BYTES;
 			columnForwardStage16(area, nodes, lineBytes, width, twiddles, lastTwiddles);
 			return;
@@ -32,7 +32,7 @@ export function transformPolynomial(area: usize, count: i32, firstRadix: i32, li
 	}
 }
 
-/** Undoes the stages from the last to the first. It does not divide by `count`. */
+/** The inverse of transformPolynomial(), without the division by `count`. */
 export function inverseTransformPolynomial(
 	area: usize,
 	count: i32,

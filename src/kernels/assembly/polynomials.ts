@@ -2,7 +2,7 @@
 // (AssemblyScript). ../reference/polynomials.ts does the same in plain TypeScript.
 //
 // Each coefficient is stored in a "slot" as its FFT, a matrix of complex "points". Numbers in that form are multiplied
-// point by point. So the product falls apart into one small product for each point, of two polynomials with complex
+// point by point. So the product decomposes into one small product for each point, of two polynomials with complex
 // coefficients. A second FFT, over the coefficients, does that.
 //
 // As in any FFT of real data packed into complex numbers, the product at frequency k also needs the point at -k, its
@@ -22,7 +22,7 @@ import { mirrorOfPair, rowOfPair, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { gatherMirror, specialMultiply } from "./special-rows.ts";
 import { COMPLEX_BYTES, ROW_TWIDDLES_BYTES } from "./target.ts";
 
-/** The offsets, in the record, of the first entry's slots: one for each factor, and one for the result. */
+/** Offsets of the first entry's slot numbers in the g_polynomial record: both factors, then the result. */
 const FIRST_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.first;
 const SECOND_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.second;
 const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
@@ -31,7 +31,7 @@ const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
  * FFT.
  */
 const MIRROR_LINES = POLYNOMIAL.entries + POLYNOMIAL.mirror;
-/** A piece and a mirror piece, for each of the two factors. */
+/** Each coefficient needs a piece and a mirror piece for each of the two factors. */
 const PIECES_PER_COEFFICIENT = 4;
 
 /**
@@ -104,8 +104,8 @@ export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): v
 }
 
 /**
- * After the second FFT, lines a and b hold each other's mirror points. These are copied to four spare rows behind the
- * work areas, before the products overwrite them.
+ * Multiplies the work areas of a special row point by point. After the second FFT, lines a and b hold each other's
+ * mirror points, so the mirrors are copied to four spare rows before the products overwrite them.
  */
 function multiplySpecialAreas(special: i32, first: usize, second: usize, count: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;

@@ -8,7 +8,7 @@ export function isSquaring(operation: i32): bool {
 	return operation < OPERATION.multiply;
 }
 
-/** Calls rowSquare(), or the function with the same parameters that multiplies. */
+/** Dispatches to rowSquare(), rowMultiply() or rowMultiplyDifference(), depending on the operation. */
 export function rowProduct(
 	operation: i32,
 	data: usize,

@@ -39,8 +39,8 @@ export function laneRootsOf(row: i32): usize {
 }
 
 /**
- * To keep the tables small, a twiddle factor of a radix-4 stage is the product of two parts. This is the address of the
- * part that depends on the row, for its first stage. The other stages follow.
+ * Returns the address of the row's part of the twiddle factors, stored stage by stage. To keep the tables small, each
+ * radix-4 twiddle factor is the product of a row part and a node part.
  */
 export function rowTwiddlesOf(row: i32): usize {
 	return g_rowTwiddles + row * g_rowStages * ROW_TWIDDLES_BYTES;

@@ -13,9 +13,9 @@ import { mirrorOfPair, pairAfter, rowAddress, rowOfPair, specialRow } from "./ro
 import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW } from "./target.ts";
 
 /**
- * If `multiplies` is 0, convolve() has left the product at g_main. If it is 1, this also computes the product, of the
- * two stored numbers ("slots") that g_polynomial names. Each row is then multiplied just before it is transformed,
- * while it is in the cache.
+ * Transforms a product back and propagates its carries. If `multiplies` is 0, convolve() has left the product at
+ * g_main. If it is 1, the two stored numbers ("slots") named in g_polynomial are multiplied first, row by row, so that
+ * each row is still cached when it is transformed.
  */
 export function settle(multiplies: i32): void {
 	for (let special: i32 = 0; special < g_specialRows; special++) {

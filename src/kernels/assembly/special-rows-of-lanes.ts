@@ -21,7 +21,10 @@ import { isSquaring, multiplierRow, rowProduct } from "./row-products.ts";
 import { nodeRootsOf, rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { COMPLEX_BYTES, NODE_BYTES, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
 
-/** `operation` says what to multiply by: the number itself, a stored one, or the difference of two. */
+/**
+ * Runs the row pass on the special rows. `operation` says what to multiply by: the number itself, a stored one, or the
+ * difference of two.
+ */
 export function processSpecialRows(operation: i32): void {
 	const end: usize = g_columns * COMPLEX_BYTES;
 	const earlierStages = g_rowStages - 1;
@@ -39,7 +42,7 @@ export function processSpecialRows(operation: i32): void {
 	}
 }
 
-/** After node 0, the octaves of row 0 are node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
+/** Processes row 0 one octave at a time: node 0, node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
 function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
 	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation, multiplierRow()
 	// computes the difference in g_scratch. Otherwise it returns `factor`.

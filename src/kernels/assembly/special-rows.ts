@@ -13,9 +13,9 @@ import { rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { COMPLEX_BYTES, PLAIN_ROW, PROCESSOR, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /**
- * The points fill lane 0 of a row's vectors, then lane 1, and so on, so a mirror point may be in another lane. The
- * mirror points are therefore copied first. g_scratch has three spare rows: for the mirrors of the data, for those of
- * the other factor, and for that factor if it must be computed.
+ * Runs the row pass on the special rows. The points fill lane 0 of a row's vectors, then lane 1, and so on, so a mirror
+ * point may be in another lane. The mirror points are therefore copied first. g_scratch has three spare rows: for the
+ * mirrors of the data, for those of the other factor, and for that factor if it must be computed.
  */
 export function processSpecialRows(operation: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;

@@ -14,8 +14,8 @@ import { mirrorOfPair, pairAfter, rowAddress, rowOfPair, rowTwiddlesOf, specialR
 import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /**
- * The slots are prefetched one after another, in pieces of this size. The memory is much slower if it has to deliver
- * from all of them in turns.
+ * The slots are prefetched one after another, in pieces of this size. Interleaving the reads of all slots is much
+ * slower.
  */
 const PIECE_BYTES = 1024;
 

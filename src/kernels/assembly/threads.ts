@@ -7,15 +7,15 @@
 import { COUNTERS } from "../../engine/kernel/kernel.ts";
 
 /**
- * How often a thread polls the barrier before it sleeps. This takes some 40 us; the others often arrive sooner than it
- * could sleep and wake up.
+ * How many times a thread polls the barrier before it sleeps (about 40 us in total). The other threads often arrive in
+ * less time than a sleep and wake-up would take.
  */
 const MAX_SPINS = 20_000;
 /** Arguments of WebAssembly's atomic.notify and atomic.wait. */
 const ALL_WAITERS = -1;
 const NO_TIMEOUT = -1;
 
-/** The shared counter is never reset. This is its value at the start of the current phase. */
+/** The value of the shared ticket counter at the start of the current phase. The counter is never reset. */
 let ticketsBefore: i64 = 0;
 
 export function takeTicket(): i32 {

@@ -13,7 +13,7 @@ declare type ColumnsFunction = (
 	columns: i32,
 	/** The bytes from one row to the next. */
 	pitch: usize,
-	/** The rows form equal ranges, "bands", of this size. A butterfly takes one input from each. */
+	/** The size in bytes of a band, one of the equal ranges of rows. A butterfly takes one input from each band. */
 	bandBytes: usize,
 	/** A vector for each row: the carries into the first column, replaced by those out of the last. */
 	carries: usize,

@@ -65,7 +65,7 @@ export class Addresses {
 			register = SCRATCH_REGISTERS[this.#loaded.size] ?? evictOldest(this.#loaded);
 			this.#asm.mov(register, location);
 		}
-		// Moves the entry to the end.
+		// Reinserting the entry marks it as the most recently used.
 		this.#loaded.delete(variable);
 		this.#loaded.set(variable, register);
 		return register;

@@ -66,7 +66,10 @@ export class Allocator {
 		return this.mayStayInMemory(name) ? this.#locationOf(name) : this.toRegister(name);
 	}
 
-	/** An instruction reads a value from memory if registers are scarce, or if it is not read again. */
+	/**
+	 * Whether to use the value as a memory operand instead of loading it: if registers are scarce, or if the value is not
+	 * read again.
+	 */
 	mayStayInMemory(name: string): boolean {
 		if (this.isInRegister(name)) return false;
 		const { broadcast } = this.#locationOf(name);
@@ -75,7 +78,7 @@ export class Allocator {
 		return !needsOwnLoad && (lacksRegisters || !this.#isReadLater(name));
 	}
 
-	/** Masks are never spilled, because they can be loaded again. */
+	/** Returns the mask's register, loading it if necessary. Masks are never spilled, because they can be reloaded. */
 	toMaskRegister(name: string): number {
 		const known = this.homeRegister(name) ?? this.#inMaskRegisters.get(name);
 		if (known !== undefined) return known;
@@ -99,7 +102,10 @@ export class Allocator {
 		else this.#freeRegisters.push(register);
 	}
 
-	/** Only notes the address, unless the value has a home or may be gone before its last use. */
+	/**
+	 * Defers a load until the value is used. Loads immediately if the value has a home, or if its memory or pointer may
+	 * change before its last use.
+	 */
 	loadLazily(load: Load): void {
 		const { target } = load;
 		if (!this.#storage.homes.has(target)) {

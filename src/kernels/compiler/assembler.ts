@@ -37,7 +37,6 @@ export class Label {
 }
 
 export type Memory = Address | LabelAddress;
-/** A register, or an address in memory. */
 export type Operand = number | Memory;
 export interface Constant {
 	readonly value: number;
@@ -102,8 +101,8 @@ export class Assembler {
 	}
 
 	/**
-	 * If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that ends `bytesAfter` bytes
-	 * before the instruction does.
+	 * Encodes an instruction. If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that
+	 * ends `bytesAfter` bytes before the instruction does.
 	 */
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
@@ -187,7 +186,7 @@ export class Assembler {
 		this.#append(Instruction.createBranch(code, 0n), { label, displacement: 0 });
 	}
 
-	/** target := first (operation) second. Here and below, vector registers are numbered from 0. */
+	/** Emits target := first (operation) second. All vector methods number the registers from 0. */
 	vector(operation: string, target: number, first: number, second: number | Memory, options: VectorOptions = {}): void {
 		const { broadcast = false, mask = ALL_LANES } = options;
 		if (broadcast && !this.vectors.hasBroadcastOperands) throw new RangeError("AVX2 has no broadcast operands");
@@ -210,7 +209,7 @@ export class Assembler {
 		this.emit(this.vectors.load, [this.#register(target), memory]);
 	}
 
-	/** A rough measure of the time that the code so far takes: its bytes, and more for each store. */
+	/** A rough estimate of the run time of the code so far: its size in bytes, plus a penalty per vector store. */
 	get cost(): number {
 		return this.length + this.#vectorStores * this.vectors.storeCost;
 	}

@@ -13,7 +13,7 @@ import { type Assembler, type Constant, Label, type Operand, WORD_BYTES } from "
 import { r10, r11, r8, r9, rax, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
 import { globalAddress } from "./frame.ts";
 
-/** The registers that hold the two arguments in this file. */
+/** The registers for the address and the value of an atomic operation. */
 const ADDRESS = rcx;
 const VALUE = rax;
 

@@ -1,5 +1,5 @@
-// What the writers of shared libraries for Linux (elf-file.ts) and Windows (pe-file.ts) have in common: encoding
-// integers, records and names, and placing them in a file.
+// Helpers for writing shared libraries for Linux (elf-file.ts) and Windows (pe-file.ts): they encode integers, structs
+// and string tables, and lay them out in a file.
 
 export const PAGE_BYTES = 4096;
 
@@ -13,7 +13,7 @@ export function alignToPage(offset: number): number {
 	return Math.ceil(offset / PAGE_BYTES) * PAGE_BYTES;
 }
 
-/** Encodes a C struct: its fields in their order. Their names are only for the reader. */
+/** Encodes a C struct by concatenating its fields. The field names are only documentation. */
 export function struct(fields: Readonly<Record<string, Uint8Array>>): Uint8Array {
 	return Buffer.concat(Object.values(fields));
 }
@@ -43,7 +43,7 @@ export function zeros(bytes: number): Uint8Array {
 	return new Uint8Array(bytes);
 }
 
-// Integers in the byte order of the machine that builds, which must be little-endian, as both formats are.
+// u8() to u64() use the build machine's byte order, which must be little-endian, like ELF and PE.
 
 export function u8(...values: readonly number[]): Uint8Array {
 	return Uint8Array.from(values);

@@ -119,7 +119,7 @@ function symbolTable(functions: readonly ExportedFunction[], code: Area, strings
 	});
 }
 
-/** A single bucket, so that no hash need be computed. It links all symbols: 1, 2, ..., and 0 to end. */
+/** Builds the symbol hash table with a single bucket, so no hashing is needed. Its chain is 1, 2, ..., 0. */
 function hashTable(symbolCount: number): Uint8Array {
 	const successors = Array.from({ length: symbolCount }, (_, symbol) => (symbol + 1) % symbolCount);
 	return struct({

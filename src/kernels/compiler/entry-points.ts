@@ -42,7 +42,7 @@ export function emitLinuxEntry(asm: Assembler, { name, parameters }: FunctionNod
 
 	asm.mov(rsp, rbx);
 	for (const register of linux.preserved.toReversed()) asm.pop(register);
-	// Without this, the caller's SSE instructions would be slow.
+	// Without vzeroupper, the caller's SSE instructions would be slow.
 	asm.emit(Code.VEX_Vzeroupper);
 	asm.emit(Code.Retnq);
 }

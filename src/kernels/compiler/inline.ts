@@ -11,7 +11,7 @@
 import { flatten, isVector, mapParts } from "./syntax-tree.ts";
 import type { Body, Call, Expression, FunctionNode, Module, Statement } from "./syntax-tree.ts";
 
-/** For a longer function, the call takes little time in comparison with its work. */
+/** Longer functions are not inlined, because their call overhead is small compared with their work. */
 const MAX_INLINED_STATEMENTS = 16;
 
 /** What the parameters and variables of an inlined function are replaced by. */
@@ -40,7 +40,7 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		return processed.get(name);
 	}
 
-	/** Every call passes through here, so this also checks its number of arguments. */
+	/** Returns the called function after inlining. Throws if the call has the wrong number of arguments. */
 	function calleeOf({ name, parts }: Call): FunctionNode | undefined {
 		const expected = functions.find((node) => node.name === name)?.parameters.length ?? parts.length;
 		if (parts.length !== expected) throw new SyntaxError(`${name} takes ${expected} arguments, not ${parts.length}`);
@@ -118,8 +118,8 @@ function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<str
 }
 
 /**
- * The function must be short, and must neither contain a return nor call itself. It must not use vectors, which the
- * caller's other calls would destroy.
+ * To be inlined, a function must be short, and must neither contain a return nor call itself. It must not use vectors,
+ * which the caller's other calls would destroy.
  */
 function canBeInlined({ name, body }: FunctionNode): boolean {
 	const all = flatten(body);

@@ -74,7 +74,7 @@ export class IntegerCode {
 		}
 	}
 
-	/** If the variable has a register, a sum or a loaded byte goes there without passing through rax. */
+	/** Emits an assignment. A sum or a byte load goes directly into the variable's register, if it has one. */
 	assign({ name, parts: [value] }: Assignment): void {
 		const variable = this.#frame.variable(name);
 		if (!isRegister(variable)) {
@@ -117,7 +117,7 @@ export class IntegerCode {
 		this.#asm.jumpIf(NEGATED[this.#compare(condition)], label);
 	}
 
-	/** Sets the processor's flags, and returns the outcome that means true. */
+	/** Emits a comparison, and returns the jump condition under which the expression is true. */
 	#compare(condition: Expression): Condition {
 		if (condition.kind !== "operation" || !isComparison(condition.operator)) {
 			return this.#compare({ kind: "operation", operator: "!=", parts: [condition, ZERO] });
@@ -152,7 +152,7 @@ export class IntegerCode {
 		});
 	}
 
-	/** Calls `use` with the value in a place where it remains while rax is overwritten. */
+	/** Calls `use` with an operand that holds the value and stays valid when rax is overwritten. */
 	#withSource(value: Expression, use: (source: Source) => void): void {
 		const direct = this.#directSource(value);
 		if (direct !== undefined) return use(direct);
@@ -172,13 +172,13 @@ export class IntegerCode {
 		return rax;
 	}
 
-	/** Constants and variables need no code. For other values this returns undefined. */
+	/** Returns the operand for a constant or a variable, or undefined if the value must be computed. */
 	#directSource(value: Expression): Source | undefined {
 		if (value.kind === "number") return value;
 		return value.kind === "variable" ? this.#frame.variable(value.name) : undefined;
 	}
 
-	/** Expressions overwrite the scratch registers, so nothing is reused from earlier addresses. */
+	/** Returns a memory operand. Cached scratch registers are discarded, because expressions overwrite them. */
 	#address(pointer: Expression, offset: number): Address {
 		this.addresses.forget();
 		return this.addresses.of(pointer, offset);

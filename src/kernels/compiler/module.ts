@@ -18,7 +18,7 @@ import { emitProcessorCheck } from "./processor-check.ts";
 import { flatten, type FunctionNode, type Module } from "./syntax-tree.ts";
 import type { VectorSet } from "./vector-sets.ts";
 
-/** Functions start at multiples of this, so that a change to one hardly affects the speed of the others. */
+/** The alignment of functions in bytes. It keeps a change to one function from affecting the speed of others. */
 const CODE_ALIGNMENT = 128;
 /**
  * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few thousand words need in
@@ -49,8 +49,8 @@ const ADJACENT_FUNCTIONS = [
 ] as const;
 
 /**
- * The module's exported functions can be called from C, with the address of the globals as an additional first
- * argument.
+ * Compiles a module to machine code. Its exported functions can be called from C, with the address of the globals as an
+ * additional first argument.
  */
 export function compileModule(
 	module: Module,

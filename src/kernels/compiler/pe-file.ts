@@ -62,7 +62,7 @@ function fileHeader(sectionCount: number, optionalHeaderBytes: number): Uint8Arr
 	});
 }
 
-/** Despite its name, every library needs this header. */
+/** The PE "optional header", which is mandatory for a DLL. */
 function optionalHeader(code: Section, exports: Section): Uint8Array {
 	return struct({
 		magic: u16(MAGIC_64_BIT),
@@ -104,8 +104,8 @@ function sectionHeader(name: string, section: Section, flags: number): Uint8Arra
 }
 
 /**
- * A directory, three tables and the names. The loader finds a name by binary search, and the entry at the same position
- * among the "ordinals" is the index of its function's address.
+ * Builds the export section: a directory, three tables and the names. The loader finds a name by binary search, and the
+ * entry at the same position among the "ordinals" is the index of its function's address.
  */
 function exportSection(functions: readonly ExportedFunction[], code: Section): Section {
 	const sorted = functions.toSorted((a, b) => (a.name < b.name ? -1 : 1));

@@ -7,7 +7,7 @@
 // Copy coalescing removes the temporary t2, and dead-code elimination removes t1, which nothing reads.
 import { readsOf, type Step, targetOf } from "./block.ts";
 
-/** `shared` are the vectors and masks that code outside these steps uses, too. */
+/** Coalesces copies and removes dead code. `shared` lists the vectors and masks that other blocks also use. */
 export function simplify(steps: readonly Step[], shared: ReadonlySet<string>): readonly Step[] {
 	return removeDeadCode(coalesceCopies(steps, shared), shared);
 }
@@ -52,7 +52,7 @@ function renameOperand(step: Step, from: string, to: string): Step {
 	return { ...step, operands: readsOf(step).map((name) => (name === from ? to : name)) } as Step;
 }
 
-/** Goes backwards, so that it knows at each step whether a later one needs the result. */
+/** Removes steps whose results are never read, in one backward pass. */
 function removeDeadCode(steps: readonly Step[], shared: ReadonlySet<string>): readonly Step[] {
 	const needed = new Set(shared);
 	const kept: Step[] = [];

@@ -22,7 +22,7 @@ export interface Storage {
 	readonly slots: SpillSlots;
 }
 
-/** What the code for vectors needs from that for integers. */
+/** The part of the integer code generator that the vector code generator calls. */
 export interface ScalarCode {
 	/** Returns the memory operand for a location, valid for the next instruction only. */
 	memory(location: Location): Memory;

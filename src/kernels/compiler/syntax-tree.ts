@@ -8,7 +8,7 @@ import type { Condition } from "./assembler.ts";
 
 export type Operator = Condition | "+" | "-" | "*" | "/" | "%" | "&" | "<<" | ">>";
 
-/** Subexpressions are always in `parts`, so that one function can walk all kinds. */
+/** An integer expression. Subexpressions are always in `parts`, so that one function can walk all kinds. */
 export type Expression =
 	| { readonly kind: "number"; readonly value: number }
 	/** A global or a local variable. The scope of a local variable is the whole function. */
@@ -60,7 +60,7 @@ export type Statement =
 	| { readonly kind: "continue"; readonly parts: readonly [] }
 	| VectorNode;
 
-/** A vector statement. `parts` has its pointer, if it has one and this is not the pointer to the kernel's constants. */
+/** A vector statement. `parts` holds its pointer, and is empty if it has none or reads the kernel's constants. */
 export type VectorNode = VectorStatement & { readonly parts: readonly Expression[] };
 
 export type Assignment = Extract<Statement, { kind: "set" }>;

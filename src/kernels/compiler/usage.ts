@@ -15,7 +15,7 @@ export interface FunctionUsage {
 	readonly maxArguments: number;
 }
 
-/** A use inside a loop counts this many times. */
+/** The assumed iteration count of a loop, for weighting the uses and costs inside it. */
 export const ASSUMED_ITERATIONS = 10;
 
 export function analyzeFunction(functionBody: Body, globals: readonly string[]): FunctionUsage {

@@ -70,8 +70,8 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
 /**
- * For a q that does not fit into one double, each number has two parts. The large ones, q1, x1 and n1, are multiples of
- * a power of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
+ * The steps for a q that does not fit into one double. Each number has two parts. The large ones, q1, x1 and n1, are
+ * multiples of a power of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
  */
 export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boolean }): PowerSteps {
 	const rounding: Rounding = {

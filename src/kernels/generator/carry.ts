@@ -33,7 +33,7 @@ export function loadCarryConstants(e: Emitter): CarryConstants {
 	};
 }
 
-/** What the carry must know about a vector of words. The functions emit a value where it is needed. */
+/** The weights and sizes of a vector of words. Fields are functions so that each value is emitted where it is used. */
 export interface Words {
 	/** The weight times 2^b, which turns a fraction into an input of the next FFT. */
 	readonly weight: () => Vector;
@@ -68,8 +68,9 @@ export class WordCarry {
 	}
 
 	/**
-	 * Emits the three formulas in the file header. The variable `roundOff`, if any, collects the largest distance of
-	 * x / weight from an integer. That integer is multiplied by `factor`, if any.
+	 * Emits the carry: unweights and rounds x, adds the incoming carry, and splits the sum into the outgoing carry and a
+	 * fraction. The variable `roundOff`, if any, collects the largest distance of x / weight from an integer. That
+	 * integer is multiplied by `factor`, if any.
 	 */
 	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): CarryResult {
 		const e = this.#e;
@@ -141,8 +142,8 @@ export class WordCarry {
 }
 
 /**
- * As bit patterns, M and M / 2 differ by 1 in the exponent. So adding this difference to a vector, as integers, doubles
- * the lanes that overflow, and subtracting it halves them.
+ * Returns M - magic as bit patterns, which is one exponent step in the lanes whose weights overflow. Adding the result
+ * to a vector as integers doubles those lanes, and subtracting it halves them.
  */
 function exponentSteps(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
 	return e.operation("subIntegers", constants.magic, magic);
@@ -158,20 +159,20 @@ export function trueWeight(
 	return e.operation("subIntegers", product, exponentSteps(e, constants, words.magic));
 }
 
-/** As a double, the 52 bits of the mantissa are the largest denormal number. */
+/** A mask for the 52 mantissa bits, written as the largest denormal double. */
 const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
 
 /**
- * A product of two weights never overflows in the first column. This turns a carry that may be
- * (M - c) / 2 into M - c for it: it keeps the mantissa, and sets the exponent to that of M.
+ * Converts a carry that may be stored as (M - c) / 2 to M - c, by giving it the exponent of M. The first column needs
+ * this form, because its weights never overflow.
  */
 export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
 	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), e.constant(2 ** 52));
 }
 
 /**
- * With lane weights (engine/kernel/tables.ts), even the first column can overflow. This gives a carry the exponent of
- * its word's magic number.
+ * Gives a carry the exponent of its word's magic number. Needed with lane weights (engine/kernel/tables.ts), where even
+ * the first column can overflow.
  */
 export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
 	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));

@@ -38,8 +38,7 @@ export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 }
 
 /**
- * The bins are in the order 0 2 1 3. Here and below, s02 is the sum of the values 0 and 2, d02 their difference, and so
- * on.
+ * The DFT of 4 points, with the bins in the order 0 2 1 3. s02 is the sum of values 0 and 2, and d02 their difference.
  */
 function forward4(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const [[s02, d02], [s13, d13]] = pairs as [Pair, Pair];
@@ -55,8 +54,8 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
 }
 
 /**
- * The bins are in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each multiplied by
- * exp(2 pi i k / 8).
+ * The DFT of 8 points, with the bins in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each
+ * multiplied by exp(2 pi i k / 8).
  */
 function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const sums = pairs.map(([sum]) => sum);

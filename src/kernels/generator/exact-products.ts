@@ -7,7 +7,7 @@
 import type { Vector } from "../description.ts";
 import type { Emitter } from "./emitter.ts";
 
-/** Multiplying by this, and subtracting twice, rounds a double to its upper half. */
+/** Dekker's constant for splitting a double into two halves of 26 bits. */
 const SPLITTER = 2 ** 27 + 1;
 
 interface Halves {
@@ -42,7 +42,7 @@ export class ExactProducts {
 		return this.#e.sub(this.#e.sub(sum, error), rounded);
 	}
 
-	/** Splits a factor here, for all later products. */
+	/** Splits a factor into halves, and caches them for later products. */
 	split(value: Vector): Halves {
 		const e = this.#e;
 		const scaled = e.mul(value, e.constant(SPLITTER));

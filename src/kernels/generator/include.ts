@@ -25,7 +25,7 @@ const ENTRY_POINTS: readonly (keyof kernel.KernelFunctions)[] = [
 	"readGroup",
 ];
 
-/** `ownConstants` are the values of the file's `declare const` statements. */
+/** Appends a file from ../assembly/ to the kernel. `ownConstants` supplies its `declare const` values. */
 export function include(e: Emitter, file: string, ownConstants: Constants = {}): void {
 	const source = readFileSync(new URL(`../assembly/${file}`, import.meta.url), "utf8");
 	e.line(preprocess(source, { ...kernel, ...tables, ...targetConstants(e), ...ownConstants }, ENTRY_POINTS));

@@ -14,12 +14,12 @@ import { addMul, addScaled, mul, shuffle } from "./complex.ts";
 import { type Complex, type Emitter, range } from "./emitter.ts";
 import { emitMirroredAlias, type LaneMixer, loadHalves, MIXING_FUNCTIONS, MIXING_PARAMETERS } from "./lane-mixer.ts";
 
-/** The loops are unrolled for the shortest row. */
+/** The unroll factor of the mixing loops, which equals the length of the shortest row. */
 const UNROLLED_VECTORS = 4;
-/** Operations between the starts of two interleaved vectors. */
+/** The lag between two interleaved vectors, in operations. */
 const LAG = 8;
 
-/** `roots` points to a row's table of factors. addMul(e, s, x, y) and addScaled() emit s + x y. */
+/** Creates the AVX2 lane mixer. `roots` points to a row's table of twiddle factors. */
 export function avx2Mixer(e: Emitter): LaneMixer {
 	// (1, -1, 1, -1)
 	const signs = e.load("g_constants", CONSTANTS.neighbourSigns);

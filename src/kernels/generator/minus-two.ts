@@ -25,8 +25,8 @@ import { BYTES_PER_DOUBLE, type Complex, type Emitter } from "./emitter.ts";
 import { loadColumnWeight, selectByFlag } from "./word-weights.ts";
 
 /**
- * The function is called for each group of columns. `start` is the group's address in row 0. Rows are `pitch` bytes
- * apart, and bands `bandBytes`.
+ * Emits subtractTwo(), which is called for each group of columns. `start` is the group's address in row 0. Rows are
+ * `pitch` bytes apart, and bands `bandBytes`.
  */
 export function emitSubtractTwo(e: Emitter): void {
 	e.function("subtractTwo(group: i32, start: usize, pitch: usize, bandBytes: usize)", () => {
@@ -72,8 +72,8 @@ function pointAtTables(e: Emitter): void {
 }
 
 /**
- * A word's weight, the factor with which it enters the FFT, is its row's times its column's. A flag marks the products
- * that reach 2 ("overflow"), and trueWeight() halves these.
+ * Returns -2^bit times the word's weight. A word's weight, the factor with which it enters the FFT, is its row's times
+ * its column's. A flag marks the products that reach 2 ("overflow"), and trueWeight() halves these.
  *
  * The tables are made for the carry. For a word of n bits, `weight` includes a factor 2^n, which `inverseBase` cancels.
  * `magic` is the carry's rounding constant, whose value shows the overflows.

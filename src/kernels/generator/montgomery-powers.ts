@@ -17,7 +17,7 @@ import type { Montgomery } from "./montgomery.ts";
 import { DoubleMontgomery } from "./montgomery-doubles.ts";
 import { IntegerMontgomery } from "./montgomery-integers.ts";
 
-/** A group has this many vectors, whose operations are interleaved. That was the fastest. */
+/** The number of vectors per group, whose operations are interleaved. Eight was the fastest. */
 const VECTORS = 8;
 /** Each vector starts this many operations after the previous one. */
 const INTERLEAVE_LAG = 6;

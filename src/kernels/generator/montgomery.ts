@@ -1,4 +1,4 @@
-// What the two generators of Montgomery's multiplication (P. L. Montgomery 1985) have in common: montgomery-integers.ts
+// Types and helpers for the two generators of Montgomery multiplication (P. L. Montgomery 1985): montgomery-integers.ts
 // and montgomery-doubles.ts. They serve the SIMD code for trial factoring (montgomery-powers.ts), which squares a
 // number x modulo each candidate q, again and again.
 //
@@ -15,7 +15,7 @@ import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 /** The name of a mask, or of a vector of factors, that says whether a square is doubled. */
 type Doubling = string;
 
-/** All methods here append code, and return the names of its vectors. */
+/** A generator of Montgomery arithmetic. Its methods append code and return the names of the resulting vectors. */
 export interface Montgomery {
 	/** Computes q, 1 / q mod W and the first x, for a vector of entries from the list of candidates. */
 	start(entries: Vector): Power;
@@ -25,7 +25,7 @@ export interface Montgomery {
 	closerToZero(a: Vector, b: Vector): Vector;
 }
 
-/** The x of one vector of candidates. */
+/** The running power of 2, x, modulo each candidate in one vector. */
 export interface Power {
 	/** Squares x, divides it by W for each of its words, and doubles it if `doubling` says so. */
 	square(doubling: Doubling): void;

@@ -65,7 +65,10 @@ function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[]
 /** The sum and the difference of two points. */
 export type Pair = readonly [sum: Complex, difference: Complex];
 
-/** If T is 4, 8 or odd, the DFT begins with butterflies of these points: for T = 5, of 1-4 and 2-3. */
+/**
+ * Returns the index pairs for the first butterflies of a DFT of 4, 8 or an odd number of points. For 5 points, they are
+ * (1, 4) and (2, 3).
+ */
 export function pairsOf(points: number): (readonly [number, number])[] {
 	return range(Math.floor(points / 2)).map((k) => (points % 2 === 0 ? [k, k + points / 2] : [k + 1, points - k - 1]));
 }
@@ -116,8 +119,8 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 const SINE_60_ERROR = 5.0175421109034514e-17;
 
 /**
- * The rounding error of sqrt(3)/2 is large, and with two stages of radix 3, a squaring would contain it four times with
- * the same sign. So it is corrected.
+ * Multiplies d by sqrt(3)/2, with a correction for the constant's large rounding error. With two radix-3 stages, that
+ * error would enter a squaring four times with the same sign.
  */
 function timesSine60(e: Emitter, sine: Vector, d: Complex): Complex {
 	const rest = e.constant(SINE_60_ERROR);

@@ -88,7 +88,10 @@ function negatedLeafWeights(e: Emitter, quarter: Vector, w: Complex): ((z: Compl
 	];
 }
 
-/** Squares like pointProduct(), but adds -D, which saves two operations if a b - c takes two. */
+/**
+ * Squares like pointProduct(), but adds -D, which saves two operations on processors without a multiply-subtract
+ * instruction.
+ */
 function pointSquare(e: Emitter, pair: PointPair, timesNegatedWeight: (z: Complex) => Complex): PointPair {
 	const { point, mirror } = pair;
 	const minusD = timesNegatedWeight(square(e, mirrorDifference(e, pair)));

@@ -56,8 +56,9 @@ export function emitPolynomials(e: Emitter): void {
 }
 
 /**
- * `entry` points to one of the three slots in the first entry, and so selects the polynomial. It and `line` advance
- * with each of the `count` coefficients. `piece` and `mirrorPiece` are offsets in a slot.
+ * The parameters of loadPoints() and storePoints(). `entry` points to one of the three slots in the first entry, and so
+ * selects the polynomial. It and `line` advance with each of the `count` coefficients. `piece` and `mirrorPiece` are
+ * offsets in a slot.
  */
 const COPY_PARAMETERS =
 	"entry: usize, piece: usize, mirrorPiece: usize, pieceBytes: usize, line: usize, lineBytes: usize, count: i32";

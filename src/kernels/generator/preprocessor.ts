@@ -27,7 +27,7 @@ const OPERATORS: Readonly<Record<string, (a: number, b: number) => number | bool
 	">": (a, b) => a > b,
 };
 
-/** Only the functions in `entryPoints` keep their `export`. */
+/** Returns the source with its constants folded. Only the functions in `entryPoints` keep their `export`. */
 export function preprocess(source: string, constants: Constants, entryPoints: readonly string[]): string {
 	const known = new Map(Object.entries(constants));
 	return parseAst(source, { lang: "ts" }).body.map(printTopLevel).join("\n");

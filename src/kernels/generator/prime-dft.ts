@@ -11,7 +11,7 @@ import type { Direction } from "./butterflies.ts";
 import { at, batchesOf, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
-/** Radix 3 fits the registers anyway. */
+/** The radices for which primeDftAt() is used. Radix 3 fits the registers without it. */
 export const PRIME_RADICES: readonly number[] = [5, 7, 11, 13];
 /** Beyond this radix, it is cheaper to load the imaginary parts twice than to keep their sums. */
 const MAX_RADIX_WITH_ONE_LOAD = 7;

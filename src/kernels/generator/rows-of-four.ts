@@ -14,7 +14,7 @@ import { avx512Mixer } from "./lane-mixing-avx512.ts";
 import { multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
 import { type FirstLaneReplacer, firstLaneReplacer, mirrorLanes } from "./shuffles.ts";
 
-/** Lane 0 of row 0 has the roots 1, -1, i and -i. These are the vectors with their conjugates. */
+/** For each vector of row 0, the index of the vector that mirrors its lane 0 (the roots are 1, -1, i and -i). */
 const FIRST_LANE_MIRRORS = [0, 1, 3, 2];
 
 export function emitRowsOfFour(e: Emitter): void {
@@ -53,7 +53,7 @@ function emitPairs(e: Emitter): void {
 	});
 }
 
-/** Emits the function for a matrix with this many special rows. */
+/** Emits the function that squares the special rows of a matrix that has `count` of them. */
 function emitSpecialRows(e: Emitter, count: number): void {
 	e.function(`squareSpecialRowsOfFour${count}()`, () => {
 		const mixer = avx512Mixer(e);
@@ -62,7 +62,10 @@ function emitSpecialRows(e: Emitter, count: number): void {
 	});
 }
 
-/** The mirror points of vector i are in other lanes of vector 3 - i, except for lane 0 of row 0. */
+/**
+ * Squares one special row. The mirror points of vector i are in other lanes of vector 3 - i, except for lane 0 of row
+ * 0.
+ */
 function squareSpecialRow(e: Emitter, special: number, mixer: LaneMixer, replaceFirstLane: FirstLaneReplacer): void {
 	const row = e.newName();
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);

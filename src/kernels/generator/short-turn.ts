@@ -16,8 +16,9 @@ import { shiftLanes } from "./shuffles.ts";
 import { emitColumn, type Mode } from "./turn-column.ts";
 
 /**
- * The code from emitColumn() uses these pointers by name: `flags` and `wordWeights` for the sizes and weights of the
- * current column's words, and `flagTable` for the constants that a flag selects.
+ * Emits the turn for a matrix of `rows` rows. The code from emitColumn() uses these pointers by name: `flags` and
+ * `wordWeights` for the sizes and weights of the current column's words, and `flagTable` for the constants that a flag
+ * selects.
  */
 export function emitShortTurn(e: Emitter, rows: number): void {
 	e.function(`turnShort${rows}()`, () => {

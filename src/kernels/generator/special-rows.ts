@@ -75,7 +75,9 @@ function emitGatheringByShuffles(e: Emitter): void {
 	});
 }
 
-/** The results replace `data`. `weights` has the constant that pointProduct() needs for each point. */
+/**
+ * Emits a function that squares or multiplies a special row in place. `weights` holds (1 + root) / 4 for each point.
+ */
 function emitProducts(e: Emitter, name: string, { hasFactor }: { hasFactor: boolean }): void {
 	const loadPair = (point: string, mirror: string): PointPair => ({
 		point: e.loadComplex(point),

@@ -11,7 +11,7 @@ import { END_OF_LIST } from "../../engine/kernel/kernel.ts";
 import type { Emitter } from "./emitter.ts";
 
 const ENTRY_BYTES = Int32Array.BYTES_PER_ELEMENT;
-/** The products, the added slots and the subtracted slots. */
+/** Each sum has three lists: its products, the slots to add and the slots to subtract. */
 const LISTS_PER_SUM = 3;
 /** A condition for the generated code: whether the current product a (b + c) has a c. */
 export const HAS_THIRD_SLOT: string = `load<i32>(entry, ${2 * ENTRY_BYTES}) >= 0`;

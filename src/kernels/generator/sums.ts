@@ -1,7 +1,7 @@
 // Generates the vector code for sums of products of residues, which ../assembly/sums.ts calls. Each residue is stored
-// in a numbered slot as its complete FFT, so a sum is computed point by point. The time goes into reading the slots. So
-// for each vector the code computes all sums in the list at g_sums, and all but the first find their slots in the
-// cache.
+// in a numbered slot as its complete FFT, so a sum is computed point by point. Reading the slots dominates the run
+// time. So for each vector the code computes all sums in the list at g_sums, and all but the first find their slots in
+// the cache.
 //
 // A sum has products a (b + c), slots to add, and slots to subtract. The loops of sum-list.ts go through them, and set
 // the variables a, b, c and `to` (the result) to the offsets of their slots.
@@ -61,8 +61,8 @@ function emitPieceSums(e: Emitter): void {
 }
 
 /**
- * The variables that add up one vector of points and its mirror points. The three products in the file header's formula
- * are summed separately, so that the weight is needed only once.
+ * Accumulates the sum for one vector of points and its mirror points. Z1 Z2, M1 M2 and D (see the file header) are
+ * summed separately, so that the weight is applied only once.
  */
 class VectorSum {
 	readonly #e: Emitter;

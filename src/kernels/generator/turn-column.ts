@@ -36,7 +36,7 @@ export const MODES = {
 } as const;
 export type Mode = keyof typeof MODES;
 
-/** What distinguishes the generated functions. */
+/** The parameters for which a turn function is specialised. */
 export interface Turn {
 	readonly bands: number;
 	readonly mode: Mode;
@@ -63,7 +63,7 @@ interface Context extends Turn, TurnVectors {
 	readonly propertiesOf: WordsLoader;
 }
 
-/** `addresses` has the address of each band's vector. */
+/** Emits the turn of one column. `addresses` holds the address of each band's vector. */
 export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, addresses: readonly string[]): void {
 	const propertiesOf = wordsLoader(e, turn, vectors.constants);
 	const context = { e, propertiesOf, ...turn, ...vectors };
@@ -120,7 +120,7 @@ function carryWords(context: Context, z: Complex, band: number): Complex {
 	return mode === "suspend" ? fractions : weighted(e, fractions, evenProperties, oddProperties);
 }
 
-/** The carry goes no further than the odd word, which may become slightly too large as a result. */
+/** Adds a suspended column's incoming carry. The carry stops at the odd word, which may end up slightly too large. */
 function addLateCarry(context: Context, fractions: Complex, band: number): Complex {
 	const { e, propertiesOf, constants, carries, hasWeightTable } = context;
 	const evenProperties = propertiesOf(band, EVEN);
@@ -143,7 +143,10 @@ function addWeights({ e, propertiesOf, constants }: Context, z: Complex, band: n
 	return { re: convert(z.re, propertiesOf(band, EVEN)), im: convert(z.im, propertiesOf(band, ODD)) };
 }
 
-/** The inverse weights also undo the scaling by the FFT of the rows. Here `readScale` stands in for that FFT. */
+/**
+ * Converts weighted words to plain integers. The inverse weights expect the scaling by the row pass, which is skipped
+ * here, so `readScale` makes up for it.
+ */
 function removeWeights({ e, propertiesOf, constants }: Context, z: Complex, band: number): Complex {
 	const convert = (x: Vector, words: Words): Vector =>
 		new WordCarry(e, constants, words).round(e.mul(x, constants.readScale));

@@ -4,7 +4,7 @@ import type { Item } from "../description.ts";
 
 /** The names that Emitter.newName() returns. Each is unique within a kernel. */
 const GENERATED_NAMES = /\bt\d+\b/g;
-/** A line of Emitter.pointer(). */
+/** Matches a declaration emitted by Emitter.pointer(). */
 const POINTER_DEFINITION = /^const (t\d+): usize = /;
 
 export function withoutUnusedCode(items: readonly Item[]): Item[] {
@@ -19,7 +19,10 @@ export function withoutUnusedCode(items: readonly Item[]): Item[] {
 	return kept.toReversed();
 }
 
-/** A "copy" assigns a variable, which an earlier statement may read in the next iteration of a loop. */
+/**
+ * Returns the name of the constant that the item defines, if any. A "copy" doesn't count: it assigns a variable, which
+ * an earlier statement may read in the next iteration of a loop.
+ */
 function constantDefinedBy(item: Item): string | undefined {
 	if (typeof item === "string") return POINTER_DEFINITION.exec(item)?.[1];
 	const isConstant = item.kind === "load" || (item.kind === "operation" && item.operation !== "copy");

@@ -104,7 +104,7 @@ export function packedWeights(e: Emitter, bands: number): WordsLoader {
 	});
 }
 
-/** The lanes share an entry of `columnWeights`, unless each holds a separate number. */
+/** Loads an entry of `columnWeights`. It is broadcast, unless each lane holds a separate number. */
 export function loadColumnWeight(e: Emitter, index: number): Vector {
 	return e.independentLanes ? e.load("columnWeights", index * e.lanes) : e.broadcast("columnWeights", index);
 }
@@ -121,7 +121,7 @@ export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): V
 	return e.load(pattern, FLAGGED_VALUES.indexOf(value) * doublesPerSection);
 }
 
-/** The flag at `flags + offset` is the index of a splitter (carry.ts) at the end of `flagTable`. */
+/** Loads the splitter (carry.ts) that the flag at `flags + offset` selects from the end of `flagTable`. */
 function loadSplitter(e: Emitter, offset: number): Vector {
 	const flag = `usize(load<u8>(flags, ${offset}))`;
 	return e.load(e.address(`flagTable + (${flag} << ${Math.log2(e.vectorBytes)})`), firstSplitter(e.lanes));

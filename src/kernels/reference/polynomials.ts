@@ -40,8 +40,9 @@ function transformColumns(table: Table, transform: typeof fft): Table {
 }
 
 /**
- * To halve the length of the FFT, a point is E + i O, where E comes from the even words and O from the odd ones. It
- * stands for E + x O, where x moves a number up by one word, and x^2 is a root of unity.
+ * Multiplies one point of two tables. To halve the length of the FFT, a point is E + i O, where E comes from the even
+ * words and O from the odd ones. It stands for E + x O, where x moves a number up by one word, and x^2 is a root of
+ * unity.
  */
 function productAt(first: Table, second: Table, line: number, column: number): Complex {
 	const a = evenAndOdd(first, line, column);
@@ -57,7 +58,10 @@ function opposite<T>(list: readonly T[], index: number): T {
 	return list[(list.length - index) % list.length]!;
 }
 
-/** Words are real, so the "mirror point", with both indices negated, is the conjugate of E - i O. */
+/**
+ * Splits a point E + i O into E and O. Words are real, so the "mirror point", with both indices negated, is the
+ * conjugate of E - i O.
+ */
 function evenAndOdd(table: Table, line: number, column: number): { even: Complex; odd: Complex } {
 	const point = table[line]![column]!;
 	const mirror = opposite(opposite(table, line), column);

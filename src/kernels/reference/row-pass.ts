@@ -25,8 +25,8 @@ export function rowPass(matrix: readonly Complex[][]): Complex[][] {
 }
 
 /**
- * The polynomial is E(y) + i O(y), where E has the even words and O the odd ones. It stands for E(x^2) + x O(x^2),
- * whose square has the even part E^2 + y O^2 and the odd part 2 E O.
+ * Squares one point of the FFT. The polynomial is E(y) + i O(y), where E has the even words and O the odd ones. It
+ * stands for E(x^2) + x O(x^2), whose square has the even part E^2 + y O^2 and the odd part 2 E O.
  */
 function squarePoint(point: Complex, mirror: Complex, y: Complex): Complex {
 	// E and O have real coefficients, so the conjugate of the mirror point is E - i O.
