@@ -20,7 +20,10 @@ import {
 	wholeNumber,
 } from "./arguments.ts";
 
-/** More than any machine has cores, and few enough that a typo does not immediately exhaust its memory. */
+/**
+ * The limit on parallelism: above any machine's core count, yet low enough that a typo does not immediately exhaust
+ * memory.
+ */
 const MAX_PARALLELISM = 1_024;
 const DAY_SECONDS = 86_400;
 

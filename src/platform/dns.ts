@@ -9,7 +9,7 @@ import { attempt } from "../common/attempt.ts";
 
 /** Long enough for the system resolver to try three name servers twice. */
 const LOOKUP_TIMEOUT_MS = 60_000;
-/** Longer than the pause between two dials, so that retries reuse the helper. */
+/** The helper's idle timeout. It exceeds the pause between two dials, so that retries reuse the helper. */
 const HELPER_IDLE_MS = 40_000;
 /** The number of concurrent lookups per helper process. Any more start another helper. */
 const LOOKUPS_PER_HELPER = 16;

@@ -42,7 +42,7 @@ export async function freePortNear(unusable: number): Promise<number> {
 	return 0;
 }
 
-/** Returns undefined if the port cannot be opened, usually because it is in use. */
+/** Listens on the port. Returns undefined if that fails, usually because the port is in use. */
 async function tryListen(port: number): Promise<Server | undefined> {
 	const server = createServer().listen(port, "127.0.0.1");
 	try {

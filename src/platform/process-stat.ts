@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 
-/** Returns undefined if there is no such process, and on other systems. */
+/** Reads a process's status from Linux's /proc. Returns undefined for an unknown process, and on other systems. */
 export function processStat(pid: number | "self") {
 	const text = attempt(() => readFileSync(`/proc/${pid}/stat`, "utf8"), undefined);
 	if (text === undefined) return undefined;

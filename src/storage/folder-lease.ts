@@ -75,9 +75,9 @@ export interface LeaseOptions {
 	readonly protects?: string | undefined;
 	/** Set if this process has used the folder before. It then waits for a missing folder instead of creating it. */
 	readonly isRestart?: boolean;
-	/** Ends the wait for a silent holder, with the signal's reason. */
+	/** Aborts the wait for another process's lease, which then rejects with the signal's reason. */
 	readonly signal?: AbortSignal | undefined;
-	/** Called once if the holder is silent, with the seconds until its folder is taken over. */
+	/** Called once if the lease holder's heartbeat has stopped. `seconds` is the time until this process takes over. */
 	readonly onWait?: ((holder: string, seconds: number) => void) | undefined;
 	/**
 	 * Called once when a requeued Slurm job starts waiting for a live holder. Without this callback, the job is refused.

@@ -41,7 +41,7 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	readonly name: string;
 	/** With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few new ones. */
 	readonly links: { readonly min: number; readonly max: number };
-	/** For a metered connection: others cannot find this node. */
+	/** Whether this node is hidden from discovery, to save traffic on a metered connection. */
 	readonly isQuiet: boolean;
 	/**
 	 * Called when the node relays data for others for the first time, which it does if it is publicly reachable. Null:

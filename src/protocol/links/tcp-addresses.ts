@@ -47,7 +47,7 @@ const PROBATION_MS = 3_000;
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** A rotation that has found no address to dial within this time after the first one is omitted. */
 const ROTATION_PERIOD_MS = 45_000;
-/** Below this many learned links, none is dropped for a returning peer, since any may hold the network together. */
+/** With fewer learned links than this, none is dropped for a returning peer, as that could partition the network. */
 const MIN_LINKS_TO_DROP_ONE = 4;
 
 type State =

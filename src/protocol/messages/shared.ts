@@ -28,8 +28,8 @@ export const SHARED_VERSION = 2;
 // HAVE and WANT
 
 /**
- * The last batch of a journal that the sender has. The first 6 characters of its hash (base64url) reveal whether two
- * nodes have different versions of it.
+ * The last batch of a journal that the sender has. `hashPrefix`, the first 6 characters of the batch's hash
+ * (base64url), reveals whether two nodes have conflicting batches.
  */
 export type Head = readonly [key: string, seq: number, hashPrefix: string];
 
@@ -43,8 +43,8 @@ export interface Have {
 	 */
 	readonly sum?: number | undefined;
 	/**
-	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. If it knows most, the
-	 * receiver need not send them all.
+	 * In the first HAVE: how many valid leases the sender knows, or 0 if it has just come online. The receiver uses the
+	 * count to decide whether to send all the leases that it knows.
 	 */
 	readonly leases?: number | undefined;
 	/** The version that the sender uses. */
@@ -57,8 +57,8 @@ export interface Have {
 export type Want = readonly [key: string, from: number, count: number];
 
 /**
- * If the HAVE has a newer version, only its version number is read. That still shows that the sender takes part in the
- * search.
+ * Parses a HAVE. From a newer version, only the version number is read, which still shows that the sender takes part in
+ * the search.
  */
 export function readHave(value: unknown): Have | undefined {
 	const { heads, forks, sum, leases, version } = fieldsOf(value);

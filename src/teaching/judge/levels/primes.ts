@@ -393,8 +393,8 @@ export async function verifying(trial: Trial): Promise<void> {
 			const [lowId, highId] = [trial.newId(), trial.newId()];
 			const finders = isLowerFirst ? [lowId, highId] : [highId, lowId];
 			const claims = finders.map((msg_originator) => witness.link.send("PRIME", { data, ttl: 0, msg_originator }));
-			// The wait also ends if the node finds a larger prime itself, since the credit for this one is then no longer
-			// visible.
+			// Wait until the node credits the lower id. Also stop if it announces a larger prime, because new peers then no
+			// longer see who is credited for the contested one.
 			const received = await waitForNewPeerToReceive(
 				trial,
 				(prime) => prime.data > data || prime.msg_originator === lowId,
