@@ -10,7 +10,7 @@ import { NO_SLOT, type Slot } from "../squaring/squarer.ts";
 import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { INPUT_SLOTS } from "./stage-two-method.ts";
 
-/** The slots of V[k u] and V[(k + 1) u]. */
+/** The slots of two consecutive Lucas sequence values with stride u: V[k u] and V[(k + 1) u]. */
 export type Neighbours = readonly [lower: Slot, upper: Slot];
 
 /** The number 2, as a sum of slots. */

@@ -131,7 +131,7 @@ function sumsForValue(recurrence: Recurrence, index: number): Sum[] {
 	return Array.from({ length: block }, (_, k) => termsBeforeBlock(recurrence, index + k, k));
 }
 
-/** Begins y[i], which has this position in its block, with the values from before the block. */
+/** The part of the recurrence for y[i] that uses only earlier blocks. `position` is the index of y[i] in its block. */
 function termsBeforeBlock({ coefficients, values }: Recurrence, i: number, position: number): Sum {
 	const order = values.length;
 	const y = (index: number): Slot => values[index % order]!;

@@ -68,7 +68,7 @@ export function areCongruent(x: Uint8Array, y: Uint8Array, { factors }: ProvedNu
 	return Buffer.compare(timesFactors(x), timesFactors(y)) === 0;
 }
 
-/** The lowest 64 bits of base^(N - 1) if c is 1 or -1, and otherwise of `final`, as GIMPS reports them. */
+/** The res64 that GIMPS reports for N = k * 2^n + c: from base^(N - 1) if c is 1 or -1, and otherwise from `final`. */
 function reportedResidue(
 	number: ProvedNumber,
 	base: number,

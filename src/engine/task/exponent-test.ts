@@ -209,7 +209,7 @@ export class ExponentTest {
 		);
 	}
 
-	/** The path of the adoption mark, or undefined unless the test continues another node's save. */
+	/** Returns the marker file's path if this test continues another node's save, and otherwise undefined. */
 	#findAdoptedMark(): string | undefined {
 		const { dataDir } = this.#context;
 		if (dataDir === null || this.#kind !== "PRP" || !this.#isFullTest) return undefined;

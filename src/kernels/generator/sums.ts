@@ -68,7 +68,7 @@ class VectorSum {
 	readonly #e: Emitter;
 	readonly #offset: number;
 	readonly #mirrorOffset: number;
-	/** The sums of Z1 Z2, of M1 M2, and of D without its weight. */
+	/** Accumulators for the products of the points, of their mirror points, and of the unweighted differences. */
 	readonly #points: Complex;
 	readonly #mirrors: Complex;
 	readonly #differences: Complex;
