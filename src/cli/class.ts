@@ -17,9 +17,13 @@ import { defineCommand, EXAMPLE_COMMAND, nodeCommand } from "./command.ts";
 
 /** A class starts with this many built-in nodes, so that each student's node can be given a working neighbour. */
 const BUILT_IN_NODES = 3;
-/** Enough for 100 students, plus those who reconnect under another name or from another device. */
+/**
+ * The class size limit: enough for 100 students, plus those who reconnect under another name or from another device.
+ */
 const MAX_STUDENTS = 150;
-/** How many ports to try for the visitors' page if its default port is taken, for example by another class. */
+/**
+ * How many ports to try for the exercise page (--visitors) if its default port is taken, for example by another class.
+ */
 const VISITORS_PORTS_TRIED = 10;
 const ADDRESS_CHECK_INTERVAL_MS = 3_000;
 
@@ -104,7 +108,10 @@ function defaultStudentName(): string {
 	return username === "" || username === "root" ? hostname() : username;
 }
 
-/** Runs a cluster, and adds a node to it for each student who connects. */
+/**
+ * Runs a cluster, and adds a node to it for each student who connects. `isDefaultPort` is true if the user did not set
+ * --visitors.
+ */
 async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void> {
 	const { port, http, "base-port": basePort, "data-dir": folder } = config;
 	const { visitors, "public-url": publicUrl } = config;

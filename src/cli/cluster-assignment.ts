@@ -31,7 +31,7 @@ export function prepareAssignment(file: string): Readonly<Record<"respond" | "se
 	return { respond: file, search: "alone", "data-dir": folder };
 }
 
-/** Without a live view, each report and each new error is printed once. */
+/** Prints each report on the student's file, and each new error, once. Used when there is no live view. */
 export function printAssignment(assignment: Assignment, { report: print }: Pick<ClusterOutput, "report">): void {
 	const paint = createPaint(false);
 	assignment.onReport = (report) =>

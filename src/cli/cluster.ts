@@ -74,7 +74,7 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		}
-		// Only pino needs the nodes' help. The cluster produces the other log formats from their JSON.
+		// The nodes must add pino's fields themselves. The cluster derives the other log formats from their JSON.
 		if (config["log-format"] === "pino") nodeOptions.set("log-format", "pino");
 		// The options from the config file are already included.
 		nodeOptions.delete("config");
@@ -123,7 +123,7 @@ interface Parts {
 	readonly output: ClusterOutput;
 }
 
-/** Warnings go to stderr until the output is open. */
+/** Routes warnings to the cluster's output, or to stderr until that output is open. */
 class Warnings {
 	output: ClusterOutput | undefined;
 	readonly warn = (text: string): void => {
@@ -165,7 +165,9 @@ function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: s
 	ignoreOutputErrors();
 }
 
-/** Resolves once the initial nodes accept connections. If one fails to start, everything is closed. */
+/**
+ * Starts the initial nodes, and resolves once they accept connections. Shuts the cluster down if one fails to start.
+ */
 async function startNodes(parts: Parts, onAllDone: () => void): Promise<void> {
 	const { cluster, mode, output } = parts;
 	const { dashboard } = parts.servers;

@@ -33,7 +33,7 @@ interface Definition<Table extends Options, Args> extends Pick<CommandModule, "c
 	readonly builder?: (yargs: Argv) => Argv<Args>;
 	/** Example command lines, most useful first. */
 	readonly examples?: readonly Example[];
-	/** Runs the command. config: the parsed options of the table. argv: the command line as yargs has split it. */
+	/** Runs the command. `config` holds the parsed and validated options, and `argv` the raw arguments from yargs. */
 	readonly handler: (config: Config<Table>, argv: ArgumentsCamelCase<Args>) => void | Promise<void>;
 }
 
@@ -90,7 +90,10 @@ export function parseFileArgument(text: string): string {
  * code.
  */
 export const EXAMPLE_COMMAND = 'python3 node.py "{port}" "{peers}"';
-/** PowerShell drops a bare -- when it calls the script that npm installs for gimps-node. */
+/**
+ * Tells the user where to put their node's command. It mentions quotes because PowerShell drops a bare -- when it calls
+ * npm's wrapper script.
+ */
 export const NODE_COMMAND_HINT = `put the command that starts your node after --, as in judge -- ${EXAMPLE_COMMAND} (in PowerShell put "--" in quotes)`;
 
 /** Returns the arguments after --, which are the command line of the user's own node. */

@@ -121,7 +121,7 @@ function testSentence(result: TestResult): string {
 	return `M${result.exponent} is ${outcome}, after ${duration(result.seconds)}${proof}`;
 }
 
-/** Throws UsageError if the text is not a prime number of at least 3. */
+/** Parses an exponent argument. Throws UsageError unless it is a prime of at least 3. */
 function parseExponent(text: string): number {
 	if (!/^\d{1,15}$/.test(text)) throw new UsageError(`the exponent must be 1 to 15 digits, as in 11213, not "${text}"`);
 	const exponent = Number(text);
@@ -133,8 +133,7 @@ function parseExponent(text: string): number {
 }
 
 /**
- * Squarings modulo 2^exponent - 1 work only up to a maximum exponent. Trial factoring needs no such squarings, and can
- * go higher.
+ * Parses an exponent argument that must be small enough for the FFT. Trial factoring needs no FFT, and can go higher.
  */
 function parseTestableExponent(text: string): number {
 	const exponent = parseExponent(text);

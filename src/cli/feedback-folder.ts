@@ -9,7 +9,10 @@ import { describeUpload, feedbackFiles } from "../teaching/grading/feedback-file
 import { type Entry, isSource, leavesOf } from "../teaching/grading/folder-tree.ts";
 import type { Row } from "../teaching/grading/report.ts";
 
-/** Returns an empty folder. Call this before grading, which may take minutes. */
+/**
+ * Returns an empty feedback folder: `wanted`, or else `wanted-2` and so on. Call this before grading, which may take
+ * minutes, so that a bad path fails early.
+ */
 export function prepareFeedbackFolder(wanted: string): string {
 	for (let number = 1; ; number++) {
 		const folder = number === 1 ? wanted : `${stemOf(wanted)}-${number}`;
@@ -56,7 +59,7 @@ export function withoutFeedback(downloads: readonly Download[], wanted: string):
 	return downloads.filter(({ tree }) => !isFeedback(tree)).map((each) => ({ ...each, tree: prune(each.tree) }));
 }
 
-/** The path that later runs add their number to. For the working directory, that is a subfolder. */
+/** The base path of the numbered feedback folders (PATH-2, PATH-3). For the working directory, it is a subfolder. */
 function stemOf(wanted: string): string {
 	const hasNoName = /^\.{0,2}$/.test(basename(wanted)) || resolve(wanted) === process.cwd();
 	return hasNoName ? join(wanted, "feedback") : join(dirname(wanted), basename(wanted));

@@ -34,7 +34,7 @@ export async function watchFolder(
 	}
 }
 
-/** Undefined if the node is simply not running. */
+/** Explains why the node in a folder cannot be reached. Returns undefined if it is simply not running. */
 function whyUnreachable(folder: string): string | undefined {
 	if (isClosed(channelOf(folder))) return "belongs to another user: run gimps-node dashboard as that user";
 	const host = remoteHolder(folder)?.host;

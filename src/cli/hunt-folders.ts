@@ -22,7 +22,10 @@ interface Folder extends Occupant {
 	readonly tests: Map<number, number>;
 }
 
-/** The report on the folders; empty if it would add nothing to the running nodes' own reports. */
+/**
+ * Returns a table of node and job folders with their saved tests, or "" if it would add nothing to the nodes' own
+ * reports.
+ */
 export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 	const occupants = await findOccupants(choice, {
 		awaitsHeartbeats: true,

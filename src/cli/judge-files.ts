@@ -151,7 +151,7 @@ async function gradeAll(works: readonly Work[], wantsHints: boolean, signal: Abo
 	}
 }
 
-/** One grader per core, limited by the memory of this machine or container. */
+/** How many graders to run in parallel: one per core, limited by the memory of this machine or container. */
 function countGraders(): number {
 	const memoryBytes = Math.min(totalmem(), process.constrainedMemory() || Infinity);
 	return Math.max(1, Math.min(availableParallelism(), Math.floor(memoryBytes / GRADER_BYTES)));

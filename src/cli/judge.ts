@@ -61,7 +61,7 @@ const JUDGE_OPTIONS = {
 
 const PROGRAM_OPTIONS = [...Object.keys(JUDGE_OPTIONS), "network"].map((name) => `--${name}`);
 
-/** A level with several parts stands for its last part: 5 means 5b. */
+/** Parses --level. A level with several parts stands for its last part: 5 means 5b. */
 function parseLevel(text: string): Part {
 	const part = PARTS.findLast((candidate) => candidate === text || String(Number.parseInt(candidate)) === text);
 	if (part === undefined) {
@@ -203,14 +203,11 @@ async function judgeAsNetwork(command: readonly string[], startWithinMs: number,
 	process.exitCode = passed ? 0 : 1;
 }
 
-/**
- * For a failed check, the report shows the conversation: the messages between the node and the judge. Only its
- * beginning is printed.
- */
+/** How many entries of a failed check's transcript (the messages between the node and the judge) are printed. */
 const MAX_SHOWN_ENTRIES = 12;
 const MAX_SHOWN_CHARACTERS = 200;
 const MAX_OUTPUT_LINES = 12;
-/** A message with more fields than this is shown as JSON. */
+/** The number of fields in a base protocol message. A message with more is shown as JSON instead of abbreviated. */
 const BASE_PROTOCOL_FIELDS = 6;
 
 function hasPassed({ checks }: Verdict): boolean {
@@ -232,7 +229,7 @@ function jsonReport(verdict: Verdict, seconds: number): string {
 	return `${JSON.stringify({ passed: hasPassed(verdict), seconds: Math.round(seconds * 10) / 10, checks: rows, crashes, left_out: UNTESTED_RULES })}\n`;
 }
 
-/** On a terminal a level that has passed takes one line, so that the failures stay in view. */
+/** Formats the verdict as text. On a terminal a passed level takes one line, so that the failures stay in view. */
 function textReport({ checks, failedNodes }: Verdict, seconds: number, isTerminal: boolean): string {
 	const parts = [...Map.groupBy(checks, ({ part }) => part)].map(([part, partChecks]) => {
 		const title = paint.bold(`Level ${part}: ${PART_TITLES[part]}`);

@@ -11,7 +11,7 @@ type LastingRequest = { readonly command: "pause" | "resume" } | { readonly comm
 interface MarkerChange {
 	readonly marker: Marker;
 	readonly isSet: boolean;
-	/** What the job then does at its next start. */
+	/** What the job will do. Completes the sentence "the next time it starts, it ...". */
 	readonly effect: string;
 }
 
@@ -22,7 +22,10 @@ const MARKER_CHANGES = {
 	stay: { marker: "leaving", isSet: false, effect: "accepts new tests" },
 } as const satisfies Record<string, MarkerChange>;
 
-/** Returns one answer per recipient. The caller handles a `gimps-node work` in the top-level folder. */
+/**
+ * Sends pause, resume or leave to the selected nodes and jobs, and returns one answer each. The caller handles a
+ * `gimps-node work` in the top-level folder.
+ */
 export async function deliver(
 	selection: Selection,
 	request: LastingRequest,
@@ -55,7 +58,10 @@ async function chooseUnstarted(selection: Selection): Promise<Occupant[]> {
 	return unstarted.filter(({ job }) => isChosen(job!));
 }
 
-/** Whether the request applies. A cancelled job's marker is cleared too, or the job would idle when resubmitted. */
+/**
+ * Whether a pause, resume or leave request applies to this node or job. A cancelled job's marker is cleared too, or the
+ * job would idle when resubmitted.
+ */
 function isAffected({ state, mayBeQueued, job, kind, folder }: Occupant, { marker, isSet }: MarkerChange): boolean {
 	if (state !== "stopped" || mayBeQueued) return true;
 	return (job !== undefined || kind === "work") && !isSet && hasMarker(folder, marker);

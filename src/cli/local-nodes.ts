@@ -38,7 +38,7 @@ export interface NodeChoice extends Place {
 
 export interface Selection extends NodeChoice {
 	readonly occupants: readonly Occupant[];
-	/** The occupants that --node selects, or all of them without that option. */
+	/** The nodes and jobs that --node selects, or all of them without that option. */
 	readonly chosen: readonly Occupant[];
 	/** The chosen nodes that are running, on this host or another. */
 	readonly runningNodes: readonly Occupant[];

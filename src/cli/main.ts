@@ -18,7 +18,7 @@ import { decodeArgument } from "./service/encoded-argument.ts";
 type Parsed = Extract<Argv["parsed"], object>;
 
 const MAX_HELP_COLUMNS = 110;
-/** Error messages are truncated, because they may quote input of any length. */
+/** The length at which error messages are truncated, because they may quote input of any length. */
 const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 const HELP_WORDS = ["--help", "-h", "help"];
@@ -130,7 +130,10 @@ function extractCommand(): string[] {
 	return ALL_COMMANDS.includes(args[index] ?? "") ? args.splice(index, 1) : [];
 }
 
-/** Chat programs and word processors replace -- by a long dash. The value of an option may begin with one. */
+/**
+ * Throws UsageError if an option starts with a typographic dash, which chat programs and word processors substitute for
+ * --. Option values may start with one.
+ */
 function refuseLongDashes(): void {
 	for (const [index, arg] of args.entries()) {
 		const name = /^-?[\u2010-\u2015\u2212][-\u2010-\u2015\u2212]?([a-z][\w\u2010-\u2015\u2212-]*|)(=|$)/i.exec(
@@ -203,14 +206,14 @@ function describeUnknownName(): string | undefined {
 	if (option === undefined) return undefined;
 	const meansNode = ["port", "id"].includes(option) && known.includes("node");
 	if (meansNode) return `unknown option --${option}${didYouMean("--node")}`;
-	// The second rule suggests --base-port for `cluster --port`.
+	// If no option has a similar spelling, match by suffix, which suggests --base-port for `cluster --port`.
 	const suggestion = closestMatch(option, known) ?? known.find((name) => name.endsWith(`-${option}`));
 	return `unknown option ${withDashes(option)}${didYouMean(suggestion && withDashes(suggestion))}`;
 }
 
 /**
- * The shell passes `--peers 5002, 5003` as three arguments, so that the last is left over. Returns undefined unless a
- * left-over argument seems to continue the list of an option.
+ * Returns an error message for a list with a space in it, such as `--peers 5002, 5003`, or undefined if there is none.
+ * `leftOver` holds the arguments that no option consumed.
  */
 function describeSplitList(leftOver: readonly string[]): string | undefined {
 	const words = args.flatMap((arg) => (arg.startsWith("--") ? arg.split(/=(.*)/s, 2) : arg));

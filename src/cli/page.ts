@@ -59,7 +59,7 @@ function whyPythonIsMissing(): string {
 		: `the optional package pyodide is not installed; ${howToInstallOptionalPackages()}`;
 }
 
-/** Returns why the file was not written, or null if it was. */
+/** Copies a built file to `target`, overwriting only earlier copies. Returns an error message, or null on success. */
 function copy({ source, marker }: BuiltFile, target: string): string | null {
 	try {
 		const size = statSync(target, { throwIfNoEntry: false })?.size;

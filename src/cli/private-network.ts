@@ -41,11 +41,11 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 	},
 });
 
-/** The DHT uses four consecutive ports. */
+/** The highest valid --port, since the DHT uses four consecutive ports. */
 const MAX_FIRST_PORT = 65_532;
 /**
- * Without --host, the DHT is reopened when the machine's address changes, for example because the network came up after
- * the start.
+ * How often to check whether the machine's address has changed, as when the network comes up late. Without --host, the
+ * DHT then reopens on the new address.
  */
 const ADDRESS_CHECK_INTERVAL_MS = 5_000;
 
@@ -89,7 +89,8 @@ async function runDht({ port, host }: Config<typeof DHT_OPTIONS>, onState: OnSta
 }
 
 /**
- * Returns a function that closes the node. isDetected: whether the address was chosen by this command, not by the user.
+ * Starts the DHT bootstrap node, and returns a function that closes it. `isDetected` is true if `host` was detected
+ * rather than set by the user.
  */
 async function openBootstrapNode(host: string, port: number, isDetected: boolean): Promise<() => Promise<void>> {
 	const { loadDht, openDht, describePorts } = await import("../net/swarm/dht.ts");
@@ -100,7 +101,7 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 			);
 		}
 		if (error.code !== "EADDRINUSE") throw error;
-		// hyperdht's errors name no port. They come after the chosen ports were found to be free.
+		// An error without a port is from hyperdht, which starts only after the chosen ports were found to be free.
 		if (!("port" in error)) {
 			throw new CommandError("cannot get enough UDP ports: stop a program that is using many of them");
 		}
@@ -117,8 +118,8 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 }
 
 /**
- * Returns null for 0.0.0.0, which the container image sets for all commands, but which is not an address that nodes can
- * connect to.
+ * Parses the DHT's --host. Returns null for 0.0.0.0, which the container image sets for all commands, but which is not
+ * an address that nodes can connect to.
  */
 function parseHost(text: string): string | null {
 	if (text === "0.0.0.0") return null;

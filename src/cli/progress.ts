@@ -27,7 +27,7 @@ export interface ProgressOptions {
 	readonly now?: (() => number) | undefined;
 }
 
-/** Returns extra parts for the line, given the remaining time of the computation, if that is known. */
+/** Returns extra items for the progress line, given the computation's remaining time if it is known. */
 type ExtraParts = (secondsToGo: number | undefined) => readonly string[];
 
 export function progressLine({ stream, now = () => performance.now() }: ProgressOptions) {
@@ -73,7 +73,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		lastResumeMessage = message;
 	}
 
-	/** The most important parts come first, because the line may be cut. */
+	/** Builds the progress line. The most important parts come first, because the line may be truncated. */
 	function format(progress: Progress, extra: ExtraParts): string {
 		const label = labelOf(progress);
 		const secondsToGo = estimate.smoother.update(now() / 1_000, remainingSeconds(progress));

@@ -33,8 +33,8 @@ interface ProofRequest {
 }
 
 /**
- * Returns the proof's options, if any, and a description for the user. Rejects if the power is too high for the
- * exponent, or a folder is not writable.
+ * Chooses a proof power that fits on the disk. Returns the proof options (undefined for no proof) and a description for
+ * the user. Rejects if the power is too high for the exponent, or a folder is not writable.
  */
 export async function chooseProof(request: ProofRequest) {
 	const { exponent, power: requested, diskGib, file, dataDir, workers = 1, patience } = request;

@@ -7,7 +7,7 @@ import { CommandError } from "../platform/shutdown.ts";
 import type { Password } from "../common/password.ts";
 
 /**
- * The request timeout is longer than a dashboard waits for a node that does not answer, so that the other nodes are
+ * The HTTP request timeout. It exceeds a dashboard's own timeout for an unresponsive node, so that the other nodes are
  * still shown.
  */
 const ANSWER_TIMEOUT_MS = 8_000;
@@ -18,7 +18,10 @@ const MAX_NODES = 1_000;
 /** The server is reachable, but the password is missing or was not accepted. */
 export class PasswordError extends CommandError {}
 
-/** Reads the state of a node or, if the address is that of a dashboard, of all its nodes. */
+/**
+ * Fetches the state of the node at `root`, or of all nodes if `root` is a dashboard. `silent` lists those that did not
+ * answer.
+ */
 export async function fetchStates(
 	root: string,
 	password: Password | null,
@@ -40,9 +43,7 @@ export async function fetchStates(
 	return { states, silent: nodes.flatMap(({ id, url }, index) => (answers[index] === null ? (id ?? url) : [])) };
 }
 
-/**
- * Returns the state of a node, or the list, at a URL, or null if the server answers with an error status such as 404.
- */
+/** Fetches a node's state or, with `isList`, a dashboard's node list. Returns null for an error status such as 404. */
 async function fetchJson(url: string, password: Password | null, isList = false): Promise<object | null> {
 	const { origin } = new URL(url);
 	const remedy = "start a cluster, or a node with --http PORT, and pass its HTTP port with --http";

@@ -43,8 +43,8 @@ export const EXPORT_OPTIONS = optionGroup("Report to GIMPS:", {
 type ExportConfig = Config<typeof EXPORT_OPTIONS> & Selection;
 
 /**
- * GIMPS settled all smaller exponents decades ago, and a demonstration produces thousands of results for them. They are
- * uploaded only if --from asks for them.
+ * The lowest exponent that is uploaded unless --from says otherwise. GIMPS resolved all smaller ones decades ago, and a
+ * demonstration produces thousands of results for them.
  */
 const MIN_USEFUL_EXPONENT = 1_000_000;
 
@@ -129,7 +129,7 @@ async function exportAll(stored: HuntResults, folder: ExportFolder, credit: Cred
 	const isComplete = await untilInterrupted(async (signal) => {
 		const proofs = new ProofSource({ nodeFolder, dataDir: join(folder.path, DATA_DIR), proved: stored.proved, signal });
 		const members = new MembersExport(stored, { folder, credit, proofs, log });
-		// A node with a small --proof-disk may delete one proof for each that it fetches.
+		// Export each fetched proof immediately: a node with a small --proof-disk may delete it to fetch the next.
 		const { here = [], missing = [] } = Object.groupBy(first, ({ proof }) =>
 			filesOf(proof!).length > 0 ? "here" : "missing",
 		);

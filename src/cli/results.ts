@@ -39,7 +39,7 @@ const RESULTS_OPTIONS = optionGroup("Results:", {
 	mine: flagOption("print only this node's results"),
 });
 
-/** Printed if there are no results, since a node publishes none for these exponents. */
+/** The explanation that is printed if there are no results. */
 const NOT_STORED = `exponents below ${MIN_SHARED_EXPONENT}, and those with a very small factor, are not stored`;
 
 export const resultsCommand = defineCommand(
@@ -126,8 +126,9 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 }
 
 /**
- * A factor is verified by division. A residue is verified if one of the user's nodes has obtained the same one, by a
- * test or by checking a proof, with a key that it has not retired for a wrong result.
+ * Returns a predicate for the `verified-here` field. A factor is verified by division. A residue is verified if one of
+ * the user's nodes has obtained the same one, by a test or by checking a proof, with a key that it has not retired for
+ * a wrong result.
  */
 function verifierOf(reader: MergedReader, range: BatchRange): (record: ResultRecord) => boolean {
 	const textOf = ({ exponent, kind, res64 }: ResidueRecord): string => `${exponent} ${kind} ${res64}`;
@@ -188,8 +189,8 @@ async function findDatabaseFolders(
 }
 
 /**
- * The first of two passes. Counts the results that are left out for each reason, and finds the exponents that have
- * several results.
+ * Scans the batches before printing. Counts the results that are left out for each reason, and finds the exponents that
+ * have several results.
  */
 function scan(batches: Iterable<Batch>, selection: Selection, exclusionReason: ExclusionReason) {
 	const seen = new Set<number>();

@@ -152,7 +152,7 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	// The nodes of a cluster have no channel, and are shown by its dashboard.
+	// The nodes of a cluster have no control channel, and are shown by its dashboard.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
 	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);

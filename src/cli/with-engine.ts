@@ -17,7 +17,7 @@ export interface TaskOptions extends Omit<EngineOptions, "workers"> {
 	readonly folderOption?: string;
 	/** The parent folder of `dataDir`, if the task writes there too. */
 	readonly protects?: string;
-	/** Set for tasks whose save files several processes can share. */
+	/** Skips locking the data folder, for tasks whose save files several processes can share. */
 	readonly needsNoLock?: true;
 }
 

@@ -14,7 +14,7 @@ import { dividesMersenne, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { MAX_FACTOR_DIGITS } from "../../protocol/limits.ts";
 import { readSavedText } from "./saved-mail.ts";
 
-/** The invitation is copied into the member's data folder. A service reads the copy, so the original can be deleted. */
+/** The name of the invitation's copy in the data folder. A service reads the copy, so the original can be deleted. */
 export const COPY_FILE = "invitation.txt";
 export const KEY_FILE = "invitation.key";
 
@@ -29,8 +29,8 @@ const MAX_OTHER_VALUES = 1_000;
 const MAX_COPIES = 64;
 
 /**
- * A mail program may wrap and quote a marker line, and a word processor may replace its dashes. Such dashes become
- * U+FFFD if the file is then saved in a Windows code page.
+ * Matches an invitation's BEGIN line and captures the format version. A mail program may wrap and quote the line, and a
+ * word processor may replace its dashes. Such dashes become U+FFFD if the file is then saved in a Windows code page.
  */
 const BEGIN_MARKER = /BEGIN[\s>]*GIMPS\p{Pd}[\s>]*NODE[\s>]*INVITATION[\s>]*(\d+)[\s>]*[\p{Pd}\uFFFD]+/gu;
 const END_MARKER = /[\p{Pd}\uFFFD][\s>]*END|\p{Pd}/u;
@@ -83,7 +83,7 @@ function hasInvitation(text: string): boolean {
 export function parseInvitation(text: string, remedyIfDamaged = "ask for it again"): Invitation {
 	const [body, ...others] = bodiesIn(text);
 	if (body === undefined) throw new CommandError("this is not an invitation: pass a file from gimps-node invite");
-	// A reply may quote only the beginning.
+	// An email reply may quote only the beginning of the invitation, so a prefix counts as a copy.
 	if (others.some((other) => !body.startsWith(other))) throw differentInvitations();
 	try {
 		return readFields(JSON.parse(unpack(body)));

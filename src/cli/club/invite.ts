@@ -88,7 +88,8 @@ type Meeting = Pick<Invitation, "network" | "peers" | "bootstrap" | "usesDht">;
 
 /**
  * Chooses how members find each other. An existing club keeps its settings unless new addresses are given. `asked`
- * comes from the options, and its `usesDht` says whether a network name was given.
+ * comes from the options, and its `usesDht` says whether a network name was given. `earlier` is the club's previous
+ * invitation, if any.
  */
 function chooseMeeting(asked: Meeting, earlier: Meeting | undefined): Meeting {
 	const hasAddresses = asked.peers.length + asked.bootstrap.length > 0;

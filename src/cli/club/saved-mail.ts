@@ -24,14 +24,17 @@ const MESSAGE_SEPARATOR = /^From \S+ (?=.*\d:\d\d).*\r?\n/m;
 /** The nesting limit for emails that are attached to other emails. */
 const MAX_ATTACHED_MAILS = 4;
 const HTML_TAG = /<(html|body|div|br|p|pre|span|font|table|blockquote)[\s/>]/i;
-/** The characters of an invitation that HTML or RTF may write by name. */
+/** Maps HTML entities and RTF control words to the characters that they stand for in an invitation. */
 const NAMED_CHARACTERS: ReadonlyMap<string, string> = new Map([
 	["plus", "+"],
 	["sol", "/"],
 	...["hyphen", "dash", "ndash", "mdash", "endash", "emdash", "_"].map((name) => [name, "-"] as const),
 ]);
 
-/** Extracts the text. `isWanted` selects the version of an email that contains what the caller is looking for. */
+/**
+ * Extracts the plain text from a saved file. `isWanted` selects the version of an email that contains what the caller
+ * is looking for.
+ */
 export async function readSavedText(bytes: Buffer, isWanted: (text: string) => boolean): Promise<SavedText> {
 	const start = bytes.toString("latin1", 0, 8);
 	const binary = [...BINARY_FORMATS].find(([signature]) => start.startsWith(signature));

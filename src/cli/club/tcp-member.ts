@@ -17,10 +17,16 @@ import { isInUse, nodeFoldersIn } from "../../storage/idle-folders.ts";
  * still dial its peers.
  */
 const NETWORK_WAIT_SECONDS = 30;
-/** Member ids are larger than any port number and smaller than the ids derived from a key alone. */
+/**
+ * The lowest node id of a club member. Member ids lie above all port numbers and below the ids derived from a key
+ * alone.
+ */
 const MIN_MEMBER_ID = 2 ** 40;
 
-/** Lets other machines reach the node if its peers are on other machines, and keeps it from dialling itself. */
+/**
+ * Returns the config without the node's own address in `peers`, and with a LAN address if the peers are on other
+ * machines.
+ */
 export async function withOwnAddress(config: NodeConfig): Promise<NodeConfig> {
 	if (config.peers.length === 0) return config;
 	const { port, given } = config;

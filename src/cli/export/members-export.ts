@@ -48,7 +48,7 @@ export class MembersExport {
 		const factors = new Set(others.filter(isFactor));
 		await folder.add([...factors].map(withMember));
 		const factored = new Set([...own.filter(isFactor), ...factors].map(({ record }) => record.exponent));
-		// A prime must not wait behind days of other checks.
+		// Verify claimed primes first, so that they do not wait behind days of other checks.
 		const isPrime = ({ record }: StoredResult): number => Number(claimsPrime(record));
 		for (const result of others.toSorted((a, b) => isPrime(b) - isPrime(a))) {
 			if (!folder.lacks(result)) continue;
@@ -107,7 +107,7 @@ export class MembersExport {
 	}
 }
 
-/** GIMPS's field `computer` says whose machine computed a result. */
+/** Converts a member's name to a value for GIMPS's `computer` field, which says whose machine computed a result. */
 export function computerOf(member: string): string | undefined {
 	return creditFor({ user: null, computer: member }, () => {}).computer;
 }
@@ -116,7 +116,10 @@ function withMember(result: StoredResult): StoredResult {
 	return { ...result, fields: { computer: computerOf(result.member) } };
 }
 
-/** Adds the program that ran the test, from the journal. Returns null if that is unknown and may not be gimps-node. */
+/**
+ * Returns the result with the name of the program that ran the test, as its author published it. Returns null if the
+ * program is unknown and may not be gimps-node.
+ */
 function withProgram(result: StoredResult, user: string | undefined): ExportedResult | null {
 	const { record, provenance } = result;
 	const own = withMember(result);
@@ -142,7 +145,7 @@ function mayBeByOtherProgram({ record, proof }: StoredResult): boolean {
 	return KINDS.some((kind) => !kind.usesCard && record.exponent >= kind.minExponent && proof.power >= kind.minPower);
 }
 
-/** Claimed primes come first. */
+/** Lists the exponents of the first few results for a message, and marks claimed primes. */
 function listExponents(results: readonly StoredResult[]): string {
 	const names = results.map(({ record }) => `M${record.exponent}${claimsPrime(record) ? " as a prime" : ""}`);
 	const more = names.length - MAX_NAMED_EXPONENTS;

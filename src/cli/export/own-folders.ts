@@ -54,7 +54,7 @@ function describe(node: Occupant): string {
 	return `${memberIn(node).label} (${node.name})`;
 }
 
-/** `label` is the name that the node has published, or else the start of its key. */
+/** Identifies the member who owns a node folder. `label` is the node's published name, or else the start of its key. */
 function memberIn({ folder, name: folderName }: Occupant): { label: string; isNamed: boolean } {
 	const unreadable = { label: folderName, isNamed: false };
 	return attempt(() => {

@@ -59,7 +59,7 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		(key) => selection.all || isOwn(key),
 	);
 	const detailsOf = await readRunDetails(nodeFolder);
-	// The node may have given up a key because of a wrong residue, so only what can be verified is taken from its former
+	// The node may have retired a key because of a wrong residue, so only what can be verified is taken from its former
 	// keys.
 	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
 		key === ownKey || record.kind === "factor" || proof !== undefined;
@@ -116,7 +116,8 @@ function scan(nodeFolder: string, { from, to, all }: Selection, ownKey: string, 
 				if (provenance !== undefined) provenances.set(`${key} ${record[0]}`, provenance);
 			}
 		}
-		// The journal does not say which of several files this node has checked.
+		// If an exponent has several proofs, the journal does not say which one this node checked, so none counts as
+		// verified.
 		const offered = computed.filter(
 			({ key, record }) => record.kind === "PRP" && proofs.has(`${key} ${record.exponent}`),
 		);

@@ -17,7 +17,7 @@ export interface Program {
 	/** The absolute path of the executable, and its arguments. */
 	readonly command: readonly [string, ...string[]];
 	readonly workingFolder: string;
-	/** The PATH, on which the service finds Python and the command of --on-prime. */
+	/** The service's PATH, which it needs to find Python and the --on-prime command. */
 	readonly searchPath: string;
 }
 
@@ -27,7 +27,7 @@ export interface ServiceManager {
 	readonly encoding: BufferEncoding;
 	/** The file in which the service reports its state (report.ts). */
 	readonly reportFile: string;
-	/** Where to find the service's log. Completes the sentence "Its log: ...". */
+	/** Where to find the service's log. Shown to the user after "Log: ". */
 	readonly log: string;
 	/** Tells the user how to restart the service. */
 	readonly howToRestart: string;
@@ -41,7 +41,7 @@ export interface ServiceManager {
 	remove(): void | Promise<void>;
 	/** A sentence on when the system starts the service. */
 	describeStart(): string;
-	/** Completes the sentence "The service ..." if the system will not start it as it should. */
+	/** Any reason why the system will not start the service as it should. Completes the sentence "The service ...". */
 	findStartProblem?(): string | undefined;
 	/** The service's process id: 0 if it is not running, undefined if the system does not report it. */
 	mainPid?(): number | undefined;
@@ -49,7 +49,7 @@ export interface ServiceManager {
 	lowerPriority?(): void;
 }
 
-/** Returns the output of a system's tool. Throws CommandError with its message if it fails. */
+/** Runs a system tool such as systemctl, and returns its stdout. Throws CommandError with its message if it fails. */
 export function runTool(tool: string, args: readonly string[], env: NodeJS.ProcessEnv = process.env): string {
 	const { error, status, stdout, stderr } = spawnSync(tool, args, { encoding: "utf8", env, windowsHide: true });
 	if (status === 0) return stdout.trim();
@@ -57,7 +57,7 @@ export function runTool(tool: string, args: readonly string[], env: NodeJS.Proce
 	throw new CommandError(`${tool} ${args.join(" ")} failed: ${reason}`);
 }
 
-/** Whether a text would not come out of an XML file unchanged. */
+/** Whether the text contains control characters or noncharacters, which would not survive in an XML file. */
 export function isUnfitForXml(text: string): boolean {
 	return /[\p{Cc}\p{Noncharacter_Code_Point}]/u.test(text);
 }

@@ -11,21 +11,21 @@ import { DATA_DIR } from "../../daemon/control/work-files.ts";
 import type { ServiceKind } from "./manager.ts";
 import type { Report } from "./report.ts";
 
-/** The mark of a service that has run, but has no key or has not recorded it. */
+/** The fingerprint of a service that has run, but has no key or has not recorded it. It matches any data. */
 export const ANY_DATA = "any";
 const KEY_FILE = "identity.pem";
 
-/** The mark of a running service: the hash of its key, if it is a node. */
+/** The fingerprint of a service's data: the hash of the node's key file, or ANY_DATA if there is none. */
 export function markOf(nodeFolder: string | undefined): string {
 	return (nodeFolder === undefined ? undefined : hashOf(join(nodeFolder, KEY_FILE))) ?? ANY_DATA;
 }
 
-/** The mark stored in a report; undefined if the service has never run. Reports of version 1.1.0 have no mark. */
+/** The data fingerprint in a report; undefined if the service has never run. Reports of version 1.1.0 store none. */
 export function recordedMark({ mark, state }: Report): string | undefined {
 	return mark ?? (state === "running" || state === "ended" ? ANY_DATA : undefined);
 }
 
-/** A clause that says what is missing from the folder of this report; undefined if nothing is. */
+/** Describes what is missing from the service's data folder, for an error message. Returns undefined if nothing is. */
 export function findMissingData(kind: ServiceKind, report: Report): string | undefined {
 	const { folder } = report;
 	const mark = recordedMark(report);

@@ -13,7 +13,10 @@ const STOP_REQUEST_SECONDS = 10;
 
 export interface Report {
 	readonly pid: number;
-	/** "left": the node has ended after `gimps-node leave`. A killed service leaves its last state. */
+	/**
+	 * The service's last reported state, which goes stale if it is killed. "left" means it exited after
+	 * `gimps-node leave`.
+	 */
 	readonly state: "starting" | "running" | "ended" | "left" | "failed";
 	/** Why the service failed. While it is starting, this is the error of the previous start. */
 	readonly error?: string | undefined;
@@ -34,7 +37,7 @@ export function readReport(file: string): Report | undefined {
 	return attempt(() => JSON.parse(readFileSync(file, "utf8")) as Report, undefined);
 }
 
-/** A service keeps running if it cannot write its report, as on a full disk. */
+/** Writes the service's state to its report file. Errors are ignored, so that a full disk does not stop the service. */
 export function writeReport(file: string, report: Report): void {
 	attempt(() => writeAtomicallySync(file, `${JSON.stringify(report)}\n`), undefined);
 }
@@ -43,7 +46,10 @@ export function isAlive({ pid }: Report): boolean {
 	return attempt(() => process.kill(pid, 0), false);
 }
 
-/** Windows has no SIGTERM, so a file beside the report asks a service to save and end. */
+/**
+ * Asks the service to save and exit, and waits for it. Windows has no SIGTERM, so the request is a file next to the
+ * report.
+ */
 export async function requestStop(reportFile: string): Promise<void> {
 	const report = readReport(reportFile);
 	if (report === undefined || !isAlive(report)) return;

@@ -6,7 +6,7 @@ import { environmentName, gatherOptions, type Options, readSecrets, UsageError }
 import { switchOption } from "../command.ts";
 import type { Run, Service } from "./types.ts";
 
-/** The hidden option by which a command knows that it is the service. Its value is the report's file. */
+/** A hidden option that tells a command that it is running as a service. Its value is the report file's path. */
 const REPORT_OPTION = "service-report";
 
 type CommandLine = Readonly<Record<string, unknown>>;

@@ -26,7 +26,7 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	restoreVariables(variablesFileOf(reportFile));
 	const hasCards = programs.length > 0;
 	const variables = Object.keys(neededVariables(process.env, { hasCards }));
-	// The earlier mark applies only to the same folder, and the --config file may name another by now.
+	// The earlier data fingerprint applies only to the same folder, and the --config file may now name a different one.
 	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
 	// Unlike execPath, argv0 is the link to Node that the service's definition may name.
 	const needed = [process.argv0, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])];

@@ -40,8 +40,9 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
 	/**
-	 * A system unit requires the mount of its working folder. If that fails at boot, systemd does not try the unit again,
-	 * so the mount has to start it. `systemctl add-wants` refuses a mount from fstab.
+	 * Makes each mount that the unit requires start the unit. A system unit requires the mount of its working folder. If
+	 * that fails at boot, systemd does not try the unit again, so the mount has to start it. `systemctl add-wants`
+	 * refuses a mount from fstab.
 	 */
 	const startWithMounts = (): void => {
 		const required = systemctl("show", "--value", "--property=Requires", unit).split(" ");
@@ -144,7 +145,10 @@ WantedBy=${isRoot ? "multi-user" : "default"}.target
 `;
 }
 
-/** systemd understands JSON's escapes, and expands specifiers such as %h even within quotes. */
+/**
+ * Quotes a word for a unit file. systemd understands JSON's escapes, and expands specifiers such as %h even within
+ * quotes.
+ */
 function quote(word: string): string {
 	return JSON.stringify(word).replaceAll("%", "%%");
 }

@@ -17,7 +17,7 @@ import {
 } from "./manager.ts";
 import { requestStop } from "./report.ts";
 
-/** The Task Scheduler expands %NAME% and $(...), and has no way to escape them. */
+/** Matches %NAME% and $(...), which the Task Scheduler expands and offers no way to escape. */
 const PLACEHOLDER = /%[^%\\/]+%|\$\(/;
 
 export function scheduledTask(kind: ServiceKind): ServiceManager {
@@ -25,7 +25,7 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 	const folder = join(process.env["LOCALAPPDATA"] ?? join(homedir(), "AppData/Local"), "gimps-node");
 	const definitionFile = join(folder, `gimps-${kind}.xml`);
 	const reportFile = join(folder, `${kind}-service.json`);
-	// All users of a computer share one list of tasks.
+	// The task name includes the username, because all users of a computer share one list of tasks.
 	const schtasks = (verb: string, ...args: string[]): string =>
 		runTool("schtasks", [verb, "/tn", `gimps-${kind} (${username})`, ...args]);
 	return {
@@ -93,7 +93,10 @@ function taskOf(user: string, { command: [executable, ...args], workingFolder }:
 `;
 }
 
-/** By the rules of CommandLineToArgvW, backslashes are special only before a quotation mark. */
+/**
+ * Quotes a Windows command-line argument. By the rules of CommandLineToArgvW, backslashes are special only before a
+ * quotation mark.
+ */
 function quote(word: string): string {
 	return `"${word.replaceAll(/(\\*)"/g, '$1$1\\"').replace(/\\+$/, "$&$&")}"`;
 }

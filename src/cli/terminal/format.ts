@@ -1,7 +1,7 @@
 // Formats durations and counts for users. Pure.
 import { hasEstimate } from "../../daemon/state/describe/running-tests.ts";
 
-/** Returns the largest unit and, unless its count is 0, the next one: "3 h 12 min". */
+/** Formats a duration in its largest unit and, unless that count is 0, the next one: "3 h 12 min". */
 export function duration(seconds: number): string {
 	const whole = Math.round(seconds);
 	const counts = { d: whole / 86_400, h: (whole / 3_600) % 24, min: (whole / 60) % 60, s: whole % 60 };

@@ -10,7 +10,10 @@ import type { Paint } from "./style.ts";
 
 const SCORES_HEADING = "finished  rules   bonus ";
 
-/** If a row would not fit into `columns`, the scores come first, and each remark goes below its file. */
+/**
+ * Renders a class's grades as table lines. If a row would not fit into `columns`, the scores come first, and each
+ * remark goes below its file.
+ */
 export function gradesTable(rows: readonly Row[], paint: Paint, columns = Infinity): string[] {
 	const wide = wideTable(rows, paint);
 	const table = wide.every((line) => stringWidth(line) <= columns) ? wide : narrowTable(rows, paint, columns);

@@ -14,7 +14,7 @@ import { parseRecord } from "./log-sentences.ts";
 import type { Paint } from "./style.ts";
 import { openScreen, type Size } from "./screen.ts";
 
-/** The picture shows countdowns, so it is also redrawn when nothing has happened. */
+/** How often the view is redrawn when nothing has changed, to keep its countdowns current. */
 const TICK_INTERVAL_MS = 1_000;
 /** Changes within this time are drawn together. */
 const DRAW_DELAY_MS = 100;
@@ -26,7 +26,7 @@ export interface LiveViewOptions {
 	readonly staleAfterSeconds: number;
 	readonly paint: Paint;
 	readonly onQuit: () => void;
-	/** With --respond: what a terminal of this size shows of the student's file. */
+	/** Renders the feedback on the student's file for a terminal of this size. Set only with --respond. */
 	readonly assignment?: ((size: Size) => AssignmentView) | undefined;
 }
 

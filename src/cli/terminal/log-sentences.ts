@@ -87,7 +87,10 @@ export function describeEvent({ nodes, tone, text }: LogEvent, names: NamesById,
 	return `${paint.bold(subject)}${subject === "" ? "" : " "}${paint.tone[tone](text)}`;
 }
 
-/** The sentences are written for one node, so several need "each of" unless the verb fits both. */
+/**
+ * Joins node labels into the subject of `text`. Sentences are written for one node, so several need "Each of" unless
+ * the verb also fits a plural.
+ */
 function subjectOf(labels: readonly string[], text: string, isEveryNode: boolean): string {
 	if (labels.length < 2) return labels.join("");
 	if (labels.length > 2 && isEveryNode) return "Every node";
@@ -101,7 +104,7 @@ export function timeOfDay(at: number): string {
 	return new Date(at).toTimeString().slice(0, 8);
 }
 
-/** A log line without a template is shown as its `msg` and its fields. */
+/** Fills in the sentence template for a log record. Without a template, returns the record's `msg` and fields. */
 function sentenceOf(record: LogRecord, names: NamesById): string {
 	const sentence = LINES_BY_MSG.get(record.msg)?.sentence;
 	if (sentence === undefined) {

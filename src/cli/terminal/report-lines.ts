@@ -34,8 +34,8 @@ export function ruleSummary(report: Report, paint: Paint): string {
 }
 
 /**
- * The problem to work on next. The first hint states a fact about the protocol; the others give more away. `columns` is
- * the width of the terminal, or undefined if the lines do not go to one.
+ * Renders advice on the problem that the student should fix next, with up to `hintCount` hints. The first hint states a
+ * fact about the protocol; later ones reveal more. Lines are wrapped to `columns`, if given.
  */
 export function adviceLines(report: Report, paint: Paint, hintCount: number, columns?: number): string[] {
 	const fit = (text: string, start = ""): string[] =>

@@ -47,7 +47,7 @@ function statusLines(states: readonly ShownState[], maxWidth: number): string[] 
 		if (isClubMember(leader)) return [...summary, "", ...overviewLines(leader)];
 		return [...summary, ...workLines(leader), ...briefOverviewLines(leader), ...asParagraph(search)];
 	}
-	// Several nodes of a club that share a data folder.
+	// Nodes of the same club share one overview, so it is printed once.
 	const rest = best?.club?.is_private === true ? [...clubLines(best), ...asParagraph(testLines(states))] : search;
 	const missing = states.flatMap((state) => describeMissingPeers(state).map((line) => `${state.label} to ${line}`));
 	// clubLines() already includes a club's warnings.
@@ -103,7 +103,7 @@ function rowOf(state: ShownState): string[] {
 	];
 }
 
-/** What the node does, with its first test. */
+/** Describes what the node is doing, including the progress of its first running test. */
 function activityOf(state: ShownState): string {
 	const activity = describeActivity(state, Date.now() / 1_000).sentence;
 	const [first, ...more] = state.search.testing;

@@ -12,8 +12,8 @@ interface Output {
 }
 
 /**
- * format: the value of --log-format. By default terminals get text, and everything else JSON. Colours follow
- * https://no-color.org.
+ * Chooses between JSON, plain and coloured output. `format` is the value of --log-format. By default terminals get
+ * text, and everything else JSON. Colours follow https://no-color.org.
  */
 export function chooseStyle(
 	format: (typeof LOG_FORMATS)[number] | null,
@@ -47,7 +47,10 @@ function isInForeground(): boolean {
 /** Functions that colour a text, or return it unchanged if colours are off. */
 export type Paint = ReturnType<typeof createPaint>;
 
-/** Uses only those of the terminal's 16 standard colours that are readable on both light and dark backgrounds. */
+/**
+ * Creates the colouring functions. Uses only those of the terminal's 16 standard colours that are readable on both
+ * light and dark backgrounds.
+ */
 export function createPaint(hasColours: boolean) {
 	const styled = (format: Parameters<typeof styleText>[0]) => (text: string) =>
 		hasColours ? styleText(format, text, { validateStream: false }) : text;

@@ -13,7 +13,9 @@ import { type WORK_OPTIONS } from "./options.ts";
 
 type WorkConfig = Config<typeof WORK_OPTIONS>;
 
-/** Without assignments, the work is assumed to be what GIMPS hands out for --workpref, or a first test. */
+/**
+ * A typical exponent for a first-time test. It is assumed if neither the assignments nor --workpref suggest another.
+ */
 const FIRST_TEST_EXPONENT = 150_000_000;
 const USUAL_EXPONENTS: Readonly<Record<string, number>> = {
 	101: 80_000_000,
@@ -44,7 +46,10 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	return { ...config, workers, threads };
 }
 
-/** Only PRP tests have proofs. Work that is not listed yet is assumed to follow --workpref. */
+/**
+ * Whether the upcoming work includes PRP tests, the only kind with proofs. Work that is not listed yet is assumed to
+ * follow --workpref.
+ */
 function makesProofs(assignments: readonly Assignment[], { primenet, workpref }: WorkConfig): boolean {
 	const expectsPrp = (primenet || assignments.length === 0) && !PREFERENCES_WITHOUT_PROOFS.has(workpref ?? "");
 	return expectsPrp || assignments.some((line) => line.type === "test" && line.kind === "PRP");

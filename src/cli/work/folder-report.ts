@@ -33,7 +33,7 @@ const MIN_SHOWN_WAIT_SECONDS = 60;
 
 /** Limits the lists in the text report. The JSON report is complete. */
 const MAX_SHOWN_LINES = 50;
-/** A reason is truncated to this length, which leaves room for its remedy. */
+/** The length at which the reason for skipping a worktodo.txt line is truncated. It leaves room for the remedy. */
 const MAX_REASON_LENGTH = 500;
 
 /** Throws UsageError unless the value of --dir is an existing folder. */
@@ -69,7 +69,10 @@ function setAsideLines(worktodo: Worktodo, status: WorkStatus | undefined): Unus
 	].map(({ line, reason }) => ({ line, reason }));
 }
 
-/** Queries a `gimps-node work` process on this host. Undefined if none answers, which version 1.1.0 never does. */
+/**
+ * Queries a `gimps-node work` process on this host. Returns undefined if none answers; version 1.1.0 does not support
+ * the query.
+ */
 async function askWork(folder: string): Promise<WorkStatus | undefined> {
 	const dataDir = join(folder, DATA_DIR);
 	if (!hasChannel(dataDir) || remoteHolder(dataDir) !== undefined || !isInUse(dataDir)) return undefined;

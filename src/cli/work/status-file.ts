@@ -14,7 +14,7 @@ import { type Progress, remainingSeconds } from "../progress.ts";
 import type { WorkProgress } from "./work-progress.ts";
 
 const WRITE_INTERVAL_MS = 5_000;
-/** A status of this age was left by a process that no longer runs. */
+/** The age at which a status file is assumed to be left over from a process that no longer runs. */
 const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
 /** How long a failure is shown, the same as in a node. A persistent save failure recurs sooner, so it stays visible. */
 const FAILURE_SHOWN_MS = 3_600_000;
@@ -37,7 +37,7 @@ interface StatusFileOptions {
 	/** The exponents of the assignments that are waiting for disk space. */
 	readonly waitingForDisk?: () => readonly number[];
 	readonly held?: () => Held | undefined;
-	/** Warnings besides the failures. */
+	/** Returns the warnings to show in addition to `failures`. */
 	readonly warnings: () => readonly string[];
 	readonly failures: Failures;
 	readonly log: (line: string) => void;
@@ -46,11 +46,11 @@ interface StatusFileOptions {
 export type WorkStatus = ReturnType<typeof statusOf>;
 
 /**
- * Writes the files atomically every few seconds, and whenever the returned function is called, which also returns the
- * status. Calling it with false writes them a last time.
+ * Starts writing the status files atomically every few seconds. Returns a function that writes them immediately and
+ * returns the status; pass it false for the final write.
  */
 export function startStatusFile(options: StatusFileOptions): (isRunning: boolean) => WorkStatus {
-	/** Repeated failures are reported only once. */
+	/** Whether the last write failed, so that repeated failures are reported only once. */
 	let hasFailed = false;
 	let hasEnded = false;
 	const write = (isRunning: boolean): WorkStatus => {
@@ -134,8 +134,9 @@ const NO_SQUARINGS_YET = {
 } as const;
 
 /**
- * A worker's entry in the status file; empty if the worker is idle, or has not reported any progress yet. Monitors
- * expect the fields of `squarings` in every kind but TF, and divide by `iterations`.
+ * A worker's entry in the status file; empty if the worker is idle, or has not reported any progress yet. `squarings`
+ * is the worker's latest report with iteration counts. Monitoring programs expect its fields in every stage but trial
+ * factoring, and divide by `iterations`.
  */
 function describe(progress: Progress | undefined, squarings: TestProgress | undefined): ShownProgress {
 	if (progress === undefined) return {};

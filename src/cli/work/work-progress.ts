@@ -11,7 +11,7 @@ import { duration } from "../terminal/format.ts";
 const P_MINUS_1_SHARE = 0.03;
 /** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
 const SQUARINGS_PER_B1 = 3.6;
-/** For a longer worktodo.txt, the time estimate is cached for a millisecond per line, since it visits every line. */
+/** The queue length above which the time estimate is cached, for a millisecond per line, since it visits every line. */
 const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;

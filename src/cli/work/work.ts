@@ -95,7 +95,7 @@ async function startWork(given: WorkConfig, onState: OnState): Promise<void> {
 		if (waiting !== null) problems.waitingForDisk.add(Number(waiting[1]));
 		progress.log(line);
 	};
-	/** Undefined if the user interrupted the work. */
+	/** Whether every assignment was completed; undefined if the user interrupted the work. */
 	const isAllDone = await withEngine(
 		{
 			...settings,
