@@ -21,8 +21,7 @@ import { createSharedChecks } from "./shared-checks.ts";
 /** A crashed node restarts after this delay, which is long enough for a user to watch the other nodes evict it. */
 const RESTART_DELAY_MS = 20_000;
 /**
- * A listener (a node that does not search) starts when the nodes before it are up, or after this time on a busy
- * machine.
+ * The longest that a listener (a node that does not search) waits for the nodes before it to come up before it starts.
  */
 const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
@@ -30,7 +29,9 @@ const STOP_TIMEOUT_MS = 8_000;
 
 export type Slot = Pick<Member, "port" | "http">;
 
-/** What a cluster needs once it runs. Most of it can be made only after the cluster itself. */
+/**
+ * The dependencies of a running cluster. They are passed to run(), because most can be created only after the cluster.
+ */
 interface ClusterDependencies {
 	readonly output: ClusterOutput;
 	readonly start: (member: Member, events: NodeEvents) => NodeProcess;
@@ -63,7 +64,10 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	#isRunning = false;
 	#closing: Promise<void> | null = null;
 
-	/** `slots` has the ports for each node that the cluster can have, in order. */
+	/**
+	 * Creates the initial nodes without starting them. `slots` lists the ports of every node that the cluster can have,
+	 * in order.
+	 */
 	constructor(config: ClusterConfig, slots: readonly Slot[]) {
 		super();
 		this.#config = config;
@@ -100,8 +104,9 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	}
 
 	/**
-	 * Resolves once the initial nodes accept connections, and rejects if one fails to start. The nodes that search start
-	 * together. The listeners, which do not search, follow one at a time, so that the user sees results early.
+	 * Starts the initial nodes. Resolves once they accept connections, and rejects if one fails to start. The nodes that
+	 * search start together. The listeners, which do not search, follow one at a time, so that the user sees results
+	 * early.
 	 */
 	async run(dependencies: ClusterDependencies): Promise<void> {
 		this.#dependencies = dependencies;
@@ -248,7 +253,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	 */
 	addStopped(): number | null {
 		const port = this.#slots[this.members.length]?.port;
-		// In a class nothing has to listen on the port that is a node's id.
+		// In a class a node's "port" is only an id that nothing has to listen on, so it cannot clash with the dashboard.
 		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());
 		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.

@@ -11,13 +11,12 @@ export abstract class ClusterConditions {
 	protected readonly members: Member[] = [];
 	readonly #subscribers = new Set<() => void>();
 	/**
-	 * Null unless the cluster belongs to a teacher (`gimps-node class`). Returns what the dashboard shows of the class:
-	 * how to join, and each student's progress.
+	 * Returns the class's join command and each student's progress, for the dashboard. Null except in `gimps-node class`.
 	 */
 	lesson: (() => Lesson) | null = null;
-	/** Null without --respond. Returns what the dashboard shows of the student's file. */
+	/** Returns the feedback on the student's file, for the dashboard. Null without --respond. */
 	assignment: (() => AssignmentState) | null = null;
-	/** `cut` lists the pairs of nodes whose link is cut. */
+	/** The simulated network conditions. `cut` lists the pairs of nodes whose link is cut. */
 	#conditions: Pick<ClusterState, "delay_ms" | "is_paused" | "cut"> = { delay_ms: 0, is_paused: false, cut: [] };
 
 	get addresses(): NodeAddress[] {

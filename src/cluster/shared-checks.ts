@@ -5,7 +5,9 @@ import type { Engine, TestResult } from "../engine/engine.ts";
 
 const MAX_CACHED_RESULTS = 1_000;
 
-/** `nice` is the scheduling priority of the process that runs the tests, as for the Unix command of that name. */
+/**
+ * Creates the cluster's test runner and result cache. `nice` is the Unix scheduling priority of its compute process.
+ */
 export function createSharedChecks(nice: number) {
 	const results = new Map<number, Promise<TestResult | null>>();
 	let engine: Promise<Engine> | undefined;

@@ -78,7 +78,10 @@ export class Timer {
 	#wantedAt = Infinity;
 	#scheduledAt = Infinity;
 	#callback: () => void = () => {};
-	/** Events cannot be removed from the clock, so an event with an older generation does nothing. */
+	/**
+	 * Identifies the latest scheduled event. The clock cannot remove events, so older ones see the mismatch and do
+	 * nothing.
+	 */
 	#generation = 0;
 
 	constructor(clock: Clock) {

@@ -3,13 +3,13 @@ import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { ObservedMessage, SimulatedNode, Simulation } from "./network.ts";
 
-/** Each flood lets at least this much time pass, which keeps nodes within their broadcast rate limit. */
+/** The least virtual time that one broadcast takes, which keeps nodes within their broadcast rate limit. */
 const MIN_FLOOD_MS = 5_000;
 
 export interface Broadcast {
-	/** The nodes that have the message, including its originator. */
+	/** The number of nodes that have the message, including its originator. */
 	readonly reached: number;
-	/** Copies that were sent, and those that arrived at a node that already had one. */
+	/** The number of copies sent. `duplicates` counts those that arrived at a node that already had one. */
 	readonly messages: number;
 	readonly duplicates: number;
 	/** Virtual time until the last node was reached. */

@@ -7,7 +7,7 @@ export class SeededRandom {
 		this.#state = seed >>> 0;
 	}
 
-	/** 0 <= next() < 1 (mulberry32). */
+	/** Returns a number in [0, 1), using the mulberry32 generator. */
 	readonly next = (): number => {
 		this.#state = (this.#state + 0x6d2b79f5) >>> 0;
 		let mixed = this.#state;
