@@ -13,7 +13,7 @@ export interface NodeAddresses {
 	readonly visitors: string | null;
 }
 
-/** A node that listens on all interfaces is reached from its own machine at these addresses. */
+/** Maps each wildcard address to the loopback address at which the same machine can reach the node. */
 const LOOPBACK_OF_WILDCARD: Readonly<Record<string, string>> = { "0.0.0.0": "127.0.0.1", "::": "::1" };
 
 export function addressesOf({ host, port }: Address, urls: Pick<NodeAddresses, "http" | "visitors">): NodeAddresses {

@@ -5,14 +5,17 @@ import type { CoreDriver } from "../search/core/create-driver.ts";
 
 /** While a condition is true, we check this often whether it has lasted long enough and its writes are on disk. */
 const POLL_INTERVAL_MS = 100;
-/** Two waits for the disk must fit within a command's 20 s timeout. */
+/** How long untilStored() waits for the disk. Two such waits must fit within a CLI command's 20 s timeout. */
 const WRITE_WAIT_MS = 8_000;
 
 interface Wait {
 	readonly condition: () => boolean;
 	readonly durationMs: number;
 	readonly resolve: () => void;
-	/** Null while the condition is false. */
+	/**
+	 * When the condition became true, and a check for whether the writes pending then are on disk. Null while it is
+	 * false.
+	 */
 	since: { readonly at: number; readonly isStored: () => boolean } | null;
 }
 
@@ -29,8 +32,8 @@ export class Conditions {
 	}
 
 	/**
-	 * Resolves once the condition has been true at every poll for `durationMs`, and the driver has written what the core
-	 * had stored when it became true.
+	 * Resolves once the condition has been true at every poll for `durationMs`, and the writes that were pending when it
+	 * became true are on disk.
 	 */
 	until(condition: () => boolean, durationMs: number): Promise<void> {
 		return new Promise((resolve) => {
@@ -39,7 +42,10 @@ export class Conditions {
 		});
 	}
 
-	/** Waits until all that the core has stored so far is written. False if the disk fails, or takes too long. */
+	/**
+	 * Waits until all writes that the core has requested so far are on disk. Returns false if the disk fails or takes too
+	 * long.
+	 */
 	async untilStored(): Promise<boolean> {
 		const isStored = this.#driver.checkpoint();
 		const deadline = performance.now() + WRITE_WAIT_MS;
@@ -47,7 +53,7 @@ export class Conditions {
 		return isStored();
 	}
 
-	/** Call this whenever a condition may have become true. */
+	/** Starts polling if an awaited condition is true. Call it whenever a condition may have changed. */
 	check(): void {
 		if (this.#timer !== undefined || this.#isStopped) return;
 		for (const { condition } of this.#waits) {

@@ -33,7 +33,7 @@ interface Dependencies extends Engines {
 	readonly emit: Emit;
 	readonly feed: (input: Input) => void;
 	readonly now: () => number;
-	/** See Driver.checkpoint(). */
+	/** Returns a check for whether the writes requested so far are stored. See Driver.checkpoint(). */
 	readonly checkpoint: () => () => boolean;
 	readonly isStopping: () => boolean;
 }
@@ -42,7 +42,7 @@ export type Computation = ReturnType<typeof createComputation>;
 
 export function createComputation(config: NodeConfig, dependencies: Dependencies) {
 	const { core, identity, folder, emit, feed, now, checkpoint, searchEngine, checkEngine, proofEngine } = dependencies;
-	/** Stopping the node makes running work fail, which is not worth logging. */
+	/** Logs a failure unless the node is stopping, which makes running work fail. */
 	const logFailure: Emit = (name, facts) => {
 		if (!dependencies.isStopping()) emit(name, facts);
 	};

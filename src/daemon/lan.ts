@@ -7,7 +7,10 @@ import { resolveName } from "../platform/dns.ts";
 import { createAddressChooser, ownAddresses, ownIpv6Addresses } from "../platform/own-addresses.ts";
 import type { NodeConfig } from "./config/options.ts";
 
-/** The address is checked faster than links time out, so that their replacements advertise the new address. */
+/**
+ * How often this machine's address is checked. That is sooner than links time out, so their replacements advertise the
+ * new address.
+ */
 export const ADDRESS_CHECK_INTERVAL_MS = 4_000;
 /** A slow name server delays the start by at most this time. */
 const LOOKUP_WAIT_MS = 3_000;
@@ -25,7 +28,10 @@ export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 	return { ...config, host, advertise: config.advertise ?? detected, followsOwnAddress };
 }
 
-/** A node listens on IPv6 only if it has to, because an IPv6 address can often be reached from the internet. */
+/**
+ * Whether the node must listen on IPv6. It avoids that if it can, because an IPv6 address is often reachable from the
+ * internet.
+ */
 async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
 	const hosts = [...peers, advertise ?? ""].flatMap((address) => parseAddress(address)?.host ?? []);
 	if (hosts.some((host) => host.includes(":"))) return true;

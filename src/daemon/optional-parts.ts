@@ -21,7 +21,8 @@ interface SwarmDependencies {
 export type CreateSwarm = (dependencies: SwarmDependencies) => TransportOptions["swarm"];
 
 /**
- * With --join, nodes find each other over the internet, in a distributed hash table (DHT). Null without that option.
+ * Loads the code for --join, with which nodes find each other through a distributed hash table (DHT). Returns null
+ * without that option.
  */
 export async function loadSwarm(config: NodeConfig): Promise<CreateSwarm | null> {
 	const { join: name } = config;

@@ -24,7 +24,7 @@ export interface Parts {
 
 export interface Lifetime {
 	readonly timers: NodeJS.Timeout[];
-	/** Null until the node begins to stop. */
+	/** Resolves when the shutdown is complete. Null until the node begins to stop. */
 	stopping: Promise<void> | null;
 }
 

@@ -34,12 +34,12 @@ export class PeerMemory {
 		this.#deliveredEarlier = delivered?.key === key ? delivered.seq : readLegacyFile(folder, key);
 	}
 
-	/** The last batch of this node's journal that a peer has confirmed as stored, in any run. */
+	/** The sequence number of the last batch of this node's journal that a peer has confirmed as stored, in any run. */
 	get deliveredSeq(): number {
 		return Math.max(this.#deliveredEarlier, this.#node.core.deliveredSeq);
 	}
 
-	/** Writes only if something has changed. Call this only after the core has started. */
+	/** Stores the peers' addresses and `deliveredSeq` if they have changed. Call this only after the core has started. */
 	save(): void {
 		const { core, database, now } = this.#node;
 		const seq = this.deliveredSeq;

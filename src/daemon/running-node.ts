@@ -23,7 +23,7 @@ export interface RunningNode {
 	readonly started: Promise<void>;
 	/** Resolves when the node has stopped. Rejects if it could not start, or has lost its folder. */
 	readonly stopped: Promise<StopReason>;
-	/** status() and addresses() are available once `started` has resolved. */
+	/** Returns the node's state. Like addresses(), it is available once `started` has resolved. */
 	readonly status: () => NodeState;
 	readonly addresses: () => NodeAddresses;
 	/**
@@ -35,7 +35,7 @@ export interface RunningNode {
 	readonly stop: () => void;
 }
 
-/** The config must have passed checkNode(). */
+/** Starts a node, and keeps it running until it is stopped. The config must have passed checkNode(). */
 export function runNode(
 	given: NodeConfig,
 	dependencies: Omit<Dependencies, "recent" | "lease" | "signal">,

@@ -8,8 +8,8 @@ import type { VerifiedBatch } from "../search/shared/events.ts";
 import { hashText, verifyText } from "../storage/signatures.ts";
 
 /**
- * Many checks can end at once, and the core needs milliseconds for each batch. So replies are queued, and after this
- * long we let other events run.
+ * How long queued verification results are fed to the core before yielding to other events. Many checks can end
+ * together, and the core needs milliseconds for each batch.
  */
 const MAX_TURN_MS = 4;
 

@@ -60,10 +60,16 @@ interface Dependencies {
 export class EngineAdapter {
 	testsDone = 0;
 	readonly #dependencies: Dependencies;
-	/** An exponent can be in both collections, because the search may reach it while a claim of it is being tested. */
+	/**
+	 * The search's tests, by exponent. An exponent can also be in #claimTests, if the search reaches it while a peer's
+	 * claim of it is being tested.
+	 */
 	readonly #searchTests = new Map<number, SearchTest>();
 	readonly #claimTests = new Set<RunningTest>();
-	/** Unlike #searchTests, this keeps a cancelled test until it has stopped using its files. */
+	/**
+	 * The search tests that are still using their files. Unlike #searchTests, it includes cancelled tests until they
+	 * stop.
+	 */
 	readonly #runs = new Set<SearchTest>();
 	readonly #failurePause = new FailurePause();
 	/**
@@ -77,8 +83,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Starts a test of the search. Answers with the input "tested" or "test-failed", unless the test is cancelled.
-	 * isConfirmation: the second run of a prime that is already published.
+	 * Starts a test for the search, and later feeds "tested" or "test-failed" to the core unless it is cancelled.
+	 * `isConfirmation` marks the second run that confirms an already published prime.
 	 */
 	test(exponent: number, kind?: TestKind, isConfirmation = false): void {
 		const test = { exponent, abort: new AbortController() };
@@ -137,7 +143,10 @@ export class EngineAdapter {
 		return [...searches, ...[...this.#claimTests].flatMap((test) => testingState(test, "claim") ?? [])];
 	}
 
-	/** Before its first report, a long test spends a while measuring the speed of the machine. Null for a short test. */
+	/**
+	 * A placeholder state for a long test that is still benchmarking the machine and has reported nothing. Null for a
+	 * short test.
+	 */
 	#startingState({ exponent }: RunningTest): TestingState | null {
 		const secondsToGo = this.#dependencies.searchEngine.estimateSeconds(exponent);
 		if (secondsToGo < MIN_SLOW_START_TEST_SECONDS) return null;
@@ -193,7 +202,7 @@ export class EngineAdapter {
 		feed({ type: "tested", exponent, outcome });
 	}
 
-	/** A test may have written its proof just before it was cancelled. Keep it only if the test can resume. */
+	/** Deletes a proof that a test wrote just before it was cancelled, unless the test can still resume. */
 	#removeUnusedProof(exponent: number): Promise<void> {
 		const { searchEngine, proofs } = this.#dependencies;
 		const canContinue = (): boolean =>
@@ -212,8 +221,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * Confirming a prime takes as long as the original test. A proof is sufficient evidence, so a prime that has one is
-	 * returned without waiting for the confirmation run.
+	 * Runs a search test on the engine. Confirming a prime takes as long as the original test. A proof is sufficient
+	 * evidence, so a prime that has one is returned without waiting for the confirmation run.
 	 */
 	async #compute(test: SearchTest, kind: TestKind | undefined, isConfirmation: boolean): Promise<TestResult> {
 		const { isCompositeHere, searchEngine, triedElsewhere } = this.#dependencies;
@@ -270,8 +279,8 @@ export class EngineAdapter {
 	}
 
 	/**
-	 * If the engine ran a new test for the claim, `outcome` is its result, which the node can publish like a result of
-	 * its search.
+	 * Tests a prime that a peer has announced. If the engine ran a new test for the claim, `outcome` is its result, which
+	 * the node can publish like a result of its search.
 	 */
 	async #testClaim(exponent: number): Promise<{ readonly verdict: Verdict; readonly outcome: TestOutcome | null }> {
 		const { checkEngine, searchEngine, onFailure } = this.#dependencies;

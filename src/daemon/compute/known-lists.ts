@@ -14,15 +14,15 @@ import { dividesMersenne } from "../../search/exponents.ts";
 import type { ResidueOutcome } from "../../search/shared/events.ts";
 
 const POLL_INTERVAL_MS = 10_000;
-/** One step fills about one signed batch of the journal, and takes about 10 ms. */
+/** How many factors to publish per step. That fills about one signed batch of the journal, and takes about 10 ms. */
 const FACTORS_PER_STEP = 2_500;
-/** Reading this many composites takes about 20 ms. */
+/** How many composite exponents to read before yielding to the event loop. That takes about 20 ms. */
 const COMPOSITES_PER_STEP = 50_000;
-/** After each step we poll at this interval until its factors are in the stored journal. */
+/** How often to check whether the factors just published have been stored in the journal. */
 const JOURNAL_POLL_INTERVAL_MS = 5;
 /**
- * The jobs of a cluster start together, each with its own copy of the lists. A job waits for a random time of up to
- * this long, so that it receives their factors instead of publishing them once more.
+ * The longest random delay before a compute cluster job publishes the imported factors. Jobs start together with copies
+ * of the same lists, and the delay lets most receive the factors instead of publishing them again.
  */
 const MAX_JOB_DELAY_MS = 3_600_000;
 
@@ -149,7 +149,10 @@ export class KnownLists {
 		return known == null ? null : known === res64;
 	}
 
-	/** The lists are only hints, so damage in them must not fail a test. */
+	/**
+	 * Looks up the work that the imported lists report for an exponent. Errors are only logged, since the lists are just
+	 * hints.
+	 */
 	#reported(exponent: number): ReportedWork | undefined {
 		try {
 			return this.#store?.reported(exponent);

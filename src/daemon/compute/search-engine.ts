@@ -4,7 +4,7 @@ import type { Engine, ProofOptions, TestOptions, TestResult } from "../../engine
 export interface SearchEngine extends Engine {
 	test(exponent: number, options?: SearchOptions): Promise<TestResult>;
 	readonly programs?: {
-		/** Whether a PRP test of this exponent can go to a program. */
+		/** Whether an external program (--program) can run the PRP test of this exponent. */
 		readonly accept: (exponent: number) => boolean;
 		/** How many long tests keep all programs and workers busy at this moment. */
 		readonly testsWanted: () => number;
@@ -14,10 +14,13 @@ export interface SearchEngine extends Engine {
 	};
 }
 
-/** The additional options are only for an engine with programs. */
+/** The options of a search test. Those added here apply only to an engine with external programs (--program). */
 export interface SearchOptions extends TestOptions {
-	/** Replaces `proof` in a test that the programs accept. It is called when the squarings begin. */
+	/**
+	 * Chooses the proof's power and file when the squarings begin. Replaces `proof` for tests that an external program
+	 * can run.
+	 */
 	readonly planProof?: (minPower: number) => Promise<ProofOptions | undefined>;
-	/** Set for the second run of a prime. */
+	/** Set for the second run that confirms a prime. */
 	readonly isConfirmation?: true;
 }

@@ -5,7 +5,10 @@
 import { once } from "node:events";
 import type { Engine, TestOptions, TestResult } from "../../engine/engine.ts";
 
-/** Longer tests would delay each other in the shared process, so each node runs them itself. */
+/**
+ * The longest test that is sent to the cluster's shared process. Longer ones would delay each other, so nodes run them
+ * locally.
+ */
 const MAX_SHARED_SECONDS = 5;
 
 export interface CheckRequest {
@@ -14,12 +17,14 @@ export interface CheckRequest {
 }
 
 export interface CheckAnswer extends CheckRequest {
-	/** Null if the test failed: the node then tests the exponent itself. */
+	/** The test's result; null if it failed, in which case the node tests the exponent itself. */
 	readonly result: TestResult | null;
 }
 
 export class SharedChecks {
-	/** Set when the first message from a cluster arrives; null outside a cluster. */
+	/**
+	 * Sends a test request to the cluster's main process. Null until the cluster's first message, and outside a cluster.
+	 */
 	sendToCluster: ((request: CheckRequest) => void) | null = null;
 	readonly #ownEngine: Engine;
 	/** Requests that wait for the cluster's answer, by exponent. */

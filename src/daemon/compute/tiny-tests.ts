@@ -8,7 +8,9 @@ import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 export function withTinyTests(engine: SearchEngine): SearchEngine {
 	let squarings = 0;
-	/** Each test runs in its own turn of the event loop, so that peers are answered between tests. */
+	/**
+	 * The tail of a queue that gives each test its own turn of the event loop, so that peers are answered between tests.
+	 */
 	let latestTurn: Promise<unknown> = Promise.resolve();
 
 	async function testHere(exponent: number, signal: AbortSignal | undefined): Promise<ResidueResult> {

@@ -69,7 +69,7 @@ export const HTTP_ACCESS_OPTIONS = {
 };
 
 /**
- * The options of both commands. A cluster passes them on to its gimps-node processes, except for
+ * The options that `run` and `cluster` share. A cluster passes them on to its gimps-node processes, except for
  * --config, and may adjust some, such as --workers.
  */
 export const SHARED_OPTIONS = {
@@ -284,10 +284,16 @@ export const CLUSTER_OPTIONS = withHelpGroups({
 });
 
 export type NodeConfig = Config<typeof NODE_OPTIONS> & {
-	/** Only the command join has these two options (cli/club/join.ts). */
+	/**
+	 * Whether the node idles instead of exiting after `leave`. Like `job`, this is an option of `join` only
+	 * (cli/club/join.ts).
+	 */
 	readonly "stay-after-leave"?: boolean;
 	readonly job?: number | null;
-	/** Set by lan.ts: whether `advertise` is the address that this machine happens to have now. */
+	/**
+	 * Whether `advertise` was detected (lan.ts) rather than configured, and so follows this machine's address when it
+	 * changes.
+	 */
 	readonly followsOwnAddress?: boolean;
 };
 export type ClusterConfig = Config<typeof CLUSTER_OPTIONS>;
@@ -393,7 +399,7 @@ function kibOption(help: string, fallbackBytes: number, maxKib: number) {
 	return { help, fallback: String(fallbackBytes / 1_024), read: parse.integer(1, maxKib) };
 }
 
-/** The user gives seconds, and the config holds milliseconds. */
+/** Defines an option that the user sets in seconds, and that the config holds in milliseconds. */
 function secondsOption(help: string, fallbackMs: number) {
 	return { help, fallback: String(fallbackMs / 1_000), read: parse.seconds };
 }

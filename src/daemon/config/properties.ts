@@ -6,12 +6,13 @@ import { excerpt } from "../../common/printable-name.ts";
 import { type Config, type Options, readConfig, toKebabCase, UsageError } from "./reading.ts";
 import { ContentError, type Parser } from "./values.ts";
 
-/** A table whose parsers take any JavaScript value. */
+/** An option table whose parsers accept any JavaScript value, not only strings. */
 export type TypedOptions = Readonly<Record<string, Options[string] & { readonly read: Parser<unknown> }>>;
 
 /**
- * An option that is not among the properties comes from the config file, if there is one, or else has its default. Null
- * means "none", so it suits only an option without a default. Throws UsageError.
+ * Builds a config from a library caller's options object. An option that is not among the properties comes from the
+ * config file, if there is one, or else has its default. Null means "none", so it suits only an option without a
+ * default. Throws UsageError.
  */
 export function readProperties<Table extends TypedOptions>(table: Table, properties: object): Config<Table> {
 	const values: Record<string, unknown> = {};
@@ -33,7 +34,9 @@ export function readProperties<Table extends TypedOptions>(table: Table, propert
 	return withPropertyNames(() => readConfig(table, { config: values["config"] ?? undefined }, {}, values));
 }
 
-/** Runs a check that is shared with the command line, and respells the options in its UsageError. */
+/**
+ * Runs a check that is shared with the command line, and rewrites --data-dir as `dataDir` and so on in its UsageError.
+ */
 export function withPropertyNames<Result>(check: () => Result): Result {
 	try {
 		return check();

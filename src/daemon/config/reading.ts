@@ -149,7 +149,9 @@ export function parseOption<T>(read: (text: string) => T, { source, text }: Opti
 	}
 }
 
-/** An array, from a repeated option or the config file, becomes one text. */
+/**
+ * Converts a raw option value to text. An array, from a repeated option or the config file, is joined with `separator`.
+ */
 function toText(value: unknown, separator = ","): string | undefined {
 	if (value === undefined) return undefined;
 	if (Array.isArray(value)) return value.map(String).join(separator);
@@ -199,8 +201,8 @@ const PREFIX = environmentName("");
  */
 const SERVICE_VARIABLE = /(^|_)(SERVICE_(HOST|PORT)(_\w+)?|PORT_\d+_(TCP|UDP|SCTP)(_\w+)?)$/;
 /**
- * Such a service also sets GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets GIMPS_NODE_1_PORT.
- * Neither means --port.
+ * Matches the addresses that Kubernetes and Docker put in the environment. A service called gimps-node sets
+ * GIMPS_NODE_PORT=tcp://10.0.0.7:5001, and one called gimps-node-1 sets GIMPS_NODE_1_PORT. Neither means --port.
  */
 const SERVICE_ADDRESS = /^(tcp|udp|sctp):\/\//;
 

@@ -174,7 +174,7 @@ export const pageUrl = parser("string | URL", (given): string => {
 	return `${url.origin}${withoutFinalSlashes(url.pathname)}/`;
 });
 
-/** The lookbehind keeps the regular expression from taking quadratic time on many slashes. */
+/** Removes trailing slashes. The lookbehind keeps the regular expression from taking quadratic time on many slashes. */
 function withoutFinalSlashes(text: string): string {
 	return text.replace(/(?<!\/)\/+$/, "");
 }
@@ -198,7 +198,10 @@ export const networkName = parser("number | string", (given): string => {
 	return text.normalize();
 });
 
-/** In the environment, 0 conventionally means "off". Elsewhere it is a name like any other number. */
+/**
+ * Parses GIMPS_NODE_JOIN. It rejects 0, which conventionally means "off" in the environment but is a valid name
+ * elsewhere.
+ */
 export const networkNameInVariable = (text: string): string => networkName(text.trim() === "0" ? "off" : text);
 
 /** Parses the name of a node, a user or a computer, and truncates it to 64 characters. */
@@ -242,8 +245,8 @@ export function readTextFile(file: string): string {
 }
 
 /**
- * Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only "true" as true: a
- * mistyped value never turns anything on.
+ * Parses a boolean option. Accepts 0, n, no, off, false and the empty string as false, as early releases did, but only
+ * "true" as true: a mistyped value never turns anything on.
  */
 export const flag = parser("Flag", (given): boolean => {
 	if (typeof given === "boolean") return given;

@@ -17,31 +17,31 @@ export type Request =
 	| { readonly command: "state" | "pause" | "resume" }
 	| { readonly command: "leave"; readonly undo: boolean }
 	| { readonly command: "explain"; readonly exponent: number }
-	/** `target` is an exponent, or the name of a member. */
+	/** Takes over an absent member's reservations. `target` is an exponent, or the member's name. */
 	| { readonly command: "take-over"; readonly target: number | string }
-	/** Starts to fetch a key's proof from the peers. Refused if there is none. */
+	/** Starts to download a proof that the member with this key published. Refused if no peer is connected. */
 	| {
 			readonly command: "download-proof";
 			readonly key: string;
 			readonly proof: Readonly<Record<"exponent" | "power" | "bytes", number> & { hash: string }>;
 	  }
-	/** Refused unless the node is still fetching or checking a proof for the exponent. */
+	/** Asks whether the node is still fetching or checking a proof for the exponent. A refusal means no. */
 	| { readonly command: "is-fetching"; readonly exponent: number }
 	| { readonly command: "drop"; readonly exponent: number; readonly undo: boolean };
 
 export interface Answer {
 	readonly lines: readonly string[];
 	readonly isRefused?: boolean;
-	/** Set with a refusal that does not come from the node, because it could not be asked. */
+	/** Set with `isRefused` if the node could not be reached at all. */
 	readonly isUnreached?: boolean;
-	/** Set with a refusal that the other nodes of the folder would repeat. */
+	/** Set with `isRefused` if the folder's other nodes would refuse too, so they need not be asked. */
 	readonly isFinal?: boolean;
 	readonly state?: NodeState;
 	/** The status that `gimps-node work` returns instead of `state`. */
 	readonly work?: unknown;
 }
 
-/** `expiresAt` is in Unix milliseconds, on the node's clock. */
+/** A request as sent over the control channel. `expiresAt` is in Unix milliseconds, on the node's clock. */
 type SentRequest = Request & { readonly expiresAt: number };
 
 export const say = (...lines: readonly string[]): Answer => ({ lines });

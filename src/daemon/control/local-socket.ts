@@ -12,7 +12,10 @@ import type { Handler } from "./request-files.ts";
 
 const SUFFIX = ".socket";
 const UPGRADED = "upgraded";
-/** The limits on request length, connections and idle time bound the load that other users of the host can cause. */
+/**
+ * The size limit for a request. With the limits on connections and idle time, it bounds the load that other users of
+ * the host can cause.
+ */
 const MAX_REQUEST_LENGTH = 4_096;
 const MAX_CONNECTIONS = 64;
 const IDLE_TIMEOUT_MS = 60_000;

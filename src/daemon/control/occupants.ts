@@ -36,7 +36,7 @@ export interface Occupant extends Found {
 export interface Place {
 	/** The data folder of nodes, or the folder of one node. */
 	readonly "data-dir": string;
-	/** The folder of `work`, or of an array of it. Default: the parent of the data folder. */
+	/** The folder of `gimps-node work`, or of a Slurm array of such jobs. Default: the parent of the data folder. */
 	readonly dir?: string | undefined;
 }
 
@@ -50,7 +50,10 @@ interface Options {
 	readonly only?: (found: Found) => boolean;
 }
 
-/** Lists a folder's occupants by name. The list is empty if the folder is missing or unreadable. */
+/**
+ * Lists the nodes and `gimps-node work` processes in a folder, whether running or not. The list is empty if the folder
+ * is missing or unreadable.
+ */
 export async function findOccupants(place: Place, options: Options = {}): Promise<Occupant[]> {
 	const { "data-dir": dataDir, dir = dirname(dataDir) } = place;
 	const { awaitsHeartbeats = false, only = () => true } = options;
@@ -104,7 +107,7 @@ function folderBeside({ kind, folder }: Found, { index }: Job): Found {
 	return workOfJob(join(folder, "../..", `work-${index}`));
 }
 
-/** The folder that hunt.sbatch will choose. Undefined unless it is a default one. */
+/** Predicts a queued job's folder from its hunt.sbatch command line. Undefined unless the job uses a default folder. */
 function folderByCommand({ command, index }: QueuedJob, dataDir: string): Found | undefined {
 	if (basename(dataDir) !== DATA_DIR || / --(data-dir|dir|job)\b/.test(command)) return undefined;
 	if (/\.sbatch join /.test(command)) return namedAfter(join(dataDir, `node-${index}`), "node");

@@ -120,7 +120,9 @@ export function createPauses(
 			clearInterval(timer);
 			stopWatching?.();
 		},
-		/** Carries out a command of the user. Returns the outcome, as a sentence without its subject. */
+		/**
+		 * Pauses or resumes at the user's command. Returns the outcome, which completes "the node ..." or "the work ...".
+		 */
 		obey: async (command: "pause" | "resume"): Promise<string> => {
 			const wasPaused = reason !== undefined;
 			const refusal = storeRequest(command === "pause");

@@ -13,7 +13,7 @@ const FIRST_POLL_MS = 25;
 /** Polling slows to this interval, because a command may be waiting for a thousand nodes on a shared disk. */
 const MAX_POLL_MS = 1_000;
 
-/** Resolves with the answer, or with undefined if the request gets none. */
+/** Handles a control request. Resolves with the answer, or with undefined to send none. */
 export type Handler = (request: unknown) => Promise<unknown>;
 
 /** Answers requests until the returned function is called. */

@@ -4,8 +4,8 @@ import { isIP } from "node:net";
 import { isLoopback, parseHost } from "../../common/address.ts";
 
 /**
- * X-Forwarded-For is believed only from this machine: from a cluster, or a proxy such as nginx. Only its last entry
- * counts, since the proxy has added that one; the client may have written the others.
+ * Returns the client's IP address. X-Forwarded-For is trusted only from this machine: from a cluster, or a proxy such
+ * as nginx. Only its last entry counts, since the proxy has added that one; the client may have written the others.
  */
 export function clientAddress({ socket, headers }: IncomingMessage): string {
 	const peer = parseHost(socket.remoteAddress ?? "") ?? "";

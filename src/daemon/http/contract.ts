@@ -18,8 +18,8 @@ export interface ClusterState {
 	/** The delay that is added to every message. */
 	readonly delay_ms: number;
 	/**
-	 * A pause holds back messages and suspends the nodes' timers. In a cluster of users' programs, the timers keep
-	 * running, and PINGs and PONGs pass.
+	 * Whether the cluster is paused. A pause holds back messages and suspends the nodes' timers. In a cluster of users'
+	 * programs, the timers keep running, and PINGs and PONGs pass.
 	 */
 	readonly is_paused: boolean;
 	/**
@@ -28,13 +28,13 @@ export interface ClusterState {
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
 	readonly cut: readonly (readonly [number, number])[];
-	/** Only in a class: a cluster whose nodes are the programs of students. */
+	/** The students and their progress. Present only in `gimps-node class`. */
 	readonly lesson?: Lesson;
-	/** Only with --respond. */
+	/** The feedback on the student's file. Present only with --respond. */
 	readonly assignment?: AssignmentState;
 }
 
-/** The file that all nodes of a cluster run. */
+/** The student's --respond file, which all nodes of the cluster run, and the feedback on it. */
 export interface AssignmentState {
 	readonly file: string;
 	/** The checker's report on the saved file; null while the check is running. */
@@ -43,7 +43,7 @@ export interface AssignmentState {
 		readonly finished: boolean;
 		/** A summary of how many rules pass. */
 		readonly verdict: string;
-		/** `status` is "holds", "fails", or "waits" for a rule that cannot be checked yet. */
+		/** The result for each rule. `status` is "holds", "fails", or "waits" for a rule that cannot be checked yet. */
 		readonly rules: readonly {
 			readonly id: string;
 			readonly text: string;
@@ -80,9 +80,9 @@ export interface Student {
 	 */
 	readonly level: number;
 	/**
-	 * starting: nothing listens yet. listening: not judged, since the student runs our own daemon. judging: the judge is
-	 * at work. judged: see `next`. flooding: the node sends far too many messages and is slowed down. ended: the program
-	 * ended, see `last_words`. away: the student left.
+	 * The state of the student's node. starting: nothing listens yet. listening: not judged, since the student runs our
+	 * own daemon. judging: the judge is at work. judged: see `next`. flooding: the node sends far too many messages and
+	 * is slowed down. ended: the program ended, see `last_words`. away: the student left.
 	 */
 	readonly condition: "starting" | "listening" | "judging" | "judged" | "flooding" | "ended" | "away";
 	/** When `condition` began, in Unix seconds. */

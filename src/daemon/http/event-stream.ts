@@ -6,7 +6,7 @@ import { NO_STORE, type HttpResponse, text } from "./http.ts";
 
 /** Clients are asked to wait this long before they reconnect. */
 const RECONNECT_DELAY_MS = 1_000;
-/** The heartbeat is a comment line, which shows the client that the connection still works. */
+/** How often a comment line is sent to show the client that the connection still works. */
 const HEARTBEAT_INTERVAL_MS = 5_000;
 
 /** Makes a proxy such as nginx pass on each event immediately. */
@@ -23,7 +23,7 @@ interface EventStreamOptions {
 }
 
 interface SendOptions {
-	/** A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
+	/** The event's id. A client that reconnects sends the last id that it received, in the header Last-Event-ID. */
 	readonly id?: string | undefined;
 	/**
 	 * A name for coalescing events. If an event that was sent with the same name is still queued, the new event replaces
@@ -46,8 +46,8 @@ export class EventRoute {
 	}
 
 	/**
-	 * `subscribe` starts to send events to the new client. It returns the function that stops this, which is called when
-	 * the connection ends.
+	 * Returns the streaming response for a new client, or 503 if there are too many. `subscribe` starts to send events to
+	 * the new client. It returns the function that stops this, which is called when the connection ends.
 	 */
 	respond(options: EventStreamOptions, subscribe: (stream: EventStream) => () => void): HttpResponse {
 		if (this.#clients >= this.#maxClients) return text(`too many clients are reading ${this.#path}\n`, 503);

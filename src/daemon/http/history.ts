@@ -22,11 +22,11 @@ const WATCHED_POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const FIRST_SAMPLE_INTERVAL_MS = 15_000;
 /**
- * When there are this many samples, every second one is dropped and the interval doubles: to 30 s after 2 hours, to 1
- * min after 4 hours.
+ * The limit on stored speed samples. When it is reached, every second one is dropped and the interval doubles: to 30 s
+ * after 2 hours, to 1 min after 4 hours.
  */
 const MAX_SAMPLES = 480;
-/** Smaller differences between two clocks are ignored, because a request cannot measure them reliably. */
+/** The largest difference between two clocks that is ignored, because a request cannot measure it reliably. */
 const CLOCK_TOLERANCE_SECONDS = 1;
 
 /** The speed of all nodes at one moment. */
@@ -75,7 +75,7 @@ export class History {
 		return () => this.#listeners.delete(listener);
 	}
 
-	/** Resolves when the file is written. Can be called repeatedly. */
+	/** Stops polling, and resolves once the history file is written. Can be called repeatedly. */
 	close(): Promise<void> {
 		this.#closing.abort();
 		return this.#closed;
@@ -173,7 +173,7 @@ export class History {
 		);
 	}
 
-	/** The file has one Find per line. Invalid lines are skipped. */
+	/** Loads the history file, which has one Find per line. Invalid lines are skipped. */
 	async #load(): Promise<void> {
 		if (this.#file === undefined) return;
 		const text = String(await readFile(this.#file).catch(() => ""));

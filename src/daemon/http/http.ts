@@ -45,7 +45,10 @@ export interface HttpRequest {
 export interface HttpResponse {
 	readonly status?: number;
 	readonly headers: Readonly<Record<string, string>>;
-	/** A function writes the body piece by piece, and ends the response. The client may have disconnected before. */
+	/**
+	 * The response body, or a function that streams it and ends the response. The client may have disconnected before the
+	 * call.
+	 */
 	readonly body: string | Uint8Array | ((response: ServerResponse) => void);
 }
 
@@ -84,7 +87,7 @@ export interface ServerOptions {
 	readonly password?: Password | null;
 	/** Called at a limited rate, with the address from which a wrong password came. */
 	readonly onWrongPassword?: (address: string) => void;
-	/** Replaces MAX_CONNECTIONS. */
+	/** The limit on open connections. Default: MAX_CONNECTIONS. */
 	readonly maxConnections?: number;
 	/** Called with the reason for each WebSocket that is refused. A browser does not show that to its user. */
 	readonly onUpgradeRefused?: (reason: string) => void;
@@ -97,7 +100,7 @@ export interface ServerOptions {
 }
 
 export interface HttpServer {
-	/** Contains the actual port, and has no slash at the end. */
+	/** The server's URL, with the actual port and no trailing slash. */
 	readonly url: string;
 	readonly close: () => Promise<void>;
 }
@@ -182,7 +185,10 @@ export function createServer(
 	return server;
 }
 
-/** Java's client and curl --http2 offer "Upgrade: h2c". Such a request gets an ordinary answer. */
+/**
+ * Whether the request asks for a WebSocket upgrade. Java's client and curl --http2 offer "Upgrade: h2c". Such a request
+ * gets an ordinary answer.
+ */
 function wantsWebSocket({ headers }: IncomingMessage): boolean {
 	return headers.upgrade?.toLowerCase() === "websocket";
 }
@@ -285,7 +291,10 @@ function isOwnOrigin(origin: string, host = "", { allowedHosts = [] }: Omit<Serv
 	return !isOtherPort && allowedHosts.some((allowed) => allowed.toLowerCase() === name);
 }
 
-/** DNS rebinding always uses a name, so a server that other machines can reach also accepts any IP address. */
+/**
+ * Whether the server accepts this name in a Host header. DNS rebinding always uses a name, so a server that other
+ * machines can reach also accepts any IP address.
+ */
 function isAllowedHost(name: string, { host, allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
 	if (isLoopback(name) || allowedHosts.some((allowed) => allowed.toLowerCase() === name)) return true;
 	return !isLoopback(host.toLowerCase()) && (name === host.toLowerCase() || isIP(name) !== 0);

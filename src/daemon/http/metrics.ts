@@ -85,8 +85,8 @@ function countLinksByTransport({ links }: NodeState): ValuesByLabel {
 }
 
 /**
- * The label "place" is the test's index in the list. With the exponent as the label, every test would create a new time
- * series.
+ * Returns a gauge reader with one value per running test. The label "place" is the test's index in the list. With the
+ * exponent as the label, every test would create a new time series.
  */
 function perTest(value: (test: TestingState) => number): (state: NodeState) => ValuesByLabel {
 	return ({ search }) =>
@@ -94,8 +94,7 @@ function perTest(value: (test: TestingState) => number): (state: NodeState) => V
 }
 
 /**
- * Before the first sample of the event loop's lag, the library prints NaN or the largest value of its counter. These
- * lines are removed.
+ * Matches the event loop lag lines to omit: before its first sample, the library prints NaN or its counter's maximum.
  */
 const UNMEASURED = /^nodejs_eventloop_lag_\w+\{.*\} (?:NaN|Nan|9223372036(?:\.\d+)?)\n/gm;
 

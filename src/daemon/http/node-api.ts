@@ -19,7 +19,9 @@ const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const STATE_POLL_INTERVAL_MS = 1_000;
 /** New log entries are collected for this long, and then sent as one event. */
 const ENTRY_DELAY_MS = 100;
-/** With the default --prime-ttl, nodes forward a message at most this far, whatever its ttl is. */
+/**
+ * The hop limit for a test broadcast. With the default --prime-ttl, nodes forward no message further, whatever its ttl.
+ */
 const MAX_HOPS = 4;
 
 /**

@@ -16,9 +16,12 @@ export interface NodeAddress {
 	readonly url: string;
 	/** The node's id, which is usually its port. If it is not given, it is read from the node's state. */
 	readonly port?: number;
-	/** Present if the node runs in this process, so that it can be read without HTTP. */
+	/** Direct access to a node that runs in this process, so that it can be read without HTTP. */
 	readonly api?: NodeApi;
-	/** Replaces TCP for a node in a data folder, whose `url` is only the name of its folder. */
+	/**
+	 * Connects through the control channel instead of TCP. Set for a node in a data folder, whose `url` is only the
+	 * folder's name.
+	 */
 	readonly connect?: (signal: AbortSignal) => Promise<Socket>;
 }
 
@@ -59,12 +62,12 @@ export interface MergedEvent {
 
 const ID_REQUEST_TIMEOUT_MS = 2_000;
 /**
- * The delay doubles after each failure to connect. It starts low because a cluster's dashboard starts before its nodes,
- * and should show them soon.
+ * The first delay before reconnecting to a node, which doubles after each failure. It starts low because a cluster's
+ * dashboard starts before its nodes, and should show them soon.
  */
 const MIN_RECONNECT_DELAY_MS = 100;
 const MAX_RECONNECT_DELAY_MS = 1_000;
-/** A node sends a heartbeat every 5 s, so a longer silence means that it hangs. */
+/** How long a node's event stream may be silent before the node counts as hung. It sends a heartbeat every 5 s. */
 const MAX_SILENCE_MS = 12_000;
 /**
  * The connection timeout for each address of a host name. Node's default is shorter than a round trip on a slow link.
@@ -87,7 +90,7 @@ export class WatchedNodes {
 	#streams = new AbortController();
 	readonly #password: Password | null;
 
-	/** The password goes to the listed addresses only: redirects are not followed. */
+	/** Creates the list of nodes. `password` is sent only to the listed addresses, since redirects are not followed. */
 	constructor(addresses: readonly NodeAddress[], password: Password | null = null) {
 		this.#password = password;
 		for (const address of addresses) this.add(address);
@@ -268,7 +271,7 @@ export async function fetchJson<Answer>(node: WatchedNode, path: string, signal:
 	}
 }
 
-/** If a host has several addresses, a failed request has one error for each. This describes the first. */
+/** Returns a failed request's error message. If the host has several addresses, it uses the first one's error. */
 export function describeError(error: unknown): string {
 	const [first = error] = error instanceof AggregateError ? error.errors : [];
 	return first instanceof Error ? first.message : String(first);

@@ -35,8 +35,8 @@ export function contentPolicy(allowed: {
 
 const POLICY = contentPolicy({});
 /**
- * gossip.html simulates a network and runs code that the user types. Its policy forbids fetch() to servers, so the code
- * cannot control our nodes.
+ * The built files of the exercise page, by request path. That page simulates a network and runs code that the user
+ * types. Its policy forbids fetch() to servers, so the code cannot control our nodes.
  */
 const SIMULATION_FILES: Readonly<Record<string, string>> = {
 	"gossip.html": "../standalone/standalone.html",
@@ -53,7 +53,10 @@ const SIMULATION_POLICY = contentPolicy({
 /** Valid file names. None of them leads out of the folder. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
-/** All requests for a file share one copy and one compression, however slowly their clients read. */
+/**
+ * A cache of static files. All requests for a file share one copy and one compression, however slowly their clients
+ * read.
+ */
 const sharedFiles = new Map<string, { readonly etag: string; readonly bytes: Promise<Buffer> }>();
 
 /**

@@ -9,7 +9,7 @@ import type { Password } from "../../common/password.ts";
 export const SECONDS_PER_GUESS = 5;
 const GUESSES = { burst: 10, perSecond: 1 / SECONDS_PER_GUESS };
 const MAX_CLIENTS = 4_096;
-/** Reports of wrong passwords: one a minute for each address, and this many for all together. */
+/** The minimum time between two reports of a wrong password from one address. REPORTS limits all addresses together. */
 const REPORT_INTERVAL_MS = 60_000;
 const REPORTS = { burst: 20, perSecond: 1 / 10 };
 

@@ -99,9 +99,12 @@ function notFound({ method, path }: HttpRequest): HttpResponse {
 
 export class Dashboard {
 	readonly url: string;
-	/** Lists the latest visitors. The code that opens the page for visitors sets this. */
+	/** Lists the browsers that most recently joined as nodes (--visitors). Set by the code that opens their page. */
 	visitors: () => readonly Host[] = () => [];
-	/** See HttpOptions.visitors. A class changes it if the port that it wanted is in use. */
+	/**
+	 * The port of the --visitors page (see HttpOptions.visitors). A class changes it if the port that it wanted is in
+	 * use.
+	 */
 	visitorsPort: number | null | undefined;
 	readonly nodes: WatchedNodes;
 	readonly history: History;
@@ -118,7 +121,7 @@ export class Dashboard {
 		this.#options = options;
 	}
 
-	/** Returns null if there is no such route. */
+	/** Routes a request to its handler. Returns null if there is no such route. */
 	async answer(request: HttpRequest): Promise<HttpResponse | null> {
 		const { method, path } = request;
 		const { cluster } = this.#options;

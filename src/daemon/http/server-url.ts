@@ -6,12 +6,12 @@ import { type AddressInfo, connect } from "node:net";
 import { formatAddress, isLoopback, isName } from "../../common/address.ts";
 
 /**
- * A loopback connection succeeds immediately, so a short timeout is enough. Windows takes two seconds to report a
- * closed port.
+ * The timeout for probing a loopback port. It is short because an open port answers immediately, while Windows takes
+ * two seconds to report a closed port.
  */
 const CONNECT_TIMEOUT_MS = 300;
 const LOCALHOST = ["127.0.0.1", "::1"];
-/** A server that listens on all addresses has the loopback address in its URL. */
+/** Maps each wildcard listen address to the loopback address to use in the server's URL. */
 const LOOPBACK_OF_WILDCARD = new Map([
 	["", "127.0.0.1"],
 	["0.0.0.0", "127.0.0.1"],
@@ -45,7 +45,7 @@ export async function withLocalhost(url: string): Promise<string> {
 
 async function isListening(host: string, port: number): Promise<boolean> {
 	const socket = connect(port, host);
-	// A busy process runs its timers before it notices a connection that was made meanwhile.
+	// Defer the timeout by one turn: a busy process runs its timers before it notices a completed connection.
 	socket.setTimeout(CONNECT_TIMEOUT_MS, () => setImmediate(() => socket.destroy(new Error("no answer"))));
 	try {
 		await once(socket, "connect");

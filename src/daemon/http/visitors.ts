@@ -28,7 +28,10 @@ const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets
 const KERNEL = new URL("../../../dist/kernels/wasm-128.wasm", import.meta.url);
 const WEBASSEMBLY = "'self' 'wasm-unsafe-eval'";
 const POLICY = contentPolicy({ script: WEBASSEMBLY, img: "'self' data:" });
-/** In a class the page loads the student's own code from a blob. That code can still connect to this server only. */
+/**
+ * The Content-Security-Policy in a class. It lets the page load the student's code from a blob, but still allows
+ * connections only to this server.
+ */
 const CLASS_POLICY = contentPolicy({
 	script: `${WEBASSEMBLY} blob:`,
 	img: "'self' data:",
@@ -36,7 +39,7 @@ const CLASS_POLICY = contentPolicy({
 	worker: "'self' blob:",
 });
 
-/** A node or a visitor. */
+/** The id and display name of a node, or of a browser that has joined as one. */
 export interface Host {
 	readonly id: number;
 	readonly name: string;
@@ -44,7 +47,7 @@ export interface Host {
 
 /** What a node in a browser needs to know about the network. */
 export interface NetworkInfo {
-	/** The nodes that it can connect to. */
+	/** The nodes that the browser can connect to. */
 	readonly nodes: readonly Host[];
 	/** The latest visitors, with the names that they chose. */
 	readonly visitors: readonly Host[];
@@ -72,13 +75,16 @@ export interface VisitorsOptions {
 	readonly connect: (id: number, request: IncomingMessage, socket: Duplex, head: Buffer, clientHost: string) => void;
 	/** Accepts the WebSocket of a student. Present only in a class. */
 	readonly attend?: ((request: IncomingMessage, socket: Duplex, head: Buffer) => void) | undefined;
-	/** Returns the picture of the class that its students see. Present only in a class. */
+	/** Returns the class's nodes and links, for the students' view. Present only in a class. */
 	readonly classNetwork?: (() => unknown) | undefined;
 }
 
 /** How many visitors' names are remembered, so that their finds can be credited after they have left. */
 const MAX_VISITORS = 200;
-/** The limit is high because a whole room scans the QR code together, and each browser opens up to six connections. */
+/**
+ * The connection limit of the visitors' server. It is high because a whole room scans the QR code together, and each
+ * browser opens up to six connections.
+ */
 const MAX_CONNECTIONS = 1_024;
 const REFUSED_HINT =
 	"a browser was refused because it came from a page with another URL; if that is your proxy or DNS name, pass it with --public-url";
@@ -89,7 +95,7 @@ const NO_CLIENT_ADDRESS_HINT =
 export async function startVisitors(options: VisitorsOptions) {
 	const { port, publicUrl, allowedHosts = [], network, attend } = options;
 	const publicPath = publicUrl === null ? [] : new URL(publicUrl).pathname.split("/").slice(1, -1);
-	/** Some proxies pass on the path of the public URL, and others remove it. */
+	/** Strips the --public-url prefix from a request path, if present. Some proxies pass it on, and others remove it. */
 	const routeOf = (path: readonly string[]) =>
 		path.length > publicPath.length && publicPath.every((part, index) => part === path[index])
 			? path.slice(publicPath.length)
@@ -100,7 +106,7 @@ export async function startVisitors(options: VisitorsOptions) {
 		if (!givenHints.has(hint)) options.warn(hint);
 		givenHints.add(hint);
 	};
-	/** Names by id, oldest first. */
+	/** The visitors' names by node id, oldest first. */
 	const visitors = new Map<number, string>();
 	const remember = (id: number, name: string | undefined): void => {
 		if (!Number.isSafeInteger(id) || id <= 0 || name === undefined) return;

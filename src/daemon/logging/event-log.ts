@@ -9,8 +9,8 @@ import { labelFields, LogNames } from "./log-names.ts";
 /** The limit for each kind of line that is marked isRateLimited. Further lines are only counted. */
 const MAX_LINES_PER_MINUTE = 100;
 /**
- * Connection events have a higher limit, because a healthy node reconnects to each peer a few times while a large
- * network forms.
+ * The log events about connections, and their higher rate limit: a healthy node reconnects to each peer a few times
+ * while a large network forms.
  */
 const CONNECTION_LINES = {
 	names: new Set<EventName>(["link-opened", "link-closed", "peer-joined", "peer-evicted"]),

@@ -93,7 +93,7 @@ interface DaemonEvents {
 	readonly kernels: Readonly<KernelReport>;
 	readonly "measuring-cores": NoFields;
 	readonly "cores-divided": { readonly workers: number; readonly threads: number; readonly reason: string };
-	/** The fields of the stage are missing while no test runs. */
+	/** A periodic progress report on the search. The StageProgress fields are absent while no test runs. */
 	readonly searching: Partial<StageProgress> & {
 		readonly above: number;
 		readonly exponent: number | null;
@@ -107,7 +107,7 @@ interface DaemonEvents {
 	readonly "checking-proof": Readonly<Record<"exponent" | "percent" | "seconds_to_go", number>>;
 	/** A proof was deleted before it was exported. `checked`: whether another node had confirmed its result. */
 	readonly "proof-deleted": Hint & { readonly exponent: number; readonly checked: boolean; readonly foreign?: true };
-	/** Proofs of programs that nobody has checked or exported are kept beyond --proof-disk. */
+	/** Proofs from external programs are being kept beyond --proof-disk, because nobody has checked or exported them. */
 	readonly "proofs-over-limit": Hint & { readonly proofs: number };
 	readonly "program-self-test": ProgramTest;
 	/** An external program is ready for work. `from` is the lowest exponent that the program gets. */
@@ -165,7 +165,10 @@ export class EventBus {
 		this.nodeId = nodeId;
 	}
 
-	/** A subscriber is called in the middle of a step of the node, and must not call back into it. */
+	/**
+	 * Registers a subscriber for all events. It is called synchronously while the node is handling an input, so it must
+	 * not call back into the node.
+	 */
 	subscribe(subscriber: Emit): void {
 		this.#subscribers.push(subscriber);
 	}

@@ -14,7 +14,8 @@ import { fieldsOf, hasNumbers, listOf, numberOf, timeOf } from "../../common/loo
 export const TEST_BROADCAST_EXPONENT = 2;
 
 /**
- * The limit applies separately to each result of kindOf(), so that a flood of one kind cannot displace another kind.
+ * How many records to keep of each kind (accepted primes, unconfirmed claims, test broadcasts). Separate limits keep a
+ * flood of one kind from displacing another.
  */
 const MAX_RECORDS_PER_KIND = 50;
 /**
@@ -130,13 +131,16 @@ export class Finds {
 	}
 }
 
-/** A claim is a prime that was announced, but that no node has accepted yet. */
+/**
+ * Classifies a record. A claim is a prime that was announced, but that no node has accepted yet. A rumour is a test
+ * broadcast.
+ */
 function kindOf({ exponent, reports }: FindRecord): "rumour" | "prime" | "claim" {
 	if (exponent === TEST_BROADCAST_EXPONENT) return "rumour";
 	return [...reports.values()].some(({ agreed }) => agreed !== null) ? "prime" : "claim";
 }
 
-/** A log entry that a node reports twice is stored once. */
+/** Whether two log entries describe the same send or receipt, so that one reported twice is stored once. */
 function isSameEntry(a: MessageEntry, b: MessageEntry): boolean {
 	const isSameHop = a.peer === b.peer && a.timestamp === b.timestamp && a.received === b.received && a.ttl === b.ttl;
 	return isSameHop && a.msg_forwarder === b.msg_forwarder && announcementKey(a) === announcementKey(b);

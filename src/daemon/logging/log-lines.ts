@@ -22,7 +22,7 @@ interface LogLine {
 	 * template, and can read the line's fields with `fact`.
 	 */
 	readonly sentence: string | ((fact: (field: string) => string) => string);
-	/** By default the colour follows from the level. */
+	/** The sentence's colour on the terminal. By default it follows from the level. */
 	readonly tone?: Tone;
 	/** Peers can cause this line at any rate, so event-log.ts limits it. */
 	readonly isRateLimited?: true;
@@ -321,7 +321,7 @@ function gossipSentence(fact: (field: string) => string): string {
 	return `received PRIME {exponent}${origin} from {forwarder} with ttl {ttl}, and ${onward}`;
 }
 
-/** Eight characters are enough for users to tell keys apart. */
+/** Abbreviates a public key to eight characters, which is enough for users to tell keys apart. */
 export function shortKey(key: string): string {
 	return key.slice(0, 8);
 }

@@ -27,7 +27,7 @@ export function openLog(events: EventBus, { level, hasPinoFields, show }: LogOpt
 		{ level, ...(hasPinoFields ? {} : READABLE_FIELDS) },
 		{ write: (line) => process.stdout.write(show === undefined ? line : `${show(line.trimEnd())}\n`) },
 	);
-	// Node still prints the error and ends the process, but often only stdout is kept.
+	// Log crashes too: Node prints the error to stderr and exits, but often only stdout is kept.
 	process.on("uncaughtExceptionMonitor", (err) => logger.fatal({ node: events.nodeId, err }, "crashed"));
 	events.wantsMessages = logger.isLevelEnabled("debug");
 	return {

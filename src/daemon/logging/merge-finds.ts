@@ -30,7 +30,7 @@ export interface Hop {
 	readonly from: number;
 	readonly to: number;
 	readonly ttl: number;
-	/** `sent` is null if the sender has not reported the hop, and `received` is null if the receiver has not. */
+	/** When the copy was sent; null if the sender has not reported it. `received` is the same for the receiver. */
 	readonly sent: number | null;
 	readonly received: number | null;
 	/** True for the first copy that the receiver got, false for a duplicate or while the receiver has not reported it. */
@@ -114,7 +114,10 @@ export function mergeRumour(record: FindRecord, announcement: string): Find | nu
 	};
 }
 
-/** Returns the hops of one announcement in the order in which they arrived, without the greetings. */
+/**
+ * Returns the hops of one announcement in the order in which they arrived, without the stored PRIMEs that nodes send on
+ * each new link.
+ */
 function hopsOf(record: FindRecord, announcement: string): Hop[] {
 	const hops = pairSendsWithReceipts(record, announcement);
 	const startedAt = Math.min(...hops.map(sentAt));

@@ -11,9 +11,12 @@ const MAX_ENTRIES = 200;
 /** PRIME messages are rare and interesting, so this many stay in the log after newer entries have displaced them. */
 const MAX_OLDER_PRIMES = 50;
 const MAX_LISTED_PRIMES = 64;
-/** A test broadcast needs to be remembered only until its copies are sent. */
+/** How many of this node's test broadcasts are remembered. Each is needed only until its copies are sent. */
 const MAX_OWN_BROADCASTS = 8;
-/** `Finds` stores reports by node id. Here it has only those of this node, so any id will do. */
+/**
+ * The placeholder node id for this node's reports in `Finds`. No other node's reports are stored there, so any id will
+ * do.
+ */
 const SELF = 0;
 
 /** The names of the counters that have no label. */
@@ -27,8 +30,8 @@ export class MessageLog {
 	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
 	/**
-	 * The two parts of lastEntryId: a text that differs with each start of the node, and the number of entries since
-	 * then.
+	 * A text that differs with each start of the node. With #sequence, the number of entries since then, it forms
+	 * lastEntryId.
 	 */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
@@ -52,8 +55,8 @@ export class MessageLog {
 	 */
 	readonly #ownBroadcastIds: number[] = [];
 	/**
-	 * Some things are counted by other components, such as bytes by the transport. Those stay 0 here, and node-state.ts
-	 * fills them in.
+	 * The counters for GET /metrics. Some things are counted by other components, such as bytes by the transport. Those
+	 * stay 0 here, and node-state.ts fills them in.
 	 */
 	readonly counts = countersAtStart();
 
@@ -93,7 +96,7 @@ export class MessageLog {
 		}
 	}
 
-	/** The node has accepted a prime. A second call for the same exponent corrects its finder. */
+	/** Records that the node has accepted a prime. A second call for the same exponent corrects its finder. */
 	discovered(discovery: Discovery): void {
 		const { exponent, finder, timestamp } = discovery;
 		this.#addReport({ exponent, finder, agreed: timestamp });

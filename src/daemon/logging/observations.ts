@@ -10,13 +10,16 @@ export const TESTING_STATE = s.object({
 	iteration: s.number(),
 	iterations: s.number(),
 	ms_per_iteration: s.number(),
-	/** Remaining seconds. */
+	/** The seconds remaining in the current stage. */
 	eta: s.number(),
-	/** "check": repeats a test of another node. "claim": verifies a prime that a peer has announced. */
+	/**
+	 * Why the test runs. "search": the node's own work. "check": repeats a test of another node. "claim": verifies a
+	 * prime that a peer has announced.
+	 */
 	purpose: s.oneOf(["search", "check", "claim"], "search"),
 	/**
-	 * TF and P-1 look for factors before the primality test (LL or PRP); "confirmation" is the second run that a prime
-	 * needs.
+	 * The test's current stage. Trial factoring (TF) and P-1 look for factors before the primality test (LL or PRP);
+	 * "confirmation" is the second run that a prime needs.
 	 */
 	stage: s.oneOf(["TF", "P-1", "P-1 stage 2", "LL", "PRP", "confirmation"], "LL"),
 	/**
@@ -63,7 +66,10 @@ export const RESPOND_STATE = s.object({
 	output: s.list(
 		s.object({
 			sequence: s.number(),
-			/** Like the times in the message log, this is never corrected for a wrong clock. */
+			/**
+			 * When the line was printed, in Unix seconds. Like the times in the message log, this is never corrected for a
+			 * wrong clock.
+			 */
 			timestamp: s.number(),
 			text: s.text(),
 			is_error: s.boolean(),
@@ -128,15 +134,15 @@ export interface SeenFind {
 	readonly tested: boolean;
 	/** The PRIME messages about this prime that this node sent and received, oldest first. */
 	readonly messages: readonly MessageEntry[];
-	/** Only for test broadcasts: "ORIGINATOR:MSG_ID". */
+	/** Identifies a test broadcast, as "ORIGINATOR:MSG_ID". Absent for primes. */
 	readonly rumour?: string;
 }
 
 /** The answer of GET /finds. */
 export interface SeenFinds {
 	/**
-	 * Increases with each change. It starts at the current time in milliseconds, so that it also increases across
-	 * restarts.
+	 * A counter that increases with each change; pass it as `?after=` to get only later changes. It starts at the current
+	 * time in milliseconds, so that it also increases across restarts.
 	 */
 	readonly revision: number;
 	/** When the node was last reset, if ever. */

@@ -11,7 +11,9 @@ type Mutable<T> = { -readonly [Key in keyof T]: T[Key] };
 type PeerRecord = Mutable<Acquaintance> & { readonly faults: Violation[] };
 
 export class PeerHistory {
-	/** By peer id. The key null collects the violations on connections whose node was not identified. */
+	/**
+	 * Each peer's statistics, by id. The key null collects the violations on connections whose node was not identified.
+	 */
 	readonly #peers = new Map<number | null, PeerRecord>();
 
 	countReceived(peer: number, timestamp: number): void {

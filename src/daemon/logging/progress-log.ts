@@ -18,7 +18,7 @@ interface SearchProgress {
 	readonly cpuSeconds: number;
 }
 
-/** Returns a function to call about once a minute. */
+/** Returns a function that logs the search's progress. Call it about once a minute. */
 export function createProgressLog(
 	recorder: Pick<EventRecorder, "write">,
 	startedAt: number,

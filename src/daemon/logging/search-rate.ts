@@ -15,7 +15,10 @@ const OWN_WINDOW_MS = 60_000;
  * matter.
  */
 const MAX_OTHERS_WINDOW_MS = 300_000;
-/** The window starts at the oldest batch that is still counted, but it is never shorter than this. */
+/**
+ * The shortest window over which other nodes' speed is averaged. Otherwise the window starts at the oldest batch still
+ * counted.
+ */
 const MIN_OTHERS_WINDOW_MS = 60_000;
 /**
  * The batch limit is enough for one batch a second from about thirty nodes. Beyond it, the older half of the batches is

@@ -3,7 +3,7 @@
 let importCount = 0;
 let canImportBlobs: Promise<boolean> | undefined;
 
-/** Runs the module again at each call. Stack traces name it `file`. */
+/** Imports `code` as a module, and runs it again at each call. Stack traces name it `file`. */
 export async function importText(code: string, file: string): Promise<Readonly<Record<string, unknown>>> {
 	// The count makes each data: URL unique, since a browser runs a module only once for each URL.
 	const text = `${code}\n// ${++importCount}\n//# sourceURL=${file}`;

@@ -46,9 +46,9 @@ export function toCommonJs(code: string, file: string): string {
 }
 
 /**
- * An ES module runs only once, and importing it for each of a thousand nodes would take seconds. So each file becomes a
- * function. The result runs them, and returns the main file's exports. `nameOf` gives a file's name in stack traces;
- * the path of the main file is "".
+ * Compiles a solution's main file and its helpers, and returns a function that runs them afresh and returns the user's
+ * functions. Each file becomes a function, because an ES module runs only once and importing it for each of a thousand
+ * nodes would take seconds. `nameOf` gives a file's name in stack traces; the main file's path is "".
  */
 export async function link(
 	code: string,

@@ -5,7 +5,7 @@ import type { UserField } from "./user-output.ts";
 
 const MAX_FIELDS = 16;
 const MAX_ITEMS = 8;
-/** The depth limit also ends cycles. */
+/** How many levels of nested values are shown. This also ends cycles. */
 const MAX_DEPTH = 3;
 const MAX_STRING_LENGTH = 300;
 /** Larger BigInts are not printed, because converting a Mersenne number to decimal could take minutes. */

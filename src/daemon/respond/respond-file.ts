@@ -39,7 +39,10 @@ const MAX_LOGGED_PROBLEMS = 64;
  * Ctrl-C. After this time its peers normally evict it anyway.
  */
 const RESPOND_TIMEOUT_MS = 10_000;
-/** The limit for a version that has timed out before. With the full limit, every message would stall the node again. */
+/**
+ * The time limit per call for a version of the user's file that has timed out before. With the full limit, every
+ * message would stall the node again.
+ */
 const REPEATED_TIMEOUT_MS = 200;
 const WATCH_INTERVAL_MS = 500;
 
@@ -54,8 +57,8 @@ interface FileContext {
 const contextOf = new WeakMap<UserRespond, FileContext>();
 
 /**
- * The function that the file exports as its default or as "respond", with its routines. Throws RespondFileError. A node
- * of an assignment instead starts with a function that does nothing.
+ * Loads the function that the --respond file exports as its default or as "respond", with its routines. Throws
+ * RespondFileError. A node of an assignment instead starts with a function that does nothing.
  */
 export async function readRespond(file: string): Promise<LoadedRespond> {
 	const context = { sources: new SourceFiles(), output: new UserOutput() };
@@ -199,7 +202,7 @@ export function guarded(
 	return Object.assign(wrapped, { output });
 }
 
-/** The location comes first, so that it survives when a long reason is cut off. */
+/** Formats an error for the dashboard. The location comes first, so that it survives when a long reason is cut off. */
 function outputLine({ reason, at }: RespondProblem): string {
 	return `${basename(at)}: ${reason}`;
 }

@@ -50,7 +50,8 @@ export async function importAfresh(path: string, sources: SourceFiles): Promise<
 }
 
 /**
- * Empties the cache of require(). The hook sees the imports of the whole process, and changes only those of this load.
+ * Evicts the user's files from require()'s cache, and returns a resolve hook that appends `query` to their URLs so that
+ * they load again. The hook sees all imports of the process, but changes only those of this load.
  */
 function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 	/** The URLs of the files so far, without the query, which is how require() names its caller. */

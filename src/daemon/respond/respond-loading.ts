@@ -90,7 +90,10 @@ function isPython(file: string): boolean {
 	return extname(file).toLowerCase() === ".py";
 }
 
-/** Node can put a timeout on a script but not on a function call, so the function is called from a one-line script. */
+/**
+ * Calls a function, and throws if it runs longer than `timeout` milliseconds. Node can put a timeout on a script but
+ * not on a function call, so the function is called from a one-line script.
+ */
 function terminateAfter<Result>(timeout: number, call: () => Result): Result {
 	context ??= createContext({});
 	context["call"] = call;

@@ -9,7 +9,8 @@ import type { Message } from "../../protocol/respond.ts";
 import type { RespondState } from "../logging/observations.ts";
 
 /**
- * MAX_LINES and LINE_RATE apply to each group of lines, so that printing on every PING cannot hide an error or a PRIME.
+ * How many output lines are kept per group (errors, lines printed for a PRIME, and the rest). Like LINE_RATE it applies
+ * per group, so that printing on every PING cannot hide the other two.
  */
 const MAX_LINES = 40;
 const LINE_RATE = { burst: 30, perSecond: 10 };
@@ -69,7 +70,10 @@ export class UserOutput {
 		if (group.lines.length > MAX_LINES) group.lines.shift();
 	}
 
-	/** Call this when a new version has loaded. Keeps only what it printed while loading, since `startedAt`. */
+	/**
+	 * Discards the output of the file's previous version. Keeps only what the new one printed while loading, since
+	 * `startedAt`.
+	 */
 	discardOldVersion(startedAt: number): void {
 		for (const group of this.#groups.values()) {
 			group.lines = group.lines.filter(({ timestamp, message }) => timestamp >= startedAt && message === null);

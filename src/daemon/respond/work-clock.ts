@@ -1,9 +1,9 @@
 // Measures the time that counts against the limits of a user's code. That is CPU time, so that a busy machine does not
 // make a function look endless.
 
-/** Code that waits uses no CPU time. It is stopped after this many times its limit. */
+/** Real time may exceed a CPU time limit by this factor. That stops code that only waits, and so uses no CPU time. */
 export const MAX_SLOWDOWN = 10;
-/** A longer gap between two readings suggests that the machine was suspended. */
+/** The most real time that is counted between two readings. A longer gap suggests that the machine was suspended. */
 const MAX_GAP_MS = 1_000;
 
 /** What process.cpuUsage() returns, in microseconds. */

@@ -13,9 +13,7 @@ export function readLine(raw: unknown, node: number): LogLine {
 	return typeof type === "string" ? readMessage(raw, type, node) : readFault(raw);
 }
 
-/**
- * Reads each field separately instead of using a schema, which would be too slow for thousands of messages per second.
- */
+/** Parses a logged message field by field. A schema would be too slow for thousands of messages per second. */
 function readMessage(raw: unknown, type: string, node: number) {
 	const { msg_id, msg_originator, msg_forwarder, peer, ttl, timestamp, data, about, received, duplicate } =
 		fieldsOf(raw);

@@ -27,9 +27,12 @@ const countsByResult = <Count>(count: Count) => ({
 
 /** The strip: the search range divided into columns, which the dashboard draws as a bar chart. */
 const STRIP_STATE = s.objectOrNull({
-	/** linear: all columns are equally wide; log: each is wider than the one before by the same factor, from 1,024 up. */
+	/**
+	 * The scale of the columns. linear: all columns are equally wide; log: each is wider than the one before by the same
+	 * factor, from 1,024 up.
+	 */
 	scale: s.oneOf(["linear", "log"], "linear"),
-	/** Ascending; column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
+	/** The column boundaries, ascending: column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: s.list(s.number()),
 	/**
 	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has not looked for small
@@ -50,9 +53,15 @@ const ADDRESS_STATE = s.object({
 	address: s.text(),
 	/** The id of the node at this address; null if it is unknown. */
 	peer: s.numberOrNull(),
-	/** configured: from --peers. remembered: from an earlier run. learned: from a peer or the DHT in this run. */
+	/**
+	 * Where the address came from. configured: from --peers. remembered: from an earlier run. learned: from a peer or the
+	 * DHT in this run.
+	 */
 	source: s.oneOf(["configured", "remembered", "learned"], "learned"),
-	/** connecting: the first attempt is under way. failed: it is being retried. idle: it is not in use. */
+	/**
+	 * The state of the connection to this address. connecting: the first attempt is under way. failed: it is being
+	 * retried. idle: it is not in use.
+	 */
 	state: s.oneOf(["connected", "connecting", "failed", "idle"], "idle"),
 	last_seen: s.timeOrNull(),
 	/** Why the last attempt failed, as a code and in words (protocol/links/diagnosis.ts). */
@@ -60,7 +69,7 @@ const ADDRESS_STATE = s.object({
 	hint: s.textOrNull(),
 });
 
-/** A key that takes part in the shared search. */
+/** A member of the shared search, identified by its public key. */
 const MEMBER_STATE = s.object({
 	/** The first eight characters of the public key, as in `standing`, `leases` and `reservations`. */
 	key: s.text(),
@@ -146,7 +155,7 @@ const CLUB_STATE = s.objectOrNull({
 });
 
 const SEARCH_STATE = s.object({
-	/** Compute processes; 0: this node does not search. */
+	/** The number of compute processes; 0 if this node does not search. */
 	workers: s.number(),
 	testing: s.list(TESTING_STATE),
 	/** The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its remaining seconds. */
@@ -162,7 +171,7 @@ const SEARCH_STATE = s.object({
 	squarings_done: s.number(),
 	/** Tests of exponents for which another node had a result already. */
 	checks_done: s.number(),
-	/** checks_done / tests_done. */
+	/** The fraction of this node's tests that were double checks: checks_done / tests_done. */
 	share_done_twice: s.number(),
 	/** "shared": the nodes divide the work and publish signed results. "alone": each node searches on its own. */
 	mode: s.oneOf(["shared", "alone"], "alone"),
@@ -186,7 +195,10 @@ const SEARCH_STATE = s.object({
 	 */
 	network_tests_per_second: s.number(),
 	network_squarings_per_second: s.number(),
-	/** At most 64 keys: this node's own, then the forked and wrong ones, the untrusted ones, and the trusted ones. */
+	/**
+	 * The trust level of up to 64 public keys: this node's own, then the forked and wrong ones, the untrusted ones, and
+	 * the trusted ones.
+	 */
 	standing: s.list(
 		s.object({
 			/** The first eight characters of the public key. */
@@ -244,7 +256,7 @@ const SEARCH_STATE = s.object({
 	keys_at_work: s.number(),
 	cells_leased: s.number(),
 	cells_held: s.number(),
-	/** The number of other keys in each standing. */
+	/** The number of other keys at each trust level (see STANDINGS). */
 	keys: s.object({ known: s.number(), stranger: s.number(), wrong: s.number(), forked: s.number() }),
 	/**
 	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the bounds of earlier
@@ -334,8 +346,8 @@ export const NODE_FIELDS = {
 			peer: s.number(Number.NaN),
 			direction: s.oneOf(["dialled", "accepted"], "accepted"),
 			/**
-			 * punched: UDP with hole punching through the routers of both ends. relayed: through a third node that both can
-			 * reach.
+			 * The link's transport. punched: UDP with hole punching through the routers of both ends. relayed: through a
+			 * third node that both can reach.
 			 */
 			way: s.oneOf(["tcp", "punched", "relayed"], "tcp"),
 			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */

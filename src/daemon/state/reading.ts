@@ -108,7 +108,7 @@ function readSearch({ testing, listed, strip, ...search }: ParsedState["search"]
 		 * list.
 		 */
 		listed: listed === null ? null : describeImportedLists(listed),
-		/** Null if the bounds of its columns are missing or not ascending, since it cannot be drawn then. */
+		/** The data for the bar chart of the range; null if its column bounds are missing or not ascending. */
 		strip: bounds.length > 1 && isAscending ? strip : null,
 	};
 }

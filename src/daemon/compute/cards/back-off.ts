@@ -8,7 +8,7 @@ import { DAY_MS } from "../../../search/limits.ts";
 const FIRST_WAIT_MS = 2_000;
 /** The maximum retry delay for a failing GPU: `share` of the outage so far, clamped between `everyMs` and `maxMs`. */
 const CARD_RETRY = { everyMs: 30_000, share: 1 / 100, maxMs: 3_600_000 };
-/** A card on which a test has run for this long has recovered. */
+/** How long a test must run on a GPU before the GPU counts as recovered. */
 const RECOVERED_MS = 600_000;
 const TEST_FAILURES_BEFORE_PAUSE = 3;
 const MAX_FAILED_TESTS = 64;
@@ -20,7 +20,7 @@ export interface Wait {
 	readonly ms: number;
 }
 
-/** The failures of one program. */
+/** Tracks one external program's failures, and computes the retry delays for its GPU and for each test. */
 export class BackOff {
 	#outage: { readonly since: number; failures: number } | undefined;
 	/** The exponents of the failures since the last verified result. */

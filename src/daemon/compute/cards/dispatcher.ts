@@ -12,7 +12,7 @@ import type { Emit } from "../../logging/events.ts";
 import { BackOff, type Wait } from "./back-off.ts";
 import { CardError, ProgramError } from "./program-error.ts";
 
-/** Each program has one test running and the next one being factored. */
+/** How many tests to hold per external program: one running, and the next being factored. */
 const TESTS_PER_PROGRAM = 2;
 /**
  * The node may hold this many tests that occupy no worker (such as those awaiting a proof check), plus one per program.
@@ -20,8 +20,8 @@ const TESTS_PER_PROGRAM = 2;
  */
 const MAX_SIDE_TESTS = 6;
 /**
- * Factoring takes about 4 % of the test time that a factor would save. It does not delay a busy program, so its depth
- * is chosen as if a factor saved this many tests. That takes less than half a test.
+ * Sets the depth of factoring while the external program is busy anyway: a factor is valued at this many tests.
+ * Factoring takes about 4 % of the time that a factor would save, so this costs less than half a test.
  */
 const DEEP_FACTORING_TESTS = 10;
 /** Factoring counts as late once it has taken this fraction of a program's test time. */
@@ -52,7 +52,9 @@ export interface Steps<Program extends Worker> {
 		signal: AbortSignal,
 	) => Promise<FactoredResult | undefined>;
 	readonly runOn: (program: Program) => Promise<void>;
-	/** Rejects with CardError if the program is still not working. It leaves the test's files alone. */
+	/**
+	 * Runs a short trial on the program, and rejects with CardError if it still fails. Leaves this test's files alone.
+	 */
 	readonly tryOut: (program: Program) => Promise<void>;
 	readonly verify: () => Promise<TestResult>;
 	/** Replaces runOn() and verify() if one of the node's own workers takes the test. */
@@ -77,7 +79,7 @@ interface Slot<Program> {
 }
 
 interface Pause extends Wait {
-	/** Whether the pause ends only when the program has shown that it computes. */
+	/** Whether the program must pass a short trial run (trial.ts) before the pause ends. */
 	readonly needsTrial: boolean;
 	isInTrial?: true;
 }
@@ -96,7 +98,7 @@ export class Dispatcher<Program extends Worker> {
 	readonly #slots: readonly Slot<Program>[];
 	/** The tests that are waiting for a program or a worker, oldest first. */
 	readonly #waiting = new Set<Waiting<Program>>();
-	/** The tests that our own engine is running or has queued. */
+	/** The number of tests that the built-in engine is running or has queued. */
 	#processorTests = 0;
 	/** The number of proof checks and prime confirmation runs in progress. */
 	#checks = 0;
@@ -118,7 +120,7 @@ export class Dispatcher<Program extends Worker> {
 		return this.#dependencies.workers + TESTS_PER_PROGRAM * this.#working.length + sideTests;
 	}
 
-	/** Describes the current problems. */
+	/** Returns warnings about paused programs, tests on hold, and a CPU that cannot keep up. */
 	warnings(): string[] {
 		const warnings = this.#slots.flatMap((slot) => this.#warningsAbout(slot));
 		if (!this.#wasBehindToday()) return warnings;
@@ -236,7 +238,10 @@ export class Dispatcher<Program extends Worker> {
 		this.#dispatch();
 	}
 
-	/** Free programs choose first. The node's own workers get the tests that the programs do not need. */
+	/**
+	 * Assigns the waiting tests, first to idle external programs. The node's own workers get those that the programs do
+	 * not need.
+	 */
 	#dispatch(): void {
 		for (const slot of this.#working) {
 			if (slot.running === null) this.#startNextOn(slot);
@@ -306,7 +311,10 @@ export class Dispatcher<Program extends Worker> {
 		return MAX_SIDE_TESTS + this.#slots.length;
 	}
 
-	/** A failure of our own engine does not count against the program. */
+	/**
+	 * Backs off the test or the program after a failure. A failure of the built-in engine does not count against the
+	 * program.
+	 */
 	#onFailure(slot: Slot<Program>, { exponent, signal }: Steps<Program>, error: unknown): void {
 		if (!(error instanceof ProgramError) || signal.aborted) return;
 		const { now, after } = this.#dependencies;
@@ -331,7 +339,9 @@ export class Dispatcher<Program extends Worker> {
 		this.#dispatch();
 	}
 
-	/** A failing GPU may damage saves, so it gets a test again only after a trial. */
+	/**
+	 * Ends a program's back-off. A failing GPU may damage saves, so it must pass a trial run before it gets a test again.
+	 */
 	#endPause(slot: Slot<Program>, pause: Pause): void {
 		if (slot.pause !== pause || pause.isInTrial === true) return;
 		const end = (): void => {

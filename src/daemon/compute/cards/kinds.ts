@@ -24,7 +24,8 @@ export interface ProgramKind {
 	/** Arguments that we reject because they make the program do other work, use other folders, or contact a server. */
 	readonly refused: RegExp;
 	/**
-	 * Engines cannot read each other's save files. `any` matches the flags that select one; `preferred` is our default.
+	 * The flags that select the program's compute backend: `any` matches all of them, and `preferred` is our default.
+	 * Backends cannot read each other's save files.
 	 */
 	readonly engines?: { readonly any: RegExp; readonly preferred: string };
 	/** The file to read progress from, if the program does not flush its standard output. */

@@ -29,7 +29,7 @@ interface Dependencies {
 	readonly signal: AbortSignal;
 }
 
-/** Rejects with CommandError if a program fails its self-test. */
+/** Creates the search engine for a node with --program. Rejects with CommandError if a program fails its self-test. */
 export async function createProgramEngine(
 	options: ProgramEngineOptions,
 	dependencies: Dependencies,
@@ -54,7 +54,7 @@ export async function createProgramEngine(
 		after: (ms, callback) => void setTimeout(callback, ms).unref(),
 	});
 	const closing = new AbortController();
-	/** The latest request for each exponent that is with the dispatcher. */
+	/** The pending result of the latest test sent to the dispatcher, by exponent. */
 	const running = new Map<number, Promise<TestResult>>();
 	const folderOf = (exponent: number): TestFolder => new TestFolder(exponent, programFolder(dataDir, exponent));
 	const ableTo = (exponent: number): ProgramWorker[] =>

@@ -59,7 +59,9 @@ export function followLog(path: string, onLine: (line: string) => void): () => v
 	};
 }
 
-/** Reads what follows `position`, or from the start if the file has become shorter than that. */
+/**
+ * Reads a file from `position`, or from the start if it has shrunk below that. Returns at most the last MAX_READ_BYTES.
+ */
 export function readEnd(path: string, position = 0): { readonly text: string; readonly end: number } {
 	const file = attempt(() => openSync(path, "r"), undefined);
 	if (file === undefined) return { text: "", end: position };

@@ -25,8 +25,8 @@ const MIN_MEASURED_MS = 1_000;
 const STORE_INTERVAL_MS = 60_000;
 const DISK_CHECK_INTERVAL_MS = 5_000;
 /**
- * By default a program may be silent for as long as our own engine needs for this many iterations. The limit is higher
- * at the end, when the program builds and checks its proof.
+ * The default stall timeout for an external program, as the time that the built-in engine needs for this many
+ * iterations. It is higher at the end of a test, when the program builds and checks its proof.
  */
 const SILENCE = { iterations: 10 * REPORT_ITERATIONS, iterationsAtEnd: 5_000_000, minMs: 120_000 };
 
@@ -85,7 +85,9 @@ export class ProgramWorker {
 		return this.#options.processor.estimateSeconds(exponent) / (this.program.usesCard ? TYPICAL_CARD_SPEEDUP : 1);
 	}
 
-	/** Rejects with EngineError unless the program proves a known prime. */
+	/**
+	 * Has the program test a known prime. Rejects with EngineError unless it produces a valid proof of the right result.
+	 */
 	async selfTest(signal: AbortSignal): Promise<void> {
 		const { selfTest: exponent, saveFormat } = this.program;
 		const folder = new TestFolder(exponent, this.#file.replace(/\.json$/, "-self-test"));
@@ -104,8 +106,8 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Rejects with CardError unless the program can begin another test of about this size, which needs as much of the
-	 * GPU's memory. That tells a failing GPU from a failing test.
+	 * Runs a short trial with an exponent just above `size`, which needs as much GPU memory, to tell a failing GPU from a
+	 * failing test. Rejects with CardError if the program cannot start it.
 	 */
 	async tryOut(size: number, signal: AbortSignal): Promise<void> {
 		const [exponent = size] = candidatesAbove(size);
@@ -116,9 +118,9 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Begins or continues the test, whose state must have been written. Resolves with a description of the program's end
-	 * if it has left a complete proof, and otherwise rejects with
-	 * RunError, or with CardError if the disk is full.
+	 * Starts or resumes the test in `folder`, whose test.json must exist. If the program leaves a complete proof,
+	 * resolves with a description of how it exited. Otherwise rejects with RunError, or with CardError if the disk is
+	 * full.
 	 */
 	async run(folder: TestFolder, signal: AbortSignal, onIteration: (iteration: number) => void): Promise<string> {
 		// The program may have been stopped while it wrote its proof.
@@ -149,7 +151,7 @@ export class ProgramWorker {
 
 	/**
 	 * Verifies the folder's proof, which must be complete. A wrong proof deletes the folder. If our engine fails, the
-	 * proof is kept for another check.
+	 * proof is kept for another check. `ending` describes how the program exited, for error messages.
 	 */
 	async verify(folder: TestFolder, ending: string, options: WorkOptions): Promise<ResidueResult> {
 		const { exponent } = folder;
@@ -249,7 +251,7 @@ export async function hasCompleteProof(folder: TestFolder): Promise<boolean> {
 	return file !== undefined && looksLikeProofOf(folder.exponent, file);
 }
 
-/** A result line that contradicts the proof is discarded. */
+/** Returns the program's result line and shift count, or empty values if the line contradicts the verified proof. */
 function reportIfAgreeing(
 	programLine: string,
 	{ exponent, prime, res64 }: Pick<ResidueResult, "exponent" | "prime" | "res64">,

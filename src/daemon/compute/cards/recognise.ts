@@ -11,7 +11,10 @@ import { LastLines } from "./program-output.ts";
 import { MPRIME_OFFLINE } from "./settings.ts";
 import { runSupervised } from "./supervisor.ts";
 
-/** Even -h can be slow, because GPU programs load their driver to list the devices. */
+/**
+ * How long to wait for a program's -h output. It can be slow, because GPU programs load their driver to list the
+ * devices.
+ */
 const HELP_TIMEOUT_MS = 30_000;
 const MAX_HELP_LINES = 1_000;
 const MAX_SCRIPT_BYTES = 65_536;
@@ -20,7 +23,7 @@ export interface Program extends ProgramKind {
 	readonly path: string;
 	/** The user's arguments, plus our default engine flag if the user chose no engine. */
 	readonly extraArguments: readonly string[];
-	/** Programs with the same value can continue each other's tests. */
+	/** Identifies the program's save file format. Programs with the same value can resume each other's tests. */
 	readonly saveFormat: string;
 }
 
@@ -49,7 +52,10 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 	return { ...kind, path, extraArguments: args, saveFormat: [kind.name, ...args.filter(isEngine)].join(" ") };
 }
 
-/** The path is the longest prefix of the command that names a file, so spaces in it need no quotes. */
+/**
+ * Splits a --program value into a path and arguments. The path is the longest prefix of the command that names a file,
+ * so spaces in it need no quotes.
+ */
 export function splitCommand(command: string): { path: string; args: string[] } {
 	const words = [...command.matchAll(/"[^"]*"|'[^']*'|\S+/g)];
 	for (const [index, word] of [...words.entries()].toReversed()) {

@@ -11,7 +11,9 @@ import { runSupervised } from "./supervisor.ts";
 const POLL_INTERVAL_MS = 500;
 /** How long a program may take to save its work after SIGINT. */
 const GRACE_MS = 30_000;
-/** On some systems mprime waits for more work after its result. */
+/**
+ * How long a program may keep running after its result. On some systems mprime waits for more work instead of exiting.
+ */
 const EXIT_AFTER_RESULT_MS = 3_000;
 /** How many times a program may roll back without passing its furthest iteration. */
 const MAX_ROLLBACKS = 8;
@@ -25,7 +27,7 @@ interface RunOptions {
 	readonly onIteration: (iteration: number) => void;
 }
 
-/** Settles when the program has ended. Resolves with a description of that end, for an error message. */
+/** Runs the program until it exits or is stopped. Resolves with a description of how it ended, for error messages. */
 export async function runProgram(
 	program: ProgramKind,
 	run: Run,

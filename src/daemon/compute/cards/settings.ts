@@ -27,7 +27,10 @@ export interface Settings {
 	readonly files: Readonly<Record<string, string>>;
 }
 
-/** The programs report their progress at least this often. PRPLL's checks come at multiples of it. */
+/**
+ * The most iterations between two progress reports of an external program. PRPLL's error checks come at multiples of
+ * it.
+ */
 export const REPORT_ITERATIONS = 20_000;
 /** These prime.txt settings make mprime stay offline, ask no questions, and exit when its work is done. */
 export const MPRIME_OFFLINE = "UsePrimenet=0\nStressTester=0\nExitWhenOutOfWork=1\n";
@@ -67,7 +70,10 @@ export function prpllSettings({ exponent, power, path, extraArguments }: Run): S
 	};
 }
 
-/** Each line of tune.txt is "COST TRANSFORM # LARGEST_EXPONENT", and PRPLL takes the first that is large enough. */
+/**
+ * Returns the entries of PRPLL's tune.txt, or none if they would select an unsuitable FFT for the exponent. Each line
+ * of tune.txt is "COST TRANSFORM # LARGEST_EXPONENT", and PRPLL takes the first that is large enough.
+ */
 function tuningFor(exponent: number, lines: readonly string[]): string[] {
 	const entries = lines.flatMap((line) => {
 		const [, transform, limit] = /^\s*[\d.]+\s+([^\s#]+)(?:\s*#\s*(\d+))?/.exec(line) ?? [];

@@ -24,7 +24,10 @@ interface SupervisorOptions {
 	readonly onLine: (line: string) => void;
 }
 
-/** Resolves when the program has ended. Exit codes are ignored, since 0 may follow a failure. */
+/**
+ * Runs a command under a supervisor process, and resolves when it has ended. Exit codes are ignored, since 0 may follow
+ * a failure.
+ */
 export async function runSupervised(command: readonly string[], options: SupervisorOptions): Promise<void> {
 	const { folder, nice, signal, graceMs, onLine } = options;
 	if (signal.aborted) return;
@@ -66,7 +69,7 @@ export async function lockWhenFree(folder: string, onLost?: () => void): Promise
 	}
 }
 
-/** Process ids are reused, so a group is ours only if a member works in our folder. */
+/** Whether a process in this process group has `folder` as its working directory. The id alone may have been reused. */
 function isGroupIn(folder: string, group: number): boolean {
 	const members = attempt(() => readdirSync("/proc"), []).filter((pid) => processStat(Number(pid))?.group === group);
 	return members.some((pid) => attempt(() => readlinkSync(`/proc/${pid}/cwd`) === realpathSync(folder), false));

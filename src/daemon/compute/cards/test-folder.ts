@@ -10,14 +10,15 @@ import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
 /**
- * The disk space for saving, in residues: a save holds up to three, and is written before the previous one is deleted.
+ * The disk space needed to save a test, in residues of exponent / 8 bytes. A save holds up to three, and is written
+ * before the previous one is deleted.
  */
 const RESIDUES_TO_SAVE = 4;
-/** Logs and settings need some room however small the residues are. */
+/** The disk space reserved for logs and settings, however small the exponent is. */
 const MIN_FREE_BYTES = 65_536;
 
 export interface TestState {
-	/** Only a program with the same Program.saveFormat can resume the test. */
+	/** The format of the test's save files. Only a program with the same Program.saveFormat can resume it. */
 	readonly saveFormat: string;
 	/** The proof power. It is fixed for the whole test, because it determines which residues the program stores. */
 	readonly power: number;

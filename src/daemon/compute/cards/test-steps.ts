@@ -71,7 +71,10 @@ export async function stepsOfTest(
 		onOverall?.({ exponent, stage: "PRP", step: "proof", done: 1, stageDone: iteration / iterations, secondsToGo });
 	}
 
-	/** The proof is planned this late because the residues of the program's last test are gone by now. */
+	/**
+	 * Sets up the folder for a new test. The proof is planned only now, when the previous test's residues have left the
+	 * disk.
+	 */
 	async function begin({ name, program: { minPower, saveFormat } }: ProgramWorker): Promise<void> {
 		await folder.remove();
 		const { power = 0 } = (await planProof(minPower)) ?? {};

@@ -69,8 +69,8 @@ export class OwnerControl {
 	}
 
 	/**
-	 * Call this before the search starts, so that a paused or leaving node begins nothing. From now on commands are
-	 * accepted, and wait for listen().
+	 * Restores the paused or leaving state, and opens the control channel, whose commands wait for listen(). Call it
+	 * before the search starts, so that a paused or leaving node begins no tests.
 	 */
 	restore(serveHttp: HttpHandler): void {
 		noteJob(this.#folder);
@@ -144,7 +144,10 @@ export class OwnerControl {
 		}
 	}
 
-	/** An answer waits for the write that its command has caused, so that it stays true after a crash. */
+	/**
+	 * Delays an answer until the command's changes are on disk, so that it stays true after a crash. Adds a warning if
+	 * they cannot be stored.
+	 */
 	async #onceStored(answer: Answer): Promise<Answer> {
 		if (answer.isRefused === true || (await this.#node.conditions.untilStored())) return answer;
 		return say(...answer.lines, CANNOT_STORE);

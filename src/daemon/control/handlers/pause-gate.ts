@@ -35,7 +35,7 @@ export class PauseGate {
 		return this.#tests.values().some((test) => test.exponent === exponent && !test.hasProof);
 	}
 
-	/** Resolves when all requests have stopped. */
+	/** Interrupts all computations until resume(). Resolves when they have stopped. */
 	pause(): Promise<void> {
 		this.#isPaused = true;
 		return this.#stopRequests();

@@ -42,7 +42,7 @@ export class TakeOver {
 	readonly #config: NodeConfig;
 	readonly #node: DaemonNode;
 	readonly #gate: PauseGate;
-	/** Requests run one after another, since two could copy the same files. */
+	/** Serializes take-over requests, since two could copy the same files. */
 	#queue: Promise<unknown> = Promise.resolve();
 
 	constructor(config: NodeConfig, node: DaemonNode, gate: PauseGate) {
@@ -51,7 +51,9 @@ export class TakeOver {
 		this.#gate = gate;
 	}
 
-	/** `target` is an exponent, a member as `status` names it, or the name of a folder. */
+	/**
+	 * Takes over another member's tests. `target` is an exponent, a member as `status` names it, or the name of a folder.
+	 */
 	request(target: number | string, view: ClubView): Promise<Answer> {
 		const answer = this.#queue.then(() => this.#takeAll(target, view));
 		this.#queue = answer;

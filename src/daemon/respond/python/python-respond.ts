@@ -14,7 +14,7 @@ export interface Pyodide {
 	setInterruptBuffer(buffer: Int32Array): void;
 }
 
-/** For loadPyodide(). A fixed hash seed makes the order of a set of strings reproducible. */
+/** The options for loadPyodide(). A fixed hash seed makes the order of a set of strings reproducible. */
 export const PYODIDE_OPTIONS = { env: { PYTHONHASHSEED: "0" }, stdin: (): null => null };
 
 /** Copies the memory of an interpreter that was loaded with `_makeSnapshot`, for `_loadSnapshot`. */
@@ -86,7 +86,7 @@ interface Effects {
 	readonly largest: readonly [exponent: number, sender: number] | null;
 	readonly evicted: readonly number[];
 	readonly wrongValues: readonly WrongValue[];
-	/** `fields` is SentFields as JSON. */
+	/** The messages that the call sent, with their recipients. `fields` is SentFields as JSON. */
 	readonly sent: readonly (readonly [peer: number, fields: string])[];
 }
 type SentFields = readonly [msg_type: Message["msg_type"], originator: number | null, ttl: number, data: number | null];
@@ -115,7 +115,7 @@ const CALL_TIMEOUT_MS = 1_000;
 const MAX_STORED_PRIMES = 256;
 
 export class Python {
-	/** A call of a function that takes longer throws an error with the name TimeoutError. */
+	/** The time limit for one call of a user's function. A longer call throws an error named TimeoutError. */
 	timeoutMs = CALL_TIMEOUT_MS;
 	readonly #dependencies: Dependencies;
 	readonly #module: ProgramModule;
@@ -238,7 +238,7 @@ export class Python {
 }
 
 function stateForPython(state: State, message: Message | null): object {
-	// Code that calls a respond function itself, such as a user's test, may predate these two fields.
+	// Code that calls a respond function itself, such as a user's test, may predate `now` and `last_heard`.
 	const { now = 0, last_heard = {} } = state as Partial<State>;
 	const { biggest_prime, biggest_prime_sender, msg_id } = state;
 	const peers = state.peers.map((peer) => [peer, last_heard[peer] ?? now]);
@@ -257,7 +257,10 @@ function storePrime(primes: PythonNode["primes"], message: Message): void {
 	dropOldest(primes, MAX_STORED_PRIMES);
 }
 
-/** Consecutive sends of the same message become one action with several recipients. */
+/**
+ * Converts the messages that Python sent into send actions. Consecutive sends of the same message become one action
+ * with several recipients.
+ */
 function toSends(
 	sent: Effects["sent"],
 	state: State,
@@ -280,8 +283,8 @@ function toSends(
 }
 
 /**
- * A forwarded message keeps its msg_id, and any fields that Python does not see, although send_message_to of the
- * original exercise overwrites the msg_id.
+ * Builds a protocol message from the fields that Python sent. A forwarded message keeps its msg_id, and any fields that
+ * Python does not see, although send_message_to of the original exercise overwrites the msg_id.
  */
 function toMessage(
 	[msg_type, originator, ttl, data]: SentFields,

@@ -9,7 +9,10 @@ const SIGINT = 2;
  * probably suspended or starved of CPU.
  */
 const MAX_COUNTED_GAP_MS = 50;
-/** Reading the CPU time takes a system call, and Python polls many times in a millisecond. */
+/**
+ * The minimum interval between two reads of the CPU time. Each takes a system call, and Python polls many times a
+ * millisecond.
+ */
 const WORK_CLOCK_INTERVAL_MS = 10;
 /** The interrupt is repeated at this interval, because the user's code may catch the exception. */
 const REPEAT_AFTER_MS = 60;
@@ -23,7 +26,7 @@ export interface TimeLimitDependencies {
 	readonly readUsage?: ReadUsage | undefined;
 }
 
-/** Without `readUsage`, "processor" falls back on real time. */
+/** Whether a time limit counts CPU time ("processor") or real time. Without `readUsage`, both count real time. */
 export type Clock = "processor" | "real";
 
 export class TimeLimit {
@@ -46,7 +49,7 @@ export class TimeLimit {
 		this.#readAt = now();
 	}
 
-	/** Returns the number of a signal, or 0 for none. */
+	/** Answers Pyodide's poll for a signal: SIGINT if the time is up, otherwise 0. */
 	#poll(): number {
 		this.#remainingMs -= this.#elapsedMs();
 		if (!this.#isOver) this.#dependencies.onBusy?.();

@@ -52,7 +52,7 @@ export class Clones {
 		if (other !== undefined) this.#record(id, [host, other.host].toSorted(), other.lastAt + SHOWN_MS);
 	}
 
-	/** A peer reports that this node's id is in use on both of these hosts. */
+	/** Records a peer's report that this node's id is in use on both of these hosts. */
 	onReported(hosts: readonly string[]): void {
 		this.#record(this.#ownId, hosts, this.#now() + REPORT_SHOWN_MS);
 	}

@@ -3,7 +3,10 @@
 // connection. Pure; times are Unix seconds.
 import type { Machine } from "./roster.ts";
 
-/** For this long after a node's first connection, the leases that it receives may be old. */
+/**
+ * How long after its first connection a node may still receive old leases, which do not show that their holders are
+ * alive.
+ */
 const CATCH_UP_SECONDS = 15;
 
 export interface Sighting {

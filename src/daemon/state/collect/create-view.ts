@@ -35,8 +35,8 @@ export function createView(
 	const { workers, from, to } = config;
 	const startedAt = clock.now();
 	/**
-	 * A check repeats a test of another node. To the engine it is an ordinary test of the search, so we have to ask the
-	 * core.
+	 * Whether a test double-checks another node's result. Only the core knows, since the engine sees an ordinary search
+	 * test.
 	 */
 	const isCheck = ({ exponent, purpose }: TestingState): boolean => purpose === "search" && core.isCheck(exponent);
 	const readSearch = createSearchReport({ ...daemon, searchRate, key: identity.key, from, to, now: clock.now });

@@ -6,7 +6,7 @@ import type { ResultBatch } from "../../../search/journal-summaries.ts";
 
 /** The time of a test grows approximately with this power of the exponent. */
 const TEST_TIME_POWER = 2.1;
-/** The pace is measured over this many batches for each working machine. */
+/** How many recent batches of results, per working machine, are used to measure the club's pace. */
 const BATCHES_PER_MACHINE = 16;
 const MIN_BATCHES = 3;
 const MIN_TESTS = 8;
@@ -40,7 +40,7 @@ export function timeLeft(progress: Progress): { readonly seconds: number; readon
 	return { seconds: Math.max(slowest, (open - begun) / pace), isFirstGuess: measured === null };
 }
 
-/** A test that has not reported its progress yet is assumed to be as slow as the others. */
+/** Fills in unknown test durations with the average of the known ones. Returns [] if none is known. */
 function withAllTimes(running: Progress["running"]): Progress["running"] {
 	const isKnown = ({ seconds }: Progress["running"][number]): boolean => seconds > 0 && Number.isFinite(seconds);
 	const known = running.filter(isKnown);

@@ -104,7 +104,7 @@ export class Labels {
 		if (text !== this.lanNameOf(id)) this.#findOrAdd(id).lanName = { text, skeleton: skeleton(text) };
 	}
 
-	/** `advertised` is HOST:PORT. An address that was forwarded by a third node does not replace a known one. */
+	/** Records a node's advertised HOST:PORT. An address forwarded by a third node does not replace a known one. */
 	setAddress(id: number, advertised: string, isForwarded = false): void {
 		if (isForwarded && this.#find(id)?.address !== undefined) return;
 		const address = parseAddress(advertised);
@@ -124,7 +124,7 @@ export class Labels {
 		}
 	}
 
-	/** The members of the shared search, including this node. */
+	/** Sets the members of the shared search, including this node. */
 	setMembers(members: readonly Member[]): void {
 		this.#members = members;
 		this.#cachedIndex = undefined;
@@ -134,7 +134,7 @@ export class Labels {
 		return (this.#cachedIndex ??= indexOf(this.#members));
 	}
 
-	/** The key is remembered, because the core forgets it before an eviction is logged. */
+	/** Looks up a node's public key, and caches it because the core forgets it before an eviction is logged. */
 	#keyOf(id: number): string | undefined {
 		const key = id === this.#self.id ? undefined : this.#dependencies.keyOf(id);
 		if (key !== undefined) this.#findOrAdd(id).key = key;

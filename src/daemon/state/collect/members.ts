@@ -27,7 +27,7 @@ export class Members {
 	readonly #node: Sources;
 	readonly #config: NodeConfig;
 	readonly #club: Club;
-	/** By key, as of the last update. `peer` is the id of the key's node, if it is known. */
+	/** The members by public key, as of the last update. `peer` is the id of the key's node, if it is known. */
 	#members = new Map<
 		string,
 		{ readonly state: Omit<MemberState, "is_connected">; readonly peer: number | null; readonly label: string }
@@ -104,8 +104,8 @@ export class Members {
 }
 
 /**
- * If all other keys work below half of this node's range or above twice it, returns one of their exponents. Leases and
- * reservations show that for nodes of all releases.
+ * Detects that all other nodes work far from this node's range: below half its start or above twice its end. Returns
+ * one of their exponents, or null otherwise. It uses leases and reservations, so it works for all releases.
  */
 export function distantWork(
 	{ keys, leases, reservations, frontier }: Pick<SharedStatus, "keys" | "leases" | "reservations" | "frontier">,

@@ -11,7 +11,7 @@ type OwnResult = HuntState["results"][number];
 const MAX_BATCHES_READ = 1_000;
 
 export class OwnResults {
-	/** Newest first. */
+	/** This node's latest results, newest first. */
 	latest: readonly OwnResult[] = [];
 
 	onStored(batch: Batch): void {

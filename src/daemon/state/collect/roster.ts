@@ -44,7 +44,7 @@ export interface Machine {
 	readonly lastContact: number | null;
 }
 
-/** This node's range. `left` is null if it has no end. */
+/** This node's search range. `left` counts its remaining exponents, and is null if the range has no end. */
 export interface OwnRange extends Range {
 	readonly left: number | null;
 }

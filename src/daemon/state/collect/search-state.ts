@@ -37,7 +37,10 @@ interface SearchReportOptions extends Pick<Sources, "core" | "workDone"> {
 	readonly now: () => number;
 }
 
-/** Returns a function that returns the state. The computation is expensive, so its result is cached for a second. */
+/**
+ * Returns a function that computes the `search` field of GET /state. The computation is expensive, so its result is
+ * cached for a second.
+ */
 export function createSearchReport(options: SearchReportOptions): () => SearchState {
 	let state = NO_SEARCH;
 	let computedAt = Number.NEGATIVE_INFINITY;
@@ -69,7 +72,7 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 	};
 }
 
-/** A node that searches alone has no leases, and lists no key except its own. */
+/** The search state with --search alone, which has no leases and lists only the node's own key. */
 function soloState({ core, from, to, key }: SearchReportOptions): Partial<SearchState> {
 	const { searchedAbove, largest } = core.status();
 	// Without an upper bound, the next search begins above the largest prime.
@@ -156,8 +159,8 @@ function countLeft(
 }
 
 /**
- * `keys` counts the other keys that have a journal here, were rejected, or hold a lease. `standing` lists ours and
- * those, up to MAX_KEYS.
+ * Summarizes the known public keys by trust level. `keys` counts the other keys that have a journal here, were
+ * rejected, or hold a lease. `standing` lists ours and those, up to MAX_KEYS.
  */
 function keyStates(keys: readonly KeyStatus[]): Pick<SearchState, "standing" | "keys"> {
 	const withTrust = (wanted: string): KeyStatus[] => keys.filter(({ trust }) => trust === wanted);

@@ -6,13 +6,13 @@ import type { Column } from "../../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
 /**
- * The strip extends at least 5 % beyond the highest exponent of which something is known, unless the search range ends
- * before that.
+ * The dashboard's bar chart of the range extends at least 5 % beyond the highest exponent of which something is known,
+ * unless the search range ends before that.
  */
 const HEADROOM = 1.05;
 /**
- * The scale is logarithmic if the strip ends more than this factor above the frontier and LOG_SCALE_START. Otherwise
- * the finished part would be tiny.
+ * The bar chart's scale is logarithmic if it ends more than this factor above both the lowest unresolved exponent and
+ * LOG_SCALE_START. Otherwise the finished part would be tiny.
  */
 const MAX_LINEAR_RATIO = 10;
 /** On the logarithmic scale all exponents below this share the first column, since a search soon passes them. */
@@ -40,7 +40,10 @@ export function stripBounds({ from, to, frontier, highest }: StripRange): StripB
 		: { scale: "linear", bounds: linearBounds(from, end) };
 }
 
-/** `leases` has an entry for each reservation that is shown: the lowest exponent of each of its blocks. */
+/**
+ * Builds the data for the dashboard's bar chart of the range. `leases` has an entry for each lease shown: the lowest
+ * exponent of each of its blocks.
+ */
 export function stripState(
 	{ scale, bounds }: StripBounds,
 	columns: readonly Column[],
@@ -64,8 +67,8 @@ export function stripState(
 }
 
 /**
- * A block that starts below the strip belongs to the first column. For one beyond the strip this returns an index that
- * no column has.
+ * Returns the index of the chart column in which a block of exponents starts: 0 if it is below the chart, and an
+ * invalid index if it is beyond.
  */
 function columnOf(bounds: readonly number[], block: number): number {
 	const lowerBoundIndex = bounds.findLastIndex((bound) => bound <= block);
@@ -87,7 +90,7 @@ function logarithmicBounds(from: number, end: number): number[] {
 	return start > from ? [from, ...bounds] : bounds;
 }
 
-/** For example, 64,050 becomes 65,000. */
+/** Rounds up to two significant digits: 64,050 becomes 65,000. */
 function roundUpToTwoDigits(value: number): number {
 	const unit = 10 ** Math.max(0, Math.floor(Math.log10(value)) - 1);
 	return Math.ceil(value / unit) * unit;

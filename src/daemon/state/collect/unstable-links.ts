@@ -9,8 +9,8 @@ const STABLE_MS = 45_000;
 const FAILURE = /^(stale|E[A-Z]+)$/;
 const MIN_FAILURES = 2;
 /**
- * A link that the peer closes must fail more often to count as unstable, because peers also close links when they
- * restart or have enough others.
+ * How many links in a row the peer must close to count as unstable. This exceeds MIN_FAILURES, because peers also close
+ * links when they restart or have enough others.
  */
 const MIN_CLOSINGS = 3;
 const CLOSED_BY_PEER = /^(closed by the peer|ECONNRESET|EPIPE)$/;
@@ -30,7 +30,7 @@ export class UnstableLinks {
 		dropOldest(this.#series.set(peer, { ...series, changedAt: now }), MAX_PEERS);
 	}
 
-	/** The last link to a peer has closed. */
+	/** Records that the last link to a peer has closed. */
 	onClosed(now: number, peer: number, reason: string): void {
 		const series = this.#current(now, peer);
 		if (series === undefined || !(FAILURE.test(reason) || CLOSED_BY_PEER.test(reason))) this.#series.delete(peer);

@@ -69,7 +69,7 @@ export function warningsOf(observed: Observations): string[] {
 	return [...warnings, ...observed.ofPrograms, ...recentFailures(observed)];
 }
 
-/** Summarizes the diagnoses of the addresses. Those that the user has asked for come first. */
+/** Explains why no peer is connected, from the latest connection attempts. Addresses in --peers take precedence. */
 function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observations): string {
 	if (recent.latest("table-missed", "table-reached")?.name === "table-missed") {
 		if (dhtBootstrap === null) return "the DHT is not responding; check the internet connection";

@@ -9,7 +9,7 @@ import { describeActivity } from "./summary.ts";
 import { primeBanners } from "./prime-banners.ts";
 import type { ShownState, ShownTest } from "../reading.ts";
 
-/** The table of tests is limited, because each worker may run several short tests concurrently. */
+/** The row limit for the table of tests, since each worker may run several short tests concurrently. */
 const MAX_TEST_ROWS = 16;
 /**
  * Only a claim above this exponent switches the dashboard to the overview. Classes make smaller false claims as an
