@@ -40,7 +40,10 @@ export interface TestAssignment extends BaseAssignment {
 	readonly hints: string;
 }
 
-/** Asks for factors between 2^from and 2^to. If `to` is undefined, this program chooses it. */
+/**
+ * A trial factoring assignment: a search for factors between 2^from and 2^to. If `to` is undefined, this program
+ * chooses it.
+ */
 interface TrialAssignment extends BaseAssignment {
 	readonly type: "TF";
 	readonly from: number;
@@ -60,18 +63,21 @@ export interface CertAssignment extends BaseAssignment {
 
 export type Assignment = TestAssignment | TrialAssignment | PMinusOneAssignment | CertAssignment;
 
-/** A line that this program cannot do. */
+/** The error for a line of worktodo.txt that this program cannot run. Its message gives the reason. */
 export class Refusal extends Error {}
 /**
- * A line that is work for other programs, or just a note. Unlike other refusals, it is not a mistake that the user
- * should correct.
+ * The refusal of a line that is work for other programs, or just a note. Unlike other refusals, it is not a mistake
+ * that the user should correct.
  */
 export class Unsupported extends Refusal {}
 
 /** What follows the "=" of a line, and the bounds in front of its keyword. */
 type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly fields: readonly string[] };
 
-/** A first LL test is always repeated later, so a factor saves two tests. */
+/**
+ * How many tests a factor would save, by keyword. A first Lucas-Lehmer test counts twice, because it is always repeated
+ * later.
+ */
 const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
 /** The longest line accepted. Assignments have about 70 characters, or a few hundred with known factors. */
 const MAX_LINE_LENGTH = 4_000;
@@ -82,19 +88,19 @@ const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
  */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
 /**
- * A line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines that do
- * not match are comments.
+ * Matches a line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines
+ * that do not match are comments.
  */
 const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
 /**
- * An assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is an
- * exponent.
+ * Matches an assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is
+ * an exponent.
  */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
 const AID_OF_WRONG_LENGTH = /^(?!.{32}$)[\da-f]{16,}$/i;
 const HINT = /^(FFT2?|EXT)=/i;
 const NUMBER = /^\d{1,15}(\.\d{1,15})?$/;
-/** Like Prime95, this accepts bounds such as 1e6. */
+/** Matches a P-1 bound. As in Prime95, scientific notation such as 1e6 is allowed. */
 const BOUND = /^\d{1,20}(\.\d{1,20})?(e\+?\d{1,2})?$/i;
 const UNSUPPORTED_KEYWORD = /^(ecm2?|ecmstage2n?|pplus1|advancedfactor)$/i;
 /** Characters that word processors and web pages use in place of a minus sign. */
@@ -296,7 +302,7 @@ function reduceToExponent(fields: readonly string[]): string[] {
 	return [fields[2]!, ...fields.slice(4)];
 }
 
-/** A field in quotes lists known factors. */
+/** Throws Unsupported if the line lists known factors, which appear as a field in quotes. */
 function refuseKnownFactors(fields: readonly string[]): void {
 	if (fields.some((field) => field.startsWith('"'))) {
 		throw new Unsupported("known factors are not supported for this work type");

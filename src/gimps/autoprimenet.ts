@@ -24,7 +24,7 @@ import { accountWarning } from "./prime95-results.ts";
 import { type Answer, type FetchPolicy, isFinal } from "./primenet-rules.ts";
 
 const WRAPPER = fileURLToPath(new URL("../../bin/start-autoprimenet.py", import.meta.url));
-/** The wrapper has registered this machine, but has not requested work yet. */
+/** The exit code of bin/start-autoprimenet.py when it has registered this machine but has not requested work yet. */
 const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
 const UPLOAD_ONLY = "--upload-proofs";
@@ -38,18 +38,18 @@ const RUN_SECONDS = { min: 30, max: 3_600 } as const;
 const PAUSES_SECONDS = [10, 30, 60, 300, 900, 3_000] as const;
 const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
-/** The child is not restarted this soon after a server response, which it may still be recording. */
+/** How long a restart of AutoPrimeNet must wait after a server response, which it may still be recording. */
 const QUIET_MS = 2_000;
 
-/** Gives a user at a terminal time to cancel after a warning. */
+/** The wait after a warning about the account, which gives a user at a terminal time to cancel. */
 const CANCEL_SECONDS = 10;
 
-/** The wrapper prints each answer of the server as this text and a JSON object. */
+/** The prefix of the lines in which bin/start-autoprimenet.py prints a server response as JSON. */
 const ANSWER_PREFIX = "gimps-node answer: ";
 const SERVER_ERROR = /PrimeNet error (\d+):/;
 const OTHER_ERROR = /(Error|Timeout): /;
 
-/** On Windows "python" may only open the Microsoft Store, while "py" is installed. */
+/** The Python commands to try. On Windows "python" may only open the Microsoft Store, while "py" is installed. */
 const SYSTEM_PYTHONS = process.platform === "win32" ? (["python", "py"] as const) : (["python3"] as const);
 
 export interface AutoPrimeNetOptions {
@@ -68,7 +68,7 @@ export interface AutoPrimeNetOptions {
 	readonly onAnswer?: (answer: Answer) => void;
 	/** The largest exponent for which AutoPrimeNet may request a certificate. */
 	readonly certificateLimit?: () => number;
-	/** Awaited before each start by start() or exchange(). It may call run(). */
+	/** A hook that start() and exchange() await each time before they launch AutoPrimeNet. It may call run(). */
 	readonly beforeStart?: () => Promise<void>;
 }
 
@@ -274,8 +274,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Restarts the child, unless it has started only recently. `isUrgent` waives that minimum time, for a caller that
-	 * limits its own requests.
+	 * Restarts AutoPrimeNet so that it asks for work, unless it has started only recently. `isUrgent` waives that minimum
+	 * time, for a caller that limits its own requests.
 	 */
 	requestWork({ isUrgent = false } = {}): void {
 		const isQuiet = performance.now() - Math.max(this.#answeredAt, this.#startedAt) >= QUIET_MS;

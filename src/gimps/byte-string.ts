@@ -4,7 +4,7 @@
 import { isUtf8 } from "node:buffer";
 import { encodingOf } from "../common/text-encoding.ts";
 
-/** This alias is only documentation: to the type checker it is an ordinary string. */
+/** A string with one character per byte. The alias is only documentation: the type checker sees an ordinary string. */
 export type ByteString = string;
 
 const UTF8_BOM: ByteString = "\u00EF\u00BB\u00BF";

@@ -20,7 +20,7 @@ export function createDiskReserve({ folder, dataDir, signal, log }: FolderOption
 	let isFull = false;
 	return {
 		isFull: (): boolean => isFull,
-		/** Creates the file, if it is missing and there is space for it. */
+		/** Creates the file that reserves disk space, if it is missing and there is space for it. */
 		refill: (): void => {
 			try {
 				// The bytes are random because some file systems compress files.

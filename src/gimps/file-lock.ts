@@ -6,17 +6,17 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
-/** Most locks are held for milliseconds, so a longer wait is reported. */
+/** How long to wait for a lock before logging the wait. Most locks are held for milliseconds. */
 const REPORT_AFTER_MS = 2_000;
 /**
- * AutoPrimeNet holds a lock for minutes while it talks to GIMPS's server. After this long, the lock was probably left
- * by a killed program.
+ * The age at which a lock was probably left by a killed program. AutoPrimeNet may legitimately hold one for minutes
+ * while it talks to GIMPS's server.
  */
 const ADVISE_AFTER_MS = 600_000;
 const POLL_INTERVAL_MS = 50;
 /**
- * Our locks contain this name. Only one gimps-node works in a folder at a time, so an existing lock with this name was
- * left by a killed process.
+ * The name written into our lock files. Only one gimps-node works in a folder at a time, so an existing lock with this
+ * name was left by a killed process.
  */
 const OWNER = "gimps-node";
 /** Errors of file systems without hard links. Windows reports EISDIR on a memory stick. */
@@ -88,8 +88,8 @@ function locksIn(folder: string): string[] {
 }
 
 /**
- * Where possible, creates the lock as a hard link to a complete file, so that a killed process does not leave a lock
- * without our name in it.
+ * Tries to create the lock file, and returns whether that succeeded. Where possible it is a hard link to a complete
+ * file, so that a killed process does not leave a lock without our name in it.
  */
 function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);

@@ -11,9 +11,9 @@ import type { CertAssignment } from "./assignment.ts";
 import { readText } from "./text-file.ts";
 import { Worktodo } from "./worktodo.ts";
 
-/** PRPLL, another GIMPS program, moves each line that it starts from worktodo.txt to a file with such a name. */
+/** Matches the files to which PRPLL, another GIMPS program, moves the lines of worktodo.txt that it starts. */
 const PRPLL_LIST = /^worktodo-\d+\.txt$/;
-/** Names that other programs and people give to a list: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
+/** Matches file names that were probably meant to be worktodo.txt: worktodo.ini, worktodo (1).txt, work-to-do.txt. */
 const SIMILAR_LIST = /^work[ _-]?to[ _-]?do(?!.*\.(lck|new)$)/i;
 /** A file that has not changed for this long is assumed to be no longer downloading. */
 const DOWNLOAD_STALL_MS = 5_000;
@@ -42,9 +42,9 @@ export function ignoredListsWarning(folder: string): string | undefined {
 }
 
 /**
- * A certificate verifies another user's proof by repeatedly squaring a start value, which is downloaded from GIMPS's
- * server. This looks for that download. problem: why the file cannot be used yet. fingerprint: changes when the file
- * does.
+ * Looks for a certificate's start value: the number, downloaded from GIMPS's server, that is squared repeatedly to
+ * verify another user's proof. In the result, `problem` says why the file cannot be used yet, and `fingerprint` changes
+ * when the file does.
  */
 export function findStartValue(
 	folder: string,
@@ -95,7 +95,10 @@ export function checkLink(folder: string): void {
 	}
 }
 
-/** Throws the system's error if files are not writable, for example after a run as root. */
+/**
+ * Checks that the work list, the results and the saves are writable, which they may not be after a run as root. Throws
+ * the system's error otherwise.
+ */
 export function checkWritable(folder: string, dataDir: string): void {
 	const worktodo = join(folder, "worktodo.txt");
 	// A worktodo.txt that belongs to this user is replaced even if it is read-only.

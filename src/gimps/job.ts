@@ -27,7 +27,7 @@ import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 import { checkFences } from "../platform/write-fence.ts";
 
 /**
- * If a line asks for P-1 although no bounds would pay off, GIMPS's server still expects a result. This bound B1 gives
+ * The P-1 bound B1 to use when no bounds would pay off. GIMPS's server still expects a result, and a small bound gives
  * one quickly.
  */
 const MIN_B1 = 100;
@@ -123,7 +123,10 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
  * factor was found.
  */
 async function findFactor(job: Job, { tfBits, testsSaved, bounds }: TestAssignment): Promise<boolean> {
-	/** Without a factor, the line is updated with what was done, so that a later process does not repeat it. */
+	/**
+	 * Records the result of a search for factors. If none was found, the line in worktodo.txt is updated with the work
+	 * done, so that a later process does not repeat it.
+	 */
 	const recordSearch = (result: FactorResult, done: RecordOptions["factoringDone"]): Promise<void> =>
 		record(job, gimpsFactorResult(result, job.credit), { factoringDone: result.factor === null ? done : undefined });
 	if (tfBits !== undefined) {
@@ -196,7 +199,7 @@ function withBounds({ b1, b2 }: Bounds): FactorSearch {
 	return { method: "P-1", b1, b2: b2 === 0 ? "auto" : b2 };
 }
 
-/** The engine skips P-1, and reports a B1 of 0, if no bounds would pay off. */
+/** Whether the engine skipped P-1 because no bounds would pay off, which it reports as a B1 of 0. */
 function wasSkipped(result: FactorResult): boolean {
 	return result.method === "P-1" && result.b1 === 0;
 }

@@ -7,9 +7,15 @@ import type { FactorProgress, TestProgress } from "../engine/engine.ts";
 import type { SavedRun } from "../engine/saved-work.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
-/** Mlucas reports its position in stage 2 of P-1 as a number q, which AutoPrimeNet divides by 20 to get iterations. */
+/**
+ * The factor from our stage 2 iterations to Mlucas's units. Mlucas reports its position in stage 2 of P-1 as a number
+ * q, which AutoPrimeNet divides by 20 to get iterations.
+ */
 const STAGE_TWO_STEP = 20;
-/** Limits how often the file is written. Progress arrives twice a second, which would wear the disk over months. */
+/**
+ * The minimum time between writes of a progress file. Progress arrives twice a second, which would wear the disk over
+ * months.
+ */
 const WRITE_INTERVAL_MS = 30_000;
 
 /** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */

@@ -15,12 +15,15 @@ import { readText } from "./text-file.ts";
 const SPOOL_FILE = "prime.spl";
 const SPOOL_MAGIC = 0x73d392ac;
 const SPOOL_HEADER_BYTES = 16;
-/** Each message starts with its type and its length, of two bytes each. A sent one gets the type -1. */
+/**
+ * The header size of a message in prime.spl: two bytes each for its type and its length. A sent message has the type
+ * -1.
+ */
 const MESSAGE_HEADER_BYTES = 4;
 const RESULT_MESSAGE = 105;
 const EXPONENT_OFFSET = 292;
 
-/** In prime.log, these words start the next request, and so end the response to a result. */
+/** Matches the start of a request in prime.log, which also ends the response to the previous one. */
 const NEXT_REQUEST = /^(?:Sending|Getting|Updating|Exchanging|Registering|Unreserving) /m;
 
 interface SpooledResult {
@@ -127,7 +130,7 @@ export function accountWarning(folder: string, user: string | null | undefined):
 	return `--user is ${user}, but Prime95 used the account ${name} in this folder (V5UserID). The server may reject its assignments or credit the wrong account; pass --user ${name} unless you meant to change accounts`;
 }
 
-/** Prime95 keeps a finished proof beside its saves until it is uploaded. */
+/** The file names of the finished proofs that Prime95 has not uploaded yet. It keeps them next to its saves. */
 export function proofsOfPrime95(folder: string): string[] {
 	return attempt(() => readdirSync(folder), []).filter((name) => /^p[0-9A-Z]{3}\d{4,}\.proof$/.test(name));
 }

@@ -5,9 +5,9 @@
 /** One answer of the server, as bin/start-autoprimenet.py reports it. */
 export interface Answer {
 	/**
-	 * "uc" registers the computer, "po" sets its options, "ga" gets an assignment, "ra" registers one, "ap" reports
-	 * progress, "ar" reports a result, and "au" gives an assignment back. "cert" is "ga" for a certificate. Undefined if
-	 * the wrapper could not see the request.
+	 * The PrimeNet request that was answered: "uc" registers the computer, "po" sets its options, "ga" gets an
+	 * assignment, "ra" registers one, "ap" reports progress, "ar" reports a result, and "au" gives an assignment back.
+	 * "cert" is "ga" for a certificate. Undefined if the wrapper could not see the request.
 	 */
 	readonly request?: string | undefined;
 	/** PrimeNet's error code; 0 for success. */
@@ -93,7 +93,10 @@ export interface FetchPolicy {
 	readonly setAside: readonly string[];
 	/** The ids of assignments that this program never runs. The server gets no completion date for them. */
 	readonly unsupported: readonly string[];
-	/** Nothing is fetched while this many assignments are held. With null, only MaxExponents applies. */
+	/**
+	 * The number of held assignments at which fetching stops. With null, only AutoPrimeNet's MaxExponents setting
+	 * applies.
+	 */
 	readonly limit: number | null;
 }
 
@@ -113,11 +116,17 @@ export function assignmentLimit(workers: number): number {
 
 /** After this many unusable assignments without a result in between, the user is warned and fetching backs off. */
 const MAX_USELESS = 3;
-/** The backoff between requests for work doubles each time, up to the interval at which AutoPrimeNet asks anyway. */
+/**
+ * The bounds of the pause after unusable assignments. The backoff between requests for work doubles each time, up to
+ * the interval at which AutoPrimeNet asks anyway.
+ */
 const PAUSE_MS = { min: 15_000, max: 3_600_000 } as const;
-/** The warning stays for this long after a pause, which gives the next assignment time to arrive. */
+/**
+ * How long the warning about unusable work outlasts a pause in fetching, which gives the next assignment time to
+ * arrive.
+ */
 const WARNING_MS = 600_000;
-/** An assignment that the server ends this soon after sending it counts as useless. */
+/** An assignment that the server cancels within this time of sending it counts towards MAX_USELESS. */
 const FRESH_MS = 600_000;
 const FORGET_USELESS_MS = 24 * 3_600_000;
 /**
@@ -170,8 +179,8 @@ export class Intake {
 	}
 
 	/**
-	 * The server has cancelled an assignment. Only a fresh one counts as useless: old ones may all expire together, as
-	 * after a holiday, and that must not delay new work.
+	 * Records that the server has cancelled an assignment. Only a recently fetched one counts towards MAX_USELESS: old
+	 * ones may all expire together, as after a holiday, and that must not delay new work.
 	 */
 	onDropped(now: number, id: string): void {
 		const fetched = this.#fetched.get(id);
@@ -254,7 +263,10 @@ export function whyTooLong(
 	return `it would take ${Math.round(seconds / 86_400)} days on this machine and expire before it finishes`;
 }
 
-/** AutoPrimeNet asks the server for a PRP test with these preferences, but lists it as a Lucas-Lehmer test. */
+/**
+ * The PRP work preference to recommend for each first-time Lucas-Lehmer preference. With the latter, AutoPrimeNet asks
+ * the server for a PRP test, but lists it as a Lucas-Lehmer test.
+ */
 const PRP_INSTEAD: Readonly<Record<string, string>> = { 100: "150", 102: "152", 104: "153" };
 
 export function warningAboutPreference(preference: string): string | undefined {

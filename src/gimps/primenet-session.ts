@@ -42,18 +42,18 @@ export class PrimeNetSession {
 	readonly #options: SessionOptions;
 	readonly #intake = new rules.Intake();
 	#client!: AutoPrimeNet;
-	/** The assignments that the server has ended and that are still listed: the reason for each id. */
+	/** The assignments that the server has cancelled but that are still in worktodo.txt: a map from id to reason. */
 	readonly #ended = new Map<string, string>();
-	/** When each warning about an answer was last caused, as a time of performance.now(). */
+	/** When each warning about a server response last occurred, as a performance.now() time. */
 	readonly #warnings = new Map<string, number>();
 	/** The ids of the assignments that this process has fetched. */
 	readonly #fetchedIds = new Set<string>();
 	/** The exponents in worktodo.txt at the last review. Their saved progress has been published. */
 	#listedExponents: ReadonlySet<number> = new Set();
 	#held: rules.Held | undefined;
-	/** Set while the assignment limit leaves a worker without work. */
+	/** The warning shown while the assignment limit leaves a worker without work. */
 	#limitWarning: string | undefined;
-	/** Whether a line has turned out useless since AutoPrimeNet last read the list. */
+	/** Whether a line of worktodo.txt has been cancelled or has become unusable since AutoPrimeNet last read the file. */
 	#needsOtherWork = false;
 	#hasLostLine = false;
 	#loggedPause: string | undefined;
@@ -189,7 +189,7 @@ export class PrimeNetSession {
 		}
 	}
 
-	/** Updates the policy and gives back unusable work. AutoPrimeNet must not be running. */
+	/** Updates the FetchPolicy and gives back unusable work. AutoPrimeNet must not be running. */
 	async #prepare(): Promise<void> {
 		await this.#review();
 		for (const fetched of this.#intake.takeGiveBacks()) await this.#unlessFilesFail(() => this.#giveBack(fetched));
@@ -208,7 +208,7 @@ export class PrimeNetSession {
 		if (!(await folder.read()).mentions(exponent)) rmSync(join(folder.path, `M${exponent}.cert`), { force: true });
 	}
 
-	/** Drops cancelled assignments and updates the policy. Calls are serialized. */
+	/** Drops cancelled assignments and updates the FetchPolicy. Calls are serialized. */
 	#review(): Promise<void> {
 		const { folder, workers, log } = this.#options;
 		const review = async (): Promise<void> => {
@@ -230,7 +230,10 @@ export class PrimeNetSession {
 		return this.#lastReview;
 	}
 
-	/** GIMPS recycles assignments that look unstarted, so a save must be reported even while its line waits. */
+	/**
+	 * Writes the saved progress of newly listed assignments for AutoPrimeNet to report. GIMPS recycles assignments that
+	 * look unstarted, so a save must be reported even while its line waits.
+	 */
 	async #publishSavedProgress({ assignments }: Worktodo): Promise<void> {
 		const { folder, dataDir, testSeconds } = this.#options;
 		const added = assignments.filter(({ exponent }) => !this.#listedExponents.has(exponent));
@@ -283,7 +286,10 @@ export class PrimeNetSession {
 		this.#hasLostLine = true;
 	}
 
-	/** If the files cannot be used, tests continue, and the next worker that needs a line reports the error. */
+	/**
+	 * Runs an action and ignores file errors, EngineErrors and aborts, so that tests continue. The next worker that needs
+	 * a line reports a file error.
+	 */
 	async #unlessFilesFail(action: () => Promise<void>): Promise<void> {
 		try {
 			await action();

@@ -209,7 +209,7 @@ function toHex32(number: number): string {
 	return number.toString(16).toUpperCase().padStart(8, "0");
 }
 
-/** B2 is left out if there was no second stage. */
+/** The fields of a result line for the P-1 bounds. B2 is omitted if there was no second stage. */
 function boundFields({ b1 = 0, b2 = 0 }: { readonly b1?: number; readonly b2?: number }): GimpsResult {
 	return { b1: b1 > 0 ? b1 : undefined, b2: b2 > b1 ? b2 : undefined };
 }

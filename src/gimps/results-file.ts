@@ -7,7 +7,7 @@ import { appendText, readText, truncateText } from "./text-file.ts";
 
 export class ResultsFile {
 	readonly path: string;
-	/** Identifies the version of the file that the fields below describe. */
+	/** Identifies the version of the results file that is cached. */
 	#fingerprint: string | undefined;
 	readonly #linesByExponent = new Map<number, ByteString[]>();
 	#length = 0;
@@ -29,7 +29,7 @@ export class ResultsFile {
 	}
 
 	/**
-	 * Appends a line, unless an earlier attempt did. offset: the end of the file before the first attempt. The caller
+	 * Appends a line, unless an earlier attempt did. `offset` is the end of the file before the first attempt. The caller
 	 * holds the file's lock.
 	 */
 	appendOnce(line: ByteString, offset: number): void {

@@ -16,9 +16,9 @@ export type RunDetails = Partial<
 >;
 
 const FILE = "runs.jsonl";
-/** The fields of a line. `run` identifies the result. */
+/** The fields of a line in runs.jsonl. `run` identifies the result. */
 const FIELDS = ["run", "transformLength", "errors", "failedChecks", "res2048", "b2", "programLine"];
-/** The file is synced to disk only for tests that took at least this long. */
+/** runs.jsonl is synced to disk only for tests that took at least this long. */
 const MIN_SYNCED_SECONDS = 60;
 
 /** Appends a test's details to runs.jsonl. If that fails, the result will be exported without them. */

@@ -9,7 +9,10 @@ import { parseResult } from "./result.ts";
 import { readText } from "./text-file.ts";
 import { RESULTS_FILE } from "./upload-state.ts";
 
-/** All our own saves, followed by Prime95's furthest save for each of these tests that has none of ours. */
+/**
+ * Returns the progress in all our own saves. For each assigned test that has none, it adds Prime95's most advanced
+ * save.
+ */
 export async function savedProgress(
 	folder: string,
 	dataDir: string,

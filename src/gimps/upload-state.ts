@@ -139,7 +139,7 @@ export async function uploadFrom(folder: string, lowest: number, upload: () => P
 	}
 }
 
-/** Makes the chosen lines count as unsent. */
+/** Removes the chosen rejected results from the lists of sent and rejected lines, so that they count as unsent. */
 function forgetRefusals(folder: string, isChosen: (line: ByteString, reason: string) => boolean): void {
 	const chosen = new Set(
 		[...refusals(folder)].filter(([line, reason]) => isChosen(line, reason)).map(([line]) => line),

@@ -29,7 +29,7 @@ import { readJson, readText } from "./text-file.ts";
 import { type FolderOptions, openWorktodoFile } from "./worktodo-file.ts";
 import { keyOf, type UnusableLine, Worktodo } from "./worktodo.ts";
 
-/** Lists the primes that still need a second run. It is in the data folder. */
+/** The name of the file in the data folder that lists the primes that still need a second run. */
 export const UNCONFIRMED_FILE = "confirming.txt";
 
 interface WorkFolderOptions extends FolderOptions {
@@ -41,13 +41,16 @@ type DroppedLine = UnusableLine & { readonly assignment: Assignment | undefined 
 type FactoringDone = Pick<TestAssignment, "tfBits" | "testsSaved">;
 
 export interface RecordOptions {
-	/** For a result of the factoring before a test: the line is updated with these values instead of being removed. */
+	/**
+	 * Set for the result of factoring that precedes a test. The test's line in worktodo.txt is then updated with these
+	 * values instead of being removed.
+	 */
 	readonly factoringDone?: FactoringDone | undefined;
 	/** Called if the disk is full and the result has to wait in memory. */
 	readonly onWait?: () => void;
 	/**
-	 * For the first run of a test that found a prime: its save files are kept, and it is listed in `unconfirmed` until
-	 * markConfirmed() is called.
+	 * Set for the first run of a test that found a prime. Its save files are kept, and it is listed in `unconfirmed`
+	 * until markConfirmed() is called.
 	 */
 	readonly isUnconfirmed?: boolean;
 }
@@ -58,29 +61,29 @@ export interface RecordOptions {
  */
 interface Recording {
 	/**
-	 * Step 1: the text to append to the results file. `offset` is that file's length before the first try; a replay looks
-	 * for the text from there on.
+	 * The text to append to the results file. `offset` is that file's length before the first try; a replay looks for the
+	 * text from there on.
 	 */
 	readonly result: { readonly line: ByteString; readonly offset: number | null } | null;
-	/** Step 2: a text that identifies the assignment's line in worktodo.txt (see keyOf). */
+	/** The key of the assignment's line in worktodo.txt (see keyOf). */
 	readonly key: string;
 	/**
-	 * Step 2: the values to update that line with, or null to remove it. Earlier versions stored the whole new line as a
-	 * string.
+	 * The new values for the assignment's line in worktodo.txt, or null to remove it. Earlier versions stored the whole
+	 * new line as a string.
 	 */
 	readonly rest: FactoringDone | string | null;
 	/**
-	 * Step 2: how many lines matched the key when this step was first reached. If a replay finds another number, it
-	 * assumes that the step is done.
+	 * How many lines of worktodo.txt matched `key` before the first attempt to change the file. If a replay finds another
+	 * number, it assumes that the change was made.
 	 */
 	readonly count: number | null;
-	/** Step 3: the line to add to the list of unconfirmed primes. */
+	/** The line to add to the list of unconfirmed primes. */
 	readonly unconfirmed?: string | undefined;
-	/** Step 4: the exponent of a finished test, whose save files are deleted. */
+	/** The exponent of a finished test, whose save files are deleted. */
 	readonly tested: number | null;
 	/**
-	 * Step 4: the input file of a finished certificate (a check of another user's proof), which is deleted. Earlier
-	 * versions stored null for none.
+	 * The input file of a finished certificate (a check of another user's proof), which is deleted. Earlier versions
+	 * stored null for none.
 	 */
 	readonly used?: string | null | undefined;
 	/** A checksum of the other fields, which only #update() may change. Earlier versions did not store it. */
@@ -169,7 +172,7 @@ export class WorkFolder {
 		});
 	}
 
-	/** Turns the line with this id into a comment that names the cause. Returns it, if there was one. */
+	/** Comments out the line with this assignment id, naming the cause. Returns the line, if there was one. */
 	drop(id: string, cause: string): Promise<DroppedLine | undefined> {
 		return this.#enqueue(async () => {
 			let dropped: DroppedLine | undefined;
@@ -326,8 +329,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Appends a result to the results file, unless an earlier attempt did. aid: the id that its assignment has now, which
-	 * may be new.
+	 * Appends a result to the results file, unless an earlier attempt did. `aid` is the id that its assignment has now,
+	 * which may be new.
 	 */
 	#appendResult(recording: Recording, aid: string | undefined): void {
 		this.#assertIntact(recording);
@@ -367,8 +370,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Another program may hold a lock for minutes, and this process may be killed meanwhile, so the waiting results are
-	 * saved first.
+	 * Saves the pending results and logs the wait for a lock. Another program may hold the lock for minutes, and this
+	 * process may be killed meanwhile.
 	 */
 	readonly #onLongLockWait = (message: string): void => {
 		attempt(() => this.#saveRecordings(), undefined);

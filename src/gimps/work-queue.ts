@@ -13,7 +13,10 @@ export type WaitingLines = Iterable<Assignment> & { readonly length: number };
 export class WorkQueue {
 	/** The exponents of work that has a save. */
 	readonly begun = new Set<number>();
-	/** The exponents in `begun` whose lines were dropped. A restored line outranks the work that replaced it. */
+	/**
+	 * The exponents of started work whose lines were removed from worktodo.txt. If such a line is restored, it takes
+	 * priority over the work that replaced it.
+	 */
 	readonly displaced = new Set<number>();
 	readonly #folder: WorkFolder;
 	readonly #log: (line: string) => void;
@@ -89,7 +92,7 @@ export class WorkQueue {
 		this.#hasIgnoredLists = warning !== undefined;
 	}
 
-	/** The most urgent line whose exponent none of the running lines has. */
+	/** Returns the most urgent runnable assignment for an exponent that is not already running. */
 	next(running: readonly Assignment[]): Assignment | undefined {
 		const busy = new Set(running.map(({ exponent }) => exponent));
 		const worktodo = this.#worktodo;
@@ -146,7 +149,10 @@ export class WorkQueue {
 		this.displaced.delete(exponent);
 	}
 
-	/** The comment left by a dropped line preserves its priority across restarts. */
+	/**
+	 * Adds started work whose line is missing or was cancelled to `displaced`. A cancelled line stays in worktodo.txt as
+	 * a comment, which preserves its priority across restarts.
+	 */
 	#findDisplaced(): void {
 		const dropped = this.#worktodo.dropped.map(({ line }) => parseLine(line));
 		for (const exponent of this.begun) {

@@ -25,7 +25,9 @@ const POLLS_UNTIL_DELETED = 3;
 interface WorkersOptions extends JobDependencies {
 	readonly workers: number;
 	readonly exitWhenDone: boolean;
-	/** While this returns true, no computation starts. The caller stops the running ones with pause(). */
+	/**
+	 * Whether work is paused, in which case no computation starts. The caller stops running computations with pause().
+	 */
 	readonly isPaused: () => boolean;
 	/** When aborted, all workers save and stop. */
 	readonly signal: AbortSignal;
@@ -43,7 +45,7 @@ interface WorkersOptions extends JobDependencies {
 
 interface RunningJob {
 	readonly assignment: Assignment;
-	/** The 2 in the progress text "line 2 of 5". Jobs are numbered in the order in which they start. */
+	/** The job's number in a progress text such as "line 2 of 5". Jobs are numbered in the order in which they start. */
 	readonly number: number;
 	readonly preempt: AbortController;
 }
@@ -122,7 +124,9 @@ export class Workers {
 		return { started: this.#lastJobNumber - this.#freedJobNumbers.length, running: this.#jobsByWorker, waiting };
 	}
 
-	/** Resolves when all workers have saved. They keep their lines, and resume them after the pause. */
+	/**
+	 * Pauses the workers, and resolves when all have saved. They keep their assignments, and resume them after the pause.
+	 */
 	async pause(): Promise<void> {
 		this.#nextPause.abort();
 		this.#nextPause = new AbortController();
@@ -130,8 +134,8 @@ export class Workers {
 	}
 
 	/**
-	 * With exitWhenDone, resolves when no doable line is left: with false if work was skipped. Rejects with the signal's
-	 * reason or a worker's error.
+	 * Runs the workers. With exitWhenDone, it resolves when no runnable line is left: with false if work was skipped,
+	 * otherwise true. Rejects with the signal's reason or a worker's error.
 	 */
 	async run(): Promise<boolean> {
 		const { workers, signal, engine, folder } = this.#options;
@@ -179,8 +183,8 @@ export class Workers {
 	}
 
 	/**
-	 * If all workers are busy, a certificate may take one of them, and a test that the user has resumed takes over from
-	 * the most recently started job.
+	 * Returns the job to interrupt for more urgent work, if any. If all workers are busy, a certificate may take one of
+	 * them, and a test that the user has resumed takes over from the most recently started job.
 	 */
 	#jobToPreempt(): RunningJob | undefined {
 		const { workers, folder } = this.#options;

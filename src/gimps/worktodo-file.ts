@@ -19,9 +19,12 @@ import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
  */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
 
-/** Rewriting a list below this size costs no more than recording the result does. */
+/**
+ * The size from which finished lines are commented out in place. Rewriting a smaller worktodo.txt costs no more than
+ * recording the result.
+ */
 const LONG_LIST_BYTES = 32_768;
-/** A long list is rewritten at this average rate: one of 100,000 lines every 20 seconds. */
+/** The average rate at which a long worktodo.txt may be rewritten: about every 20 seconds for 100,000 lines. */
 const REWRITTEN_BYTES_PER_MS = 100;
 
 export interface FolderOptions extends FileLockOptions {
@@ -35,7 +38,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	const path = join(options.folder, "worktodo.txt");
 	const addPaths = ADD_FILES.map((name) => join(options.folder, name));
 	const addingPath = join(options.folder, "worktodo.adding");
-	/** Lets text-file.ts complete an interrupted overwrite. */
+	/** The path of the redo log from which text-file.ts completes an interrupted overwrite of worktodo.txt. */
 	const redoLog = join(options.dataDir, "worktodo.begun");
 	/** The content that was last read or written, and the file's fingerprint() at that time. */
 	let cached = new Worktodo("");
@@ -45,7 +48,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	const isRewriteDue = (): boolean =>
 		cached.bytes < LONG_LIST_BYTES || performance.now() - rewrittenAt > cached.bytes / REWRITTEN_BYTES_PER_MS;
 
-	/** Returns the content, after merging new lines into it. */
+	/** Merges worktodo.add into worktodo.txt, and returns the content. */
 	async function read(): Promise<Worktodo> {
 		if (fingerprint() !== cachedFingerprint || [addingPath, ...addPaths].some(hasContent)) {
 			// Other programs overwrite the file in place, so reading without the lock could return half a line.
@@ -70,8 +73,8 @@ export function openWorktodoFile(options: FolderOptions) {
 	}
 
 	/**
-	 * Runs an action while holding the lock, which all functions below need. First completes a write that a crash or a
-	 * full disk interrupted.
+	 * Runs an action while holding the lock of worktodo.txt, which loading and changing it require. First completes a
+	 * write that a crash or a full disk interrupted.
 	 */
 	function withLock(action: () => void | Promise<void>): Promise<void> {
 		return withFileLock(path, options, () => {

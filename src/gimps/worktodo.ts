@@ -26,15 +26,15 @@ const LINES = /[^\r\n]*(?:\r\u0000?\n|\r|\n)|[^\r\n]+$/g;
 const HEAP_BYTES_PER_LINE = 1_500;
 const MAX_LINES = Math.min(1_000_000, Math.floor(getHeapStatistics().heap_size_limit / HEAP_BYTES_PER_LINE));
 
-/** Overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
+/** The marker that overwrites the start of a finished line, which makes it a comment for all of GIMPS's programs. */
 export const CROSSED_OUT: ByteString = ";~#~";
 
-/** Version 1.5.0 hid lines from AutoPrimeNet with this prefix, and left it behind if it was killed. */
+/** The prefix with which version 1.5.0 hid lines from AutoPrimeNet. It stayed in the file if the process was killed. */
 const SET_ASIDE: ByteString = "; set aside by gimps-node: ";
 /** Matches a line that was commented out because the server cancelled its assignment. */
 const DROPPED = /^\uFEFF?; dropped by the server \(([a-z ]+)\): (.*)$/;
 
-/** A line that is not being done. */
+/** A line of worktodo.txt that cannot be run, with the reason. */
 export interface UnusableLine {
 	readonly line: string;
 	readonly reason: string;
@@ -66,8 +66,8 @@ export class Worktodo {
 	#hasCrossedOutLines = false;
 
 	/**
-	 * previous: an earlier version of the same file, whose assignments are not parsed again. Throws EngineError if there
-	 * are too many lines.
+	 * Parses the text of worktodo.txt. `previous` is an earlier version of the same file, whose assignments are not
+	 * parsed again. Throws EngineError if there are too many lines.
 	 */
 	constructor(text: ByteString, previous?: Worktodo) {
 		if (text.matchAll(LINES).drop(MAX_LINES).next().done !== true) {
@@ -168,8 +168,8 @@ export class Worktodo {
 	}
 
 	/**
-	 * Turns the line that best matches the key into a comment of the same length. `write` gets the line as it was, and
-	 * may return false to leave it so. Returns whether a line was crossed out.
+	 * Turns the line that best matches the key into a comment of the same length. `write` receives the original line and
+	 * its offset, and may return false to cancel the change. Returns whether a line was crossed out.
 	 */
 	crossOut(key: string, write = (_text: ByteString, _offset: number): boolean => true): boolean {
 		const [line] = this.#matchingLines(key);
@@ -229,7 +229,10 @@ export class Worktodo {
 		else others.push(line);
 	}
 
-	/** Returns undefined for a comment, and for a line that it adds to `refused`. */
+	/**
+	 * Parses one line into an assignment. Returns undefined for a comment or an unusable line, and adds the latter to
+	 * `refused`.
+	 */
 	#parse(text: ByteString): Assignment | undefined {
 		const line = toReadable(withPrefix(text, ""));
 		const [, cause, droppedLine] = DROPPED.exec(line) ?? [];
@@ -278,8 +281,8 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
 }
 
 /**
- * Drops what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id, its kind of test, and
- * the parameters of the keyword Pfactor.
+ * Returns a line's key without what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id,
+ * its kind of test, and the parameters of the keyword Pfactor.
  */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");
@@ -293,7 +296,7 @@ function describeDropped(line: string, cause: string): UnusableLine {
 	return { line, reason: `the GIMPS server responded with "${cause}"; ${remedy}` };
 }
 
-/** Puts this prefix in place of SET_ASIDE, if the line has that. A byte-order mark stays in front. */
+/** Prepends `prefix` to a line, replacing any SET_ASIDE prefix. A byte-order mark stays in front. */
 function withPrefix(text: ByteString, prefix: ByteString): ByteString {
 	const rest = withoutBom(text);
 	const bom = text.slice(0, text.length - rest.length);

@@ -10,9 +10,9 @@ import type { Fact } from "./list-parser.ts";
 
 const VERSION = 1;
 /**
- * `readings` has a row for each import of a list. `known` has a row for each exponent (see Fact); if the row has a
- * factor, `reading` is the import that brought it. `told` stores for each node, by its public key, the last import
- * whose factors that node has published.
+ * The tables of known.sqlite. `readings` has a row for each import of a list. `known` has a row for each exponent (see
+ * Fact); if the row has a factor, `reading` is the import that brought it. `told` stores for each node, by its public
+ * key, the last import whose factors that node has published.
  */
 const SCHEMA = `
 	CREATE TABLE readings (id INTEGER PRIMARY KEY, time INTEGER NOT NULL, name TEXT NOT NULL) STRICT;
@@ -29,12 +29,18 @@ const SCHEMA = `
 	) STRICT;
 	CREATE TABLE told (key TEXT PRIMARY KEY, reading INTEGER NOT NULL) STRICT;
 	PRAGMA user_version = ${VERSION}`;
-/** Importing a list never removes what is known: the highest bounds are kept, and the first factor and residues. */
+/**
+ * The SQL that merges a Fact into its exponent's row. It never removes what is known: it keeps the highest bounds, and
+ * the first factor and residues.
+ */
 const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT DO UPDATE SET
 	reading = iif(factor IS NULL AND excluded.factor IS NOT NULL, excluded.reading, reading), factor = coalesce(factor, excluded.factor),
 	bits = max(bits, excluded.bits), b1 = max(b1, excluded.b1), b2 = max(b2, excluded.b2),
 	composite = max(composite, excluded.composite), ll = coalesce(ll, excluded.ll), prp = coalesce(prp, excluded.prp)`;
-/** The wait for a locked database is short, because a node must not block while a long list is being imported. */
+/**
+ * How long to wait for a locked database. The wait is short, because a node must not block while a long list is being
+ * imported.
+ */
 const BUSY_TIMEOUT_MS = 20;
 
 /** Unverified reports about an exponent. */
@@ -43,12 +49,15 @@ export interface ReportedWork {
 	readonly bits: number;
 	readonly b1: number;
 	readonly b2: number;
-	/** Residues of tests, 16 upper-case hex digits. */
+	/** The residues of the Lucas-Lehmer test (`ll`) and the PRP test (`prp`), as 16 upper-case hex digits. */
 	readonly ll: string | null;
 	readonly prp: string | null;
 }
 
-/** Unless noted otherwise, methods throw SQLite's own errors. */
+/**
+ * The database of factors and test results imported from GIMPS's lists. Unless noted otherwise, methods throw SQLite's
+ * own errors.
+ */
 export class KnownStore {
 	readonly #path: string;
 	readonly #database: DatabaseSync;
@@ -88,8 +97,8 @@ export class KnownStore {
 	}
 
 	/**
-	 * Imports a list in one transaction, and throws StorageError if the database is damaged or unusable. time: Unix
-	 * seconds.
+	 * Imports a list in one transaction, and throws StorageError if the database is damaged or unusable. `time` is in
+	 * Unix seconds.
 	 */
 	async add(name: string, time: number, facts: AsyncIterable<Fact> | Iterable<Fact>): Promise<void> {
 		try {
@@ -193,8 +202,9 @@ export class KnownStore {
 	}
 
 	/**
-	 * Does nothing if an import has locked the database. The node then checks the same factors again later, and finds
-	 * that they are already published.
+	 * Records that the node with this public key has published the factors of all imports up to `latestImport`. Does
+	 * nothing if an import has locked the database. The node then checks the same factors again later, and finds that
+	 * they are already published.
 	 */
 	markPublished(key: string, latestImport: number): void {
 		try {

@@ -17,9 +17,12 @@ const FIRST_BYTES_HEX = { gzip: "1f8b", xz: "fd377a585a00", zip: "504b0304" } as
 const SIGNATURE_BYTES = 6;
 /** The longest line accepted. Real lists reach about 600 characters, in result lines. */
 const MAX_LINE_LENGTH = 10_000;
-/** This path is read through process.stdin, which also works on Windows and for a socket. */
+/**
+ * The path that stands for standard input. It is read through process.stdin, which also works on Windows and for a
+ * socket.
+ */
 const STANDARD_INPUT = "/dev/stdin";
-/** Excel, LibreOffice and Numbers save zip files that contain one of these entries. */
+/** Matches the zip entries that identify a spreadsheet saved by Excel, LibreOffice or Numbers. */
 const SPREADSHEET_ENTRY = /^(\[Content_Types\]\.xml|mimetype|content\.xml|Index\/.*\.iwa)$/;
 /** Zip entries to skip: folders, and the metadata files of macOS and Windows. */
 const IGNORED_ENTRY = /\/$|^__MACOSX\/|(^|\/)(\._[^/]*|\.DS_Store|Thumbs\.db|desktop\.ini)$/;
@@ -100,7 +103,10 @@ async function* zipEntries(path: string, archiveName: string): AsyncGenerator<Li
 	}
 }
 
-/** The table of contents of a zip file is at its end, so a pipe is copied to a file first. */
+/**
+ * Yields the lists in a zip archive that arrives through a pipe. The archive is copied to a file first, because its
+ * table of contents is at the end.
+ */
 async function* pipedZipEntries(bytes: AsyncIterable<Uint8Array>, archiveName: string): AsyncGenerator<ListFile> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-node-"));
 	try {
@@ -120,7 +126,7 @@ function unreadable(name: string, error: unknown): StorageError {
 	return new StorageError("unusable", `cannot read the list: ${reason}`);
 }
 
-/** Lines without their terminators: LF, CRLF, or CR as old Macs wrote. */
+/** Decodes a stream and yields its lines without their terminators: LF, CRLF, or CR as old Macs wrote. */
 async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
 	let decoder: TextDecoder | undefined;
 	let rest = "";

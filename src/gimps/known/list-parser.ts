@@ -157,8 +157,8 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
 };
 
 /**
- * A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form that all factors have. Division
- * tells which.
+ * Parses and verifies a factor. A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form
+ * that all factors have. Division tells which.
  */
 function factorFact(exponent: number, text: string): ParsedRow {
 	const digits = digitsOf(text);
@@ -171,7 +171,10 @@ function factorFact(exponent: number, text: string): ParsedRow {
 	return factor === undefined ? "false factor" : { exponent, factor: String(factor) };
 }
 
-/** A result that reports a prime is ignored: the exponent stays in the search and is tested like any other. */
+/**
+ * Converts a test result to a Fact. A result that reports a prime is ignored: the exponent stays in the search and is
+ * tested like any other.
+ */
 function testFact(exponent: number, kind: "LL" | "PRP", res64: string | undefined): ParsedRow {
 	if (isResidueOfPrime(kind, res64 ?? null)) return "reported as prime";
 	return { exponent, kind, isComposite: true, ...(res64 === undefined ? {} : { res64 }) };
@@ -209,12 +212,15 @@ function parseResultLine(text: string, whySkipped: (exponent: number) => SkipRea
 	return testFact(exponent, isPrp ? "PRP" : "LL", isComparable ? findResidue([field("res64")]) : undefined);
 }
 
-/** Ignores residues whose last digits are hidden, as in 9EEA7CAD97A076__. */
+/**
+ * Returns the first text that is a complete 64-bit residue, in upper case. Ignores residues whose last digits are
+ * hidden, as in 9EEA7CAD97A076__.
+ */
 function findResidue(texts: readonly string[]): string | undefined {
 	return texts.find((text) => /^[0-9a-f]{16}$/i.test(text))?.toUpperCase();
 }
 
-/** Accepts 3138929, M3138929 and M(3138929). */
+/** Parses an exponent written as 3138929, M3138929 or M(3138929). Returns null for anything else. */
 function parseExponent(text: string): number | null {
 	return wholeNumber(text.replace(/^M ?(?:\((.*)\)$)?/i, "$1"));
 }
