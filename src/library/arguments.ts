@@ -20,8 +20,9 @@ export function isOptionsObject(value: unknown): value is Record<string, unknown
 }
 
 /**
- * Reads an object of options. Other fields are ignored, so that a program can pass an object of its own, unless one
- * looks like a misspelt option. An option that is undefined or null is left out of the result, unless it is required.
+ * Returns a reader that validates an options object, given a table with a reader for each option. Other fields are
+ * ignored, so that a program can pass an object of its own, unless one looks like a misspelt option. An option that is
+ * undefined or null is left out of the result, unless it is required.
  */
 export function optionsOf<Table extends Readers, Needed extends keyof Table = never>(
 	table: Table,
@@ -83,7 +84,7 @@ export function number(min: number, max: number = Number.MAX_SAFE_INTEGER): Read
 	};
 }
 
-/** Accepts a bigint, and digits as they come from process.argv. Anything else becomes NaN. */
+/** Converts a number, a bigint or a numeric string (as from process.argv) to a number. Anything else becomes NaN. */
 function toNumber(given: unknown): number {
 	if (typeof given === "number") return given;
 	const isNumeric = typeof given === "bigint" || (typeof given === "string" && /^-?\d*\.?\d+$/.test(given));

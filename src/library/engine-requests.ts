@@ -28,8 +28,8 @@ const MAX_PARALLELISM = 1_024;
 const DAY_SECONDS = 86_400;
 
 /**
- * Returns an absolute path, since the calling program may change its working directory after a compute process has
- * started.
+ * Validates a path or file URL and makes it absolute, since the calling program may change its working directory after
+ * a compute process has started.
  */
 export const readPath: Reader<string> = (name, given) => {
 	const path = given instanceof URL && given.protocol === "file:" ? fileURLToPath(given) : given;
@@ -110,7 +110,10 @@ export function readTest(
 	return { exponent, options: { ...options, kind, proof: prepareProof(exponent, proof) } };
 }
 
-/** Lowers the power if the exponent is too small for it, and creates the folder of the file. */
+/**
+ * Validates the proof options, lowers the proof power if the exponent is too small for it, and creates the folder of
+ * the file.
+ */
 function prepareProof(exponent: number, proof: ProofOptions): ProofOptions {
 	const power = Math.min(proof.power, maxPower(exponent));
 	if (power === 0) refuse("exponent", "at least 5 for a test with a proof", exponent);

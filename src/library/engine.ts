@@ -45,8 +45,9 @@ export type FactorRequest =
 	| { readonly method?: "P-1" | "p-1"; readonly b1?: number | "auto"; readonly b2?: number | "auto" };
 
 /**
- * A request rejects with EngineError if an argument is wrong or the work cannot be done, and with the signal's reason
- * if it is aborted. With a `dataDir`, repeating an aborted request continues it.
+ * Tests and factors Mersenne numbers in child processes. A request rejects with EngineError if an argument is wrong or
+ * the work cannot be done, and with the signal's reason if it is aborted. With a `dataDir`, repeating an aborted
+ * request continues it.
  */
 export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, AsyncDisposable {
 	/**
@@ -62,7 +63,9 @@ export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, Asy
 	): Promise<Inner.FactorResult>;
 }
 
-/** Requests for one exponent in one data folder use the same files, even if their engines differ. */
+/**
+ * Serializes the requests for one exponent in one data folder, which use the same files even if their engines differ.
+ */
 const exponentFiles = new KeyedMutex();
 
 /** Creates an engine. Rejects with RangeError if an option is wrong. */
@@ -118,8 +121,8 @@ export async function createEngine(options: EngineOptions = {}): Promise<Engine>
 }
 
 /**
- * JavaScript callers can end a test at any point with the undeclared option `iterations`. Such a residue does not tell
- * whether the number is prime, so the result has no field `prime`.
+ * Removes the field `prime` from the result of a partial test, whose residue does not show whether the number is prime.
+ * JavaScript callers can request such a test with the undeclared option `iterations`.
  */
 function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
 	if ("factor" in result || result.iterations === fullTestIterations(result.exponent, result.kind)) return result;
@@ -128,7 +131,8 @@ function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
 }
 
 /**
- * The pool returns a result even if its proof could not be made. A caller who requested a proof must be told of that.
+ * Runs a test that must yield a proof or a factor, and throws EngineError otherwise. The pool on its own returns a
+ * result even if the proof could not be made.
  */
 async function testWithProof(
 	pool: Inner.Engine,
@@ -150,7 +154,7 @@ async function testWithProof(
 	throw new EngineError(`${problem}: ${remedy}`, { cause: result });
 }
 
-/** A result names a proof's file as the caller did, for example by a relative path. */
+/** Replaces the absolute path of a result's proof with the path that the caller passed, which may be relative. */
 function withFileAsGiven<Result extends { readonly proof?: Inner.ProofSummary }>(
 	result: Result,
 	absolutePath: string,

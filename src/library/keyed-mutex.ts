@@ -4,7 +4,10 @@ export class KeyedMutex {
 	/** For each key in use, a promise that resolves when all of its tasks so far have ended. */
 	readonly #tails = new Map<string, Promise<unknown>>();
 
-	/** If the signal is aborted while the task waits, it never runs, and this rejects at once. */
+	/**
+	 * Runs the task after all earlier tasks with the same key. If the signal is aborted during the wait, the task never
+	 * runs, and the promise rejects immediately.
+	 */
 	run<Result>(key: string, signal: AbortSignal, task: () => Promise<Result>): Promise<Result> {
 		const earlier = this.#tails.get(key);
 		const result = earlier === undefined ? task() : unlessAborted(earlier, signal).then(task);

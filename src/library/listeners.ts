@@ -7,10 +7,13 @@ import { UsageError } from "../daemon/config/reading.ts";
 import type { EventBus, EventName, NodeEvents } from "../daemon/logging/events.ts";
 import { LOG_LINES } from "../daemon/logging/log-lines.ts";
 
-/** Start-up produces a few dozen events, unless peers flood the node meanwhile. */
+/**
+ * The most events buffered until the caller can listen. Start-up produces a few dozen events, unless peers flood the
+ * node meanwhile.
+ */
 const MAX_HELD_EVENTS = 100_000;
 
-/** The node has stopped, so the event that once() waits for will not come. */
+/** The error with which once() rejects if the node stops before the event occurs. */
 export class NodeStoppedError extends Error {
 	override readonly name = "NodeStoppedError";
 }

@@ -21,7 +21,7 @@ export type { NodeAddresses, NodeEvents };
 export type NodeStatus = NodeState;
 
 type TypedOptions = Omit<TableOptions, "port" | "respond"> & {
-	/** TCP port to listen on; 0: any free port, which `addresses` then gives. Default: 5001. */
+	/** The TCP port to listen on. Pass 0 for any free port, and read it from the node's `addresses`. Default: 5001. */
 	readonly port?: TableOptions["port"];
 	/**
 	 * A function that answers PING, PONG and PRIME in place of the built-in one, or a TypeScript, JavaScript or Python
@@ -43,8 +43,8 @@ export type NodeOptions = {
 type OptionsOrTexts = { readonly [Name in keyof TypedOptions]: TypedOptions[Name] | string };
 
 /**
- * The compiler checks a literal such as "shared". A value that is only known to be a string, such as one from the
- * environment, is checked when the node starts.
+ * Makes the compiler check option values that are literals, such as "shared". A value that is only known to be a
+ * string, such as one from the environment, is checked when the node starts.
  */
 type CheckLiterals<Given> = {
 	readonly [Name in keyof Given]: Name extends keyof TypedOptions
@@ -56,8 +56,8 @@ type CheckLiterals<Given> = {
 type Choice = { [Name in keyof TableOptions]-?: string extends TableOptions[Name] ? never : Name }[keyof TableOptions];
 
 /**
- * Options that are declared with NodeOptions, so that a choice among them can be any string. Plain NodeOptions would
- * also admit the misspelt literals that CheckLiterals refuses.
+ * Accepts options from a variable of type NodeOptions, in which a Choice option can be any string. Using NodeOptions
+ * directly would also admit the misspelt literals that CheckLiterals rejects.
  */
 type DeclaredOptions<Word> = NodeOptions & {
 	readonly [Name in Choice]?: Word | TableOptions[Name];

@@ -23,7 +23,7 @@ const claim: Reader<Message> = (name, given) => {
 const peer = wholeNumber(0);
 const exponent = wholeNumber(2);
 
-/** The compiler checks that this has a reader for each field of each input. */
+/** The validator for each field of each input type. The compiler checks that none is missing. */
 const FIELDS: { readonly [Each in Input as Each["type"]]: Record<Exclude<keyof Each, "type">, Reader<unknown>> } = {
 	start: {},
 	timer: {},
