@@ -11,7 +11,7 @@ import type { Rate } from "../../common/token-bucket.ts";
 import { MAX_LINE_BYTES, readLines } from "./lines.ts";
 import type { LinkEnds, LinkEvent } from "./messages.ts";
 
-/** The links that node N dials are numbered from N times this, so link numbers are unique across machines. */
+/** The size of each node's range of link numbers. Separate ranges make the numbers unique across machines. */
 const LINK_NUMBERS_PER_NODE = 2 ** 32;
 /** A connection is closed if the program leaves more than this unread on it. */
 const MAX_UNREAD_BYTES = 1_048_576;
@@ -54,7 +54,7 @@ export class AddressTranslator {
 	readonly #programPorts = new Map<number, number>();
 	readonly #proxyPorts = new Map<number, number>();
 	readonly #idsByProxyPort = new Map<number, number>();
-	/** The key is "LINK NODE", since both ends of a link may be on this machine. */
+	/** The open connections to programs. The key is "LINK NODE", since both ends of a link may be on this machine. */
 	readonly #connections = new Map<string, Connection>();
 	readonly #reportedWrongPorts = new Set<number>();
 	#dialCount = 0;

@@ -8,7 +8,7 @@ import { CommandError } from "../../platform/shutdown.ts";
 import { formatResults } from "./results-table.ts";
 import { type ClassData, parseRecord, type StudentRecord } from "./student-record.ts";
 
-/** Changes within this time are saved together. */
+/** How long a save is delayed, so that several changes are saved together. */
 const SAVE_DELAY_MS = 250;
 
 export class ClassFiles {
@@ -17,7 +17,10 @@ export class ClassFiles {
 	readonly #folder: string;
 	readonly #data: () => ClassData;
 	#timer: NodeJS.Timeout | undefined;
-	/** Saves run one at a time, since they use the same temporary files. Never rejects. */
+	/**
+	 * The most recent save, which the next one waits for. Saves run one at a time, since they use the same temporary
+	 * files. Never rejects.
+	 */
 	#latestSave: Promise<void> = Promise.resolve();
 	/** The queued save. One is enough, because it includes all changes made until it starts. */
 	#waitingSave: Promise<void> | null = null;

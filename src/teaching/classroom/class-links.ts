@@ -4,7 +4,9 @@
 // attached to that tree.
 import { abilitiesOf } from "./abilities.ts";
 
-/** With this many children per node, a prime crosses a tree of 31 students in four hops. */
+/**
+ * The number of children per node in the tree of relaying students. A prime crosses a tree of 31 students in four hops.
+ */
 const CHILDREN = 5;
 
 export interface ClassSnapshot {

@@ -26,9 +26,9 @@ import { isLinkEvent, mayAccept, recordResult, recordScore } from "./student-rep
  * has restarted.
  */
 const MAX_PENDING_CONNECTIONS = 256;
-/** Changes within this time are reported together. */
+/** How long onChange() is delayed, so that several changes are reported together. */
 const CHANGE_DELAY_MS = 100;
-/** How often the links are planned again. A prime spreads in less time. */
+/** How often the links between students' nodes are planned again. A prime spreads in less time. */
 const PLAN_INTERVAL_MS = 2_000;
 const LEFT_CLASS: ExitStatus = {
 	description: "was stopped by the student",
@@ -55,8 +55,8 @@ export class Classroom {
 	readonly #files: ClassFiles;
 	readonly #roster = new Roster();
 	/**
-	 * The server and its sockets are unref'd: waiting students reconnect immediately, and must not keep the process alive
-	 * if startup fails.
+	 * The TCP server that students connect to. It and its sockets are unref'd: waiting students reconnect immediately,
+	 * and must not keep the process alive if startup fails.
 	 */
 	readonly #server = createServer((socket) => this.accept(socket.unref())).unref();
 	readonly #pending = new PendingConnections<StudentConnection>(MAX_PENDING_CONNECTIONS, Math.random);
@@ -72,8 +72,8 @@ export class Classroom {
 	/** The exponent of the largest prime when the links were last planned. */
 	#largestAtLastPlan = FIRST_EXPONENT;
 	/**
-	 * Joins wait until the cluster has started. They run one at a time, or two programs of one student could get the same
-	 * id.
+	 * The tail of the queue of join requests. They wait until the cluster has started, and then run one at a time, or two
+	 * programs of one student could get the same id.
 	 */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
 	#changeTimer: NodeJS.Timeout | undefined;
@@ -100,8 +100,8 @@ export class Classroom {
 	}
 
 	/**
-	 * Called once the cluster is running; until then, students who connect have to wait. `finds` returns the primes that
-	 * the network has found.
+	 * Starts admitting students. Call it once the cluster is running; until then, students who connect have to wait.
+	 * `finds` returns the primes that the network has found.
 	 */
 	admitStudents(finds: () => readonly Find[]): void {
 		this.#finds = finds;
@@ -322,7 +322,7 @@ export class Classroom {
 	}
 }
 
-/** The node that used the previous connection must end before it can start again. */
+/** Closes a returning student's old connection and waits for its node to end, so that the node can start again. */
 async function closePreviousConnection(student: Student | undefined): Promise<void> {
 	student?.connection?.close();
 	await student?.connection?.closed;

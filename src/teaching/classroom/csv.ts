@@ -1,11 +1,11 @@
 // Formats a table as CSV (RFC 4180) for a spreadsheet. Its texts come from students, so none may become a formula ("CSV
 // injection").
 
-/** Without a byte-order mark, Excel reads the file in the system's legacy code page and garbles accents. */
+/** Marks a CSV file as UTF-8. Without it, Excel reads the file in the system's legacy code page and garbles accents. */
 const BYTE_ORDER_MARK = "\uFEFF";
 /**
- * A character that starts a formula, wherever a cell may begin. A spreadsheet that expects another separator ignores
- * our quotes, and starts a new cell at that separator in the middle of a text.
+ * Matches just before a character that starts a formula, wherever a cell may begin. A spreadsheet that expects another
+ * separator ignores our quotes, and starts a new cell at that separator in the middle of a text.
  */
 const FORMULA_START = /(?<=^|[,;\t\r\n])(?=[\s"]*[=+\-@\uFF1D\uFF0B\uFF0D\uFF20])/g;
 

@@ -5,7 +5,7 @@ import { type Rate, TokenBucket } from "../../common/token-bucket.ts";
 import { LineSplitter } from "../../net/line-splitter.ts";
 import type { TeacherMessage, StudentMessage } from "./messages.ts";
 
-/** The same limit as in the protocol between nodes. */
+/** The longest line accepted from a program, which is also the limit of the protocol between nodes. */
 export const MAX_LINE_BYTES = 65_536;
 /** How long reading pauses when a sender exceeds its rate. */
 const THROTTLE_PAUSE_MS = 200;

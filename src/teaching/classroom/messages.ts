@@ -4,20 +4,26 @@
 
 export const CLASS_VERSION = 2;
 /**
- * Both ends show this often that they are alive: the teacher with the message "heartbeat", the student with an empty
- * line.
+ * How often the teacher and each student signal that they are alive: the teacher with the message "heartbeat", the
+ * student with an empty line.
  */
 export const HEARTBEAT_INTERVAL_MS = 5_000;
 /** A student who receives nothing for this long assumes that the connection is dead, and opens a new one. */
 export const TEACHER_SILENCE_MS = 3 * HEARTBEAT_INTERVAL_MS;
-/** A program's line has up to 64 KiB. Quoting it as JSON turns a byte into as many as six. */
+/**
+ * The longest line between teacher and student. A program's line has up to 64 KiB. Quoting it as JSON turns a byte into
+ * as many as six.
+ */
 export const MAX_CLASS_LINE_BYTES = 512 * 1024;
 
 /** Node `from` opens a link to node `to` ("dials"), sends one line on it ("says"), or closes it ("hangs up"). */
 export type LinkEvent = LinkEnds &
 	({ readonly type: "dials" } | { readonly type: "hangs up" } | { readonly type: "says"; readonly text: string });
 
-/** `link` is a unique number that the dialling side chooses; `from` and `to` are node ids. */
+/**
+ * Identifies a link and a direction on it. `link` is a unique number that the dialling side chooses; `from` and `to`
+ * are node ids.
+ */
 export type LinkEnds = Readonly<Record<"link" | "from" | "to", number>>;
 
 /** A student's first message. */
@@ -26,7 +32,7 @@ export interface JoinRequest {
 	readonly name: string;
 	/** Identifies a returning student; the default is the name. */
 	readonly key?: string;
-	/** The key that an earlier release would have sent. */
+	/** The value of `key` that an earlier release would have sent. */
 	readonly formerKey?: string;
 	/** The node id that this program had before it was disconnected. */
 	readonly id?: number;
@@ -51,7 +57,7 @@ export type StudentMessage =
 	| ({ readonly type: "passes" } & Progress)
 	/** The student's function has accepted this prime. */
 	| { readonly type: "accepts"; readonly exponent: number }
-	/** In the challenge, the student has reached all nodes with this many messages per prime. */
+	/** The student's challenge score: the messages per prime that it took to reach all nodes. */
 	| { readonly type: "scores"; readonly messages: number }
 	/** The program sends too many messages, and is being slowed down. */
 	| { readonly type: "floods" }
@@ -64,7 +70,7 @@ export interface Progress {
 	readonly level: number;
 	/** The first rule that the node breaks; "" if none. */
 	readonly next?: string;
-	/** From a browser: whether each rule on the student's page holds. */
+	/** Whether each rule of the exercise passes. Only students in a browser send it. */
 	readonly rules?: readonly boolean[];
 }
 
@@ -74,10 +80,11 @@ export type TeacherMessage =
 	| Welcome
 	/** Another node has joined, and can now be dialled. */
 	| { readonly type: "meet"; readonly id: number }
-	/** For a managed node: the peers to dial from now on. */
+	/** The peers to dial from now on. Sent only to a node that joined with `isManaged`. */
 	| { readonly type: "peers"; readonly peers: readonly number[] }
 	/**
-	 * The student answers a heartbeat immediately, with an empty line. Students on protocol version 1 get no heartbeats.
+	 * A liveness probe, which the student answers immediately, with an empty line. Students on protocol version 1 get no
+	 * heartbeats.
 	 */
 	| { readonly type: "heartbeat" }
 	| { readonly type: "refused"; readonly reason: string };

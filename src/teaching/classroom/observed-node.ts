@@ -26,7 +26,7 @@ interface Dependencies {
 }
 
 export class ObservedNode implements NodeView {
-	/** A sleeping node neither sends nor receives. */
+	/** False while the node is asleep, when it neither sends nor receives. */
 	isAwake = true;
 	/**
 	 * How we infer that the node has accepted another node's prime: it receives the prime, it forwards it, or accept() is
@@ -143,7 +143,10 @@ export class ObservedNode implements NodeView {
 	readonly onEntry: NodeView["onEntry"] = (listener) => this.log.onEntry(listener);
 }
 
-/** A message of a type outside the base protocol is logged with just its type and its sender. */
+/**
+ * Returns a message's fields for the log. A message of a type outside the base protocol is logged with just its type
+ * and its sender.
+ */
 function summaryOf(
 	parsed: Exclude<Received<Message>, { readonly kind: "fault" }>,
 ): Omit<MessageEntry, "timestamp" | "peer"> {

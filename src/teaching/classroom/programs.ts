@@ -16,7 +16,10 @@ import type { Password } from "../../common/password.ts";
 
 /** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. */
 export const PORT_OFFSET = 100;
-/** The ids of one block of ports. Its last id belongs to the relay, and the next PORT_OFFSET ports to the programs. */
+/**
+ * The number of node ids in one block of ports. The id after them is reserved for the relay, and the next PORT_OFFSET
+ * ports for the programs.
+ */
 const IDS_PER_BLOCK = PORT_OFFSET - 1;
 /** The user gets a warning if a program does not listen after this time. */
 const SLOW_START_MS = 20_000;

@@ -11,12 +11,12 @@ import type { StudentRecord } from "./student-record.ts";
 const MAX_NAME_CHARACTERS = 24;
 const MAX_KEY_CHARACTERS = 64;
 
-/** One node of a student. A student who runs several programs has one of these for each. */
+/** One node of a student. A student who runs several programs has one Student for each. */
 export interface Student {
 	readonly record: StudentRecord;
 	/** The latest connection, open or closed; null if the student has not connected since this process started. */
 	connection: StudentConnection | null;
-	/** JoinRequest.isManaged from the student's latest request. */
+	/** Whether the teacher chooses this node's peers, as the student's latest JoinRequest states. */
 	isManaged: boolean;
 	node: ObservedNode | null;
 	/** The status that the dashboard shows, and when it began, in Unix seconds. */
@@ -68,7 +68,7 @@ export class Roster {
 		return this.studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
 	}
 
-	/** Two students called ben are shown as "ben" and "ben 2". */
+	/** Returns the name, numbered if it is already taken: a second "ben" becomes "ben 2". */
 	uniqueName(name: string): string {
 		let unique = name;
 		for (let count = 2; this.#all.some(({ record }) => record.name === unique); count++) {

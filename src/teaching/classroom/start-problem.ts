@@ -15,12 +15,12 @@ const RUNNERS: Readonly<Record<string, string>> = {
 	".go": "go run",
 	".java": "java",
 };
-/** Linux reads this much of a #! line. */
+/** How many bytes of a #! line Linux reads. */
 const FIRST_LINE_BYTES = 256;
 
 /**
- * Returns the cause and the remedy, or undefined if the program seems able to start. `program` is the first word of its
- * command.
+ * Explains why a program cannot start and how to fix it; undefined if it seems able to start. `program` is the first
+ * word of its command.
  */
 export function startProblem(program: string): string | undefined {
 	const runner = RUNNERS[extname(program).toLowerCase()];

@@ -12,11 +12,14 @@ const IDLE_TIMEOUT_MS = 20_000;
 const PROBE_TIMEOUT_MS = 3_000;
 /** A student's message rate limit: enough for a program with ten links, each with a hundred messages a second. */
 const STUDENT_RATE: Rate = { burst: 3_000, perSecond: 1_000 };
-/** A student who leaves more than this unread is disconnected. */
+/** The limit on unsent data for one student. Above it, the student is disconnected. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 
 interface ConnectionEvents {
-	/** Receives null for a line that is not JSON. Nothing in a message has been validated. */
+	/**
+	 * Receives each message from the student, or null for a line that is not JSON. Nothing in a message has been
+	 * validated.
+	 */
 	readonly onMessage: (message: Partial<StudentMessage> | null) => void;
 	readonly onFlood: () => void;
 }
@@ -28,11 +31,14 @@ export class StudentConnection {
 	 * that.
 	 */
 	readonly listening = Promise.withResolvers<boolean>();
-	/** The version in the student's request to join. */
+	/** The class protocol's version, as given in the student's request to join. */
 	#version = 1;
 	readonly #socket: Duplex;
 
-	/** `socket` is a TCP socket, or a browser's WebSocket as a stream of lines. */
+	/**
+	 * Starts reading messages and watching for silence. `socket` is a TCP socket, or a browser's WebSocket as a stream of
+	 * lines.
+	 */
 	constructor(socket: Duplex, { onMessage, onFlood }: ConnectionEvents) {
 		this.#socket = socket;
 		const idleTimer = setTimeout(() => this.close(), IDLE_TIMEOUT_MS).unref();

@@ -18,7 +18,10 @@ export function studentKeys(name: string, folder: string): Required<Pick<JoinReq
 	return { key: hash([token, machineId, name]), formerKey: versionOneKey(name) };
 }
 
-/** Creates the token if necessary. Returns "" if the folder cannot be written to. */
+/**
+ * Reads the student's random token from the data folder, creating it if necessary. Returns "" if the folder cannot be
+ * written to.
+ */
 function loadToken(folder: string): string {
 	const file = join(folder, "student-token");
 	attempt(() => mkdirSync(folder, { recursive: true }), undefined);

@@ -33,7 +33,7 @@ export function recordScore(record: StudentRecord, { messages }: Report<"scores"
 	if (score > 0) record.score = Math.min(score, record.score || Infinity);
 }
 
-/** False if the student's latest result shows that the node is not yet able to accept a prime. */
+/** Whether the student's node is assumed to accept primes, which it is unless the latest result shows otherwise. */
 export function mayAccept({ rules, level, next }: StudentRecord): boolean {
 	return rules.length > 0 ? abilitiesOf(rules).accepts : next === "" || level >= GOSSIP_LEVEL;
 }

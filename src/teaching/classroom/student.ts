@@ -32,14 +32,17 @@ import { PORT_OFFSET } from "./programs.ts";
 import { studentKeys } from "./student-key.ts";
 
 /**
- * The judge first runs only level 1, which is quick and gives the class an early result. If that passes, it runs all
- * levels up to 7.
+ * The highest level of each successive run of the judge. Level 1 is quick and gives the class an early result; the
+ * second run follows only if it passes.
  */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
-/** Without this timeout, the OS would keep trying for minutes, from an address that this machine may no longer have. */
+/**
+ * The timeout for connecting to the teacher. Without it, the OS would keep trying for minutes, from an address that
+ * this machine may no longer have.
+ */
 const CONNECT_TIMEOUT_MS = 5_000;
-/** Messages to the teacher are dropped while this much is waiting to be sent. */
+/** Messages to the teacher are dropped while this many bytes are waiting to be sent. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 /**
  * How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is
@@ -54,9 +57,9 @@ interface StudentOptions {
 	readonly name: string;
 	/** The folder that keeps the student's key. */
 	readonly dataFolder: string;
-	/** Starts the student's program. May contain {port}, {peers} and {folder}. */
+	/** The command that starts the student's program. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
-	/** False if the student has no program and runs our own daemon instead. */
+	/** Whether the judge tests the node. False if the student has no program and runs our own daemon instead. */
 	readonly isJudged: boolean;
 	/** How long to keep trying to reconnect to the teacher. */
 	readonly waitSeconds: number;

@@ -7,7 +7,7 @@ import { FIRST_ID } from "./trace.ts";
 import { nameOf, namesOf } from "./words.ts";
 
 export interface Case {
-	/** The rule that the case was made for. It fails if the call throws and no other rule explains that. */
+	/** The rule that the case was made for. That rule fails if the call throws and no other rule explains that. */
 	readonly rule: RuleId;
 	/** The message for `respond`, or the routine to run. */
 	readonly input: Message | Routine;

@@ -117,7 +117,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		counts.drawsInTicks += counts.draws - drawsBefore;
 		clock.after(tickMs, () => tick(node));
 	};
-	/** As in the exercise, the finder tells all its peers. */
+	/** Makes a node find a prime and, as in the exercise, announce it to all its peers. */
 	const find = (node: number, exponent: number, msg_id: number): void => {
 		const id = FIRST_ID + node;
 		nodes[node]!.largest = { exponent, finder: id };

@@ -6,7 +6,9 @@ import { formatCount } from "./words.ts";
 export const CHALLENGE = {
 	nodes: 100,
 	peers: 20,
-	/** One of these primes is found at the start of each round, and has that round to spread. */
+	/**
+	 * The exponents of the primes, one per round. Each is found at the start of its round, and has that round to spread.
+	 */
 	primes: [31, 61, 89, 107],
 	roundMs: 30_000,
 	tickMs: 5_000,

@@ -10,7 +10,7 @@ import { ModelNode } from "./model-node.ts";
 import type { CallRecord, Program } from "./program.ts";
 import { ALL_RULES, firstFailing, type RuleId, type Status, type Statuses } from "./rules.ts";
 
-/** What the file did in one case. */
+/** What the student's code did in one test case. */
 interface Trial {
 	readonly testCase: Case;
 	readonly call: CallRecord;
@@ -22,7 +22,7 @@ interface Trial {
 /** The call that shows why a rule fails. */
 export interface Evidence extends Trial {
 	readonly rule: RuleId;
-	/** Case.contrast's text if the simpler case passed; otherwise "". */
+	/** How this case differs from a simpler one that passed (see Case.contrast); "" if there is none. */
 	readonly contrast: string;
 }
 

@@ -33,10 +33,10 @@ export interface ChallengeResult extends Run {
 	readonly score: Score;
 }
 
-/** Why there is no result. */
+/** Why the student's code could not be evaluated. */
 export type Failure =
 	| ({ readonly type: "load-error" } & CodeError)
-	/** `call` is null if the file hangs while it is loaded. */
+	/** The student's code did not return. `call` is null if the file hangs while it is loaded. */
 	| {
 			readonly type: "hang";
 			readonly call: CallInput | null;

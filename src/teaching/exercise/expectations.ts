@@ -79,7 +79,7 @@ function effectsOf(actions: CallRecord["actions"]) {
 	return {
 		alive: actions.flatMap((action) => (action.do === "hear" ? action.peer : [])),
 		accepted: actions.findLast((action) => action.do === "believe"),
-		/** One entry for each recipient. */
+		/** The messages sent, with one entry per recipient. */
 		sent: actions.flatMap((action) => (action.do === "send" ? action.to.map((to) => ({ ...action.message, to })) : [])),
 		evicted: actions.flatMap((action) => (action.do === "evict" ? action.peer : [])),
 	};

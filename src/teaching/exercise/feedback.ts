@@ -29,7 +29,10 @@ export interface Feedback {
 	/** Hints, which are revealed one at a time on request. */
 	readonly hints?: readonly string[];
 	readonly answers?: readonly Answer[];
-	/** A button that saves typing, but gives no answer away. */
+	/**
+	 * A button that makes a mechanical edit, such as uncommenting lines, without revealing the answer. `code` is the
+	 * edited file.
+	 */
 	readonly shortcut?: { readonly label: string; readonly code: string };
 	/** The lines to change, counted from 1. */
 	readonly hintLines?: readonly number[];
@@ -49,7 +52,7 @@ export type Offer =
 	| { readonly type: "move"; readonly language: Language }
 	| { readonly type: "hard mode" | "challenge" | "retry" };
 
-/** Without a call to show, the panel shows this many of the lines that the nodes printed. */
+/** How many lines of the simulation's printed output the panel shows when it has no output from a failing call. */
 const SAMPLE_LINES = 5;
 
 export function feedbackOn(outcome: Outcome, source: Code): Feedback {

@@ -15,7 +15,10 @@ import { type Code, COMMENT, type Language } from "./languages.ts";
 import { CHALLENGE_START, ROUTINES } from "./later-functions.ts";
 import { type RuleId, RULES } from "./rules.ts";
 
-/** Hard mode is a part of the exercise: its routines are in the same file as `respond`. */
+/**
+ * What the student is working on. Hard mode (writing the ping and eviction routines) is part of "exercise", since its
+ * routines are in the same file as `respond`.
+ */
 export type Task = "exercise" | "challenge";
 
 const JAVASCRIPT = `// Every node in the picture runs this for each message that it receives.
@@ -143,9 +146,7 @@ function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 }
 
 type Change = readonly [from: string, to: string];
-/**
- * A named mistake, with the text replacements that introduce it into the solution.
- */
+/** A named mistake, with the text replacements that introduce it into the solution. */
 type Mistake = readonly [name: string, ...changes: readonly Change[]];
 
 function parseTemplate(template: string, mistakes: readonly Mistake[]) {
@@ -185,16 +186,15 @@ export const FUNCTIONS = {
 
 /** The lines of the template that the student has to change for a rule. */
 export interface Step {
-	/**
-	 * Line numbers, counted from 1.
-	 */
+	/** Line numbers, counted from 1. */
 	readonly lines: readonly number[];
 	/** The code after the change. */
 	readonly code: string;
 }
 
 /**
- * Finds a rule's step in the student's code; null if the rule has no step, or the student has rewritten its lines.
+ * Finds the lines of the student's code that must change for a rule, and the changed code. Returns null if the template
+ * has no step for the rule, or the student has rewritten its lines.
  */
 export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	const rule = RULES.findIndex((each) => each.id === id) + 1;
@@ -223,7 +223,7 @@ export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	return result === code ? null : { lines, code: result };
 }
 
-/** The lines of this rule's step that are still comments. */
+/** The numbers of the starter's lines for this rule that are still commented out. */
 export function commentedLines(source: Code, rule: RuleId): number[] {
 	const texts = source.code.split("\n");
 	const lines = stepFor(source, rule)?.lines ?? [];
@@ -271,16 +271,12 @@ export function withRoutines(code: string, language: Language): string {
 
 export interface Example {
 	readonly id: string;
-	/**
-	 * The example's description, which completes "Try a function that ...".
-	 */
+	/** The example's description, which completes "Try a function that ...". */
 	readonly name: string;
 	readonly code: string;
 }
 
-/**
- * Lists the sample functions for a task. All except the one with the id "start" reveal the solution.
- */
+/** Lists the sample functions for a task. All except the one with the id "start" reveal the solution. */
 export function examplesOf(task: Task, language: Language): Example[] {
 	if (task === "challenge") return [{ id: "start", name: "floods (start over)", code: startOf(task, language) }];
 	const routines = Object.values(ROUTINES[language]).map(({ solution }) => solution);

@@ -6,7 +6,7 @@ export const LANGUAGES: Readonly<Record<Language, string>> = { js: "JavaScript",
 
 export const COMMENT: Readonly<Record<Language, string>> = { js: "//", py: "#" };
 
-/** A string (group 1), which may contain a comment mark, or a comment. */
+/** Matches a string (group 1), which may contain a comment mark, or a comment. */
 const STRING_OR_COMMENT: Readonly<Record<Language, RegExp>> = {
 	js: /("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*'|`(?:\\.|[^`\\])*`)|\/\/.*|\/\*[^]*?\*\//g,
 	py: /"""[^]*?"""|'''[^]*?'''|("(?:\\.|[^"\\\n])*"|'(?:\\.|[^'\\\n])*')|#.*/g,

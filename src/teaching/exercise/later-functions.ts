@@ -4,14 +4,12 @@ import type { Language } from "./languages.ts";
 import type { Routine } from "./rules.ts";
 
 interface RoutineCode {
-	/** What the page appends to the student's file. */
+	/** The empty routine that the page appends to the student's file. */
 	readonly start: string;
 	readonly solution: string;
 }
 
-/**
- * Builds a routine's starter and solution from a shared `head`. `empty` is the starter's body, which does nothing.
- */
+/** Builds a routine's starter and solution from a shared `head`. `empty` is the starter's body, which does nothing. */
 function routine(head: string, empty: string, solution: string): RoutineCode {
 	return { start: head + empty, solution: head + solution };
 }
@@ -69,9 +67,7 @@ def evict_stale_peers():
 	},
 };
 
-/**
- * The challenge's starter code. Both languages implement flooding, with identical behaviour.
- */
+/** The challenge's starter code. Both languages implement flooding, with identical behaviour. */
 export const CHALLENGE_START: Readonly<Record<Language, string>> = {
 	js: `// Flooding: a node that learns a new prime tells all its peers.
 // The peers are fixed here: no pings are needed, and ttl is ignored.

@@ -6,7 +6,7 @@ import { loadJavaScript } from "./load-javascript.ts";
 import { loadSource } from "./load-source.ts";
 import { type LoadedFunction, PYTHON_FILE } from "./loaded-function.ts";
 
-/** What runs the code, with the other files that it may import. */
+/** The language and interpreter for a student's code, with the other files that the code may import. */
 export type Runtime =
 	| { readonly language: "js"; readonly helpers?: Helpers }
 	| { readonly language: "py"; readonly python: Python; readonly folder?: Folder | undefined };

@@ -13,20 +13,23 @@ export interface Repair {
 	readonly to: string;
 	/** The whole file after the change. */
 	readonly code: string;
-	/** What the success of this change shows; "" if it speaks for itself. */
+	/** An explanation for the student of why the change helps; "" if none is needed. */
 	readonly meaning: string;
 }
 
 /** A typical mistake: a pattern in the student's code, and the replacements to try. */
 interface Slip {
 	readonly pattern: RegExp;
-	/** What may have been meant. $1 and $2 are the pattern's groups. */
+	/** The replacements to try. $1 and $2 are the pattern's groups. */
 	readonly meant: readonly string[];
 	readonly appliesTo?: (evidence: Evidence) => boolean;
 	readonly meaning?: string;
 }
 
-/** Bounds the time of the search: a longer file gets fewer experiments. */
+/**
+ * The total amount of code that the search for a repair may load. It bounds the search time: a longer file gets fewer
+ * experiments.
+ */
 const MAX_LOADED_CHARACTERS = 400_000;
 
 const slip = (pattern: RegExp, ...meant: string[]): Slip => ({ pattern, meant });
@@ -161,7 +164,9 @@ function countNonsense(source: Code): number {
 	return NONSENSE.reduce((count, pattern) => count + [...bare.matchAll(pattern)].length, 0);
 }
 
-/** Of the changes that repair the verdict's rule, returns the one with which most rules hold. */
+/**
+ * Searches for a small change that makes the failing rule pass. Returns the one with which most rules pass, or null.
+ */
 export async function findRepair(
 	source: Code,
 	{ statuses, evidence }: Verdict,

@@ -14,9 +14,9 @@ export interface Rule {
 	readonly level: number;
 	/** The rules that have to hold before this one can be checked. */
 	readonly needs?: readonly RuleId[];
-	/** The rule goes beyond the original exercise. */
+	/** Set for a bonus rule, which goes beyond the original exercise. */
 	readonly isOurs?: true;
-	/** The rule applies only if the file has this routine. */
+	/** The routine that the rule tests. The rule applies only if the student's file defines it. */
 	readonly routine?: Routine;
 }
 

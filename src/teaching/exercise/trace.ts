@@ -81,7 +81,7 @@ export function isOffline({ outages }: Trace, node: number, time: number): boole
 /** How far one prime spread. */
 export interface PrimeSpread {
 	readonly at: number;
-	/** How many nodes received it, not counting the finder. */
+	/** How many nodes received the prime, not counting the finder. */
 	readonly reached: number;
 	readonly messages: number;
 }
@@ -106,7 +106,7 @@ export function connectedCount({ peerChanges, nodeCount }: Trace): number {
 }
 
 export interface NodeView {
-	/** `silentMs` is the time since the node added the peer, or last marked it as alive. */
+	/** The node's peers. `silentMs` is the time since the node added the peer, or last marked it as alive. */
 	readonly peers: readonly { readonly peer: number; readonly silentMs: number }[];
 	readonly largest: Pick<LargestPrime, "exponent" | "finder">;
 	/** What the node has sent, received and printed, the latest first. */

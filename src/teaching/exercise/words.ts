@@ -7,7 +7,7 @@ import { FIRST_ID } from "./trace.ts";
 
 /** The largest simulated network has this many nodes. */
 const MAX_NODES = 1_000;
-/** Longer lists of nodes are given as a count. */
+/** The most nodes that a sentence lists by name. A longer list becomes a count. */
 const MAX_NAMES = 5;
 
 /** Returns a node's label. A number that is not a node id, which a function may use by mistake, is shown as it is. */

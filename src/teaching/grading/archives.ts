@@ -31,7 +31,7 @@ export class FilesWithArchives {
 	readonly #cache = new Map<string, Archive["bytes"]>();
 	#cachedBytes = 0;
 
-	/** `download` is the path that the lecturer has chosen. */
+	/** `download` is the path of the folder or zip archive with the class's submissions. */
 	constructor(source: FileSource, download: string) {
 		this.#source = source;
 		this.#download = download;
@@ -88,7 +88,10 @@ export class FilesWithArchives {
 		return archive;
 	}
 
-	/** Rejects if the archive cannot be read, or if it or one around it would exceed a limit. */
+	/**
+	 * Opens an archive and counts its contents against the limits. Rejects if it cannot be read, or if it or an enclosing
+	 * archive would exceed a limit.
+	 */
 	async #admit(path: string): Promise<void> {
 		const innerBytes = (await this.#openInnermost(path))?.files.get(path)?.uncompressedSize ?? 0;
 		this.#totals.set(path, { entries: 0, codeBytes: 0, innerBytes: 0 });

@@ -34,7 +34,7 @@ export class DownloadError extends Error {
 	}
 }
 
-/** One path that the user chose. */
+/** A folder, zip archive or single file that the lecturer chose to grade. */
 export interface Download {
 	readonly tree: Entry;
 	readonly files: FilesWithArchives;

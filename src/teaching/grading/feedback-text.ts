@@ -40,7 +40,7 @@ function paragraphsOf(row: Row, heading: readonly string[]): string[][] {
 	return [...success, ["If you want to go further, here is an optional step:", headingOf({ ...row, file: row.name })]];
 }
 
-/** "3." for a required rule, and "Bonus:" for the others. */
+/** A rule's label in a list: its number, such as "3.", if it is required, and otherwise "Bonus:". */
 export function labelOf(rule: Rule): string {
 	return REQUIRED_RULES.includes(rule) ? `${REQUIRED_RULES.indexOf(rule) + 1}.` : "Bonus:";
 }

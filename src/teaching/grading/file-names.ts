@@ -1,12 +1,13 @@
 // What the name of a file or folder says about its owner and its version.
 
 /**
- * A Canvas group such as group_7. An original file name can start with a number too, so a number belongs to the group's
- * name only if it follows a word for "group", or is much shorter than the two ids after it.
+ * The pattern for a Canvas group name such as group_7. An original file name can start with a number too, so a number
+ * belongs to the group's name only if it follows a word for "group", or is much shorter than the two ids after it.
  */
 const NUMBERED_GROUP = String.raw`(?:(?!_\d+_).)*?(?:(?:group|team|pair)_\d{1,3}|_\d\d?(?=_\d{3,}_(?:\d{5,}_|(?:text|link)\.html$)))`;
 /**
- * Canvas names a file NAME_[LATE_]USER_UPLOAD_ORIGINAL; with anonymous grading, anon_ID stands for the name and user.
+ * Matches Canvas's file names: NAME_[LATE_]USER_UPLOAD_ORIGINAL. With anonymous grading, anon_ID stands for the name
+ * and user.
  */
 const CANVAS = new RegExp(
 	String.raw`^(?:(?:late_)?anon_(?<alias>[^_]+)|(?<name>${NUMBERED_GROUP}|.*?)_(?:late_)?(?<id>\d+))_(?:(?<upload>\d+)_(?<original>.+)|(?:text|link)\.html)$`,
@@ -39,7 +40,10 @@ const COMMON_WORDS = [
  */
 const COMMON_WORD = new RegExp(String.raw`(?<![\p{L}\p{N}])(?:${COMMON_WORDS})(?:[ _(-]*\d\d?)?(?![\p{L}\p{N}])`, "gu");
 const BACKUP_WORD = new RegExp(String.raw`(?<!\p{L})(?:${BACKUP_WORDS})(?!\p{L})`, "iu");
-/** What browsers and Canvas add to a name that is taken: " (1)", "-1", and from the ninth upload a UUID. */
+/**
+ * Matches the suffix that browsers and Canvas add to a name that is taken: " (1)", "-1", and from the ninth upload a
+ * UUID.
+ */
 const COPY_MARK = /(?:-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|-(\d\d?)| ?\((\d+)\)){1,4}(?=(?:\.\w+)+(?:$|\/))/;
 const VERSION_NUMBER = /[ _-]?(?<![a-z])(?:attempt|version|v)[ _-]?(\d\d?)(?!\d)/i;
 
@@ -64,7 +68,10 @@ export function isDocument(name: string): boolean {
 	return /\.(pdf|docx?|odt|md|txt|png|jpe?g)$/i.test(name);
 }
 
-/** The words that may name a person: "ann" for "Ann_report.pdf", and "" for "final report/". */
+/**
+ * Returns the words of a file or folder name that may name a person: "ann" for "Ann_report.pdf", and "" for "final
+ * report/".
+ */
 export function ownerIn(path: string): string {
 	const name = /[^/]*\/?$/.exec(path)![0].replace(/(\.tar)?\.\w+$/, "");
 	const rest = name.normalize().toLowerCase().replaceAll(COMMON_WORD, " ");

@@ -35,12 +35,12 @@ export function baseName(path: string): string {
 	return path.slice(folderOf(path).length);
 }
 
-/** A notebook, or code in a language that the grader does not run. */
+/** Whether the file is a notebook, or code in a language that the grader does not run. */
 export function isOtherCode(path: string): boolean {
 	return /\.(ipynb|pyw|[jt]sx|java|kt|scala|go|rs|c|cc|cpp|cs|rb|php|swift|hs)$/i.test(path);
 }
 
-/** A text file that the grader does not run, but searches for a solution. */
+/** Whether the path is a text file that the grader does not run, but searches for a solution. */
 export function mayContainCode(path: string): boolean {
 	return isOtherCode(path) || /\.(txt|md|rtf|html?)$/i.test(path);
 }
@@ -55,12 +55,12 @@ export function isOtherArchive(path: string): boolean {
 	return /\.(tar|t?gz|bz2|xz|zst|7z|rar)$/i.test(path);
 }
 
-/** Gradescope's list of who has handed in which folder. */
+/** Whether the file is Gradescope's list of who has handed in which folder. */
 export function isRoster(path: string): boolean {
 	return /(^|\/)submission_metadata\.yml$/.test(path);
 }
 
-/** The text file that Blackboard adds to each attempt. */
+/** Whether the path is the text file that Blackboard adds to each attempt. */
 export function isReceipt(path: string): boolean {
 	return /_\d{4}(-\d\d){5}\.txt$/.test(path);
 }

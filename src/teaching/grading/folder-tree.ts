@@ -106,7 +106,7 @@ export function listPaths(entries: readonly Entry[]): string {
 	return entries.map(({ path }) => path).join(", ");
 }
 
-/** The row of a student who has no solution in these entries. */
+/** Explains why a student's entries contain no solution, for that student's row of the grade table. */
 export async function explainMissingWork(entries: readonly Entry[], read: ReadFile): Promise<Submission | Unreadable> {
 	const unread = entries.flatMap(leavesOf).find(({ problem }) => problem !== undefined);
 	if (unread && entries.includes(unread)) {

@@ -49,7 +49,7 @@ interface Interpreter {
 	readonly gc: { collect(): number };
 }
 
-/** Checks one job. Nothing is tidied up afterwards: the next job needs a new worker. */
+/** Checks one submission against the rules. Nothing is tidied up afterwards: the next job needs a new worker. */
 export class SubmissionChecker {
 	readonly #dependencies: Dependencies;
 	#interpreter: Interpreter | undefined;

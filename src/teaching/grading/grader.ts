@@ -18,7 +18,10 @@ const MAIN = new URL(`./grading-process${extname(import.meta.url)}`, import.meta
  * later submissions.
  */
 const READ_ONLY = ["--permission", "--allow-fs-read=*", "--allow-worker", "--no-warnings"];
-/** V8's optimizers are turned off for Python, whose threads are too short-lived to benefit. */
+/**
+ * Node's flags for each language's grading process. V8's optimizers are turned off for Python, whose threads are too
+ * short-lived to benefit.
+ */
 const FLAGS = { js: READ_ONLY, py: [...READ_ONLY, "--no-opt", "--no-maglev", "--min-semi-space-size=16"] };
 /** What V8 prints before it aborts for lack of memory. */
 const FAILED_ALLOCATION = /out of memory|invalid (\w+ )?(size|length)/i;
@@ -100,7 +103,7 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 	});
 }
 
-/** An idle child must not keep this process from exiting. */
+/** Sets whether the child keeps this process alive. An idle child must not prevent an exit. */
 function keepAlive(child: ChildProcess, isNeeded: boolean): void {
 	for (const handle of [child, child.channel, child.stderr]) {
 		if (isNeeded) process.ref(handle);

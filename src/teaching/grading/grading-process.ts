@@ -29,7 +29,10 @@ const OWN_BYTES = 384 * 2 ** 20;
  * Python's files.
  */
 const MAX_THREAD_BYTES = (MAX_MEMORY_MIB + 256) * 2 ** 20;
-/** A thread that is stuck in a built-in function cannot be ended. The parent then ends this process. */
+/**
+ * How long to wait for a grading thread to end. One that is stuck in a built-in function never does, and the parent
+ * then ends this process.
+ */
 const THREAD_END_TIMEOUT_MS = 2_000;
 const MEMORY_POLL_INTERVAL_MS = 50;
 

@@ -6,7 +6,7 @@ import { type Job, SubmissionChecker } from "./grade-submission.ts";
 import { buffersOf, hideNode, makeSnapshot, type PythonSnapshot, startFromSnapshot } from "./python-snapshot.ts";
 
 export interface ThreadData {
-	/** Without a job, the thread makes the snapshot. */
+	/** The submission to grade. Without one, the thread makes the snapshot of Python. */
 	readonly job?: Job;
 	readonly snapshot?: PythonSnapshot | undefined;
 }
@@ -14,7 +14,10 @@ export interface ThreadData {
 const { job, snapshot } = workerData as ThreadData;
 const post = parentPort!.postMessage.bind(parentPort);
 
-/** Python does not need the TypeScript compiler, which is most of this thread's code. */
+/**
+ * The modules that load JavaScript, imported only for a JavaScript job. They include the TypeScript compiler, which is
+ * most of this thread's code.
+ */
 const javaScript =
 	job?.submission.language === "js"
 		? { ...(await import("../../daemon/respond/link.ts")), ...(await import("../exercise/load-javascript.ts")) }
@@ -39,12 +42,12 @@ else {
 	await checker.check(job);
 }
 
-/** Moves the buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
+/** Moves the snapshot's buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
 function transferToParent(python: PythonSnapshot): void {
 	post(python, buffersOf(python));
 }
 
-/** V8 names the line of a syntax error in a script, but not in a module. */
+/** Finds the line of a syntax error by compiling the code as a script, because V8 names no line for a module. */
 function findSyntaxErrorLine(code: string): number | null {
 	try {
 		void new Script(`() => {${javaScript!.toCommonJs(code, "file")}\n}`, { filename: "file" });

@@ -11,8 +11,8 @@ import { normalize } from "./template.ts";
 const REVISION = /(^|\/)respond[ _-]*(final|fixed|new|v?\d+)[^/]*$/i;
 
 /**
- * A handout is an additional file that at least two students have in identical form.
- * Returns the paths of all copies, and one note per handout.
+ * Finds the handouts: files other than the main answer that at least two students have in identical form. Returns the
+ * paths of all copies, and one note per handout.
  */
 export function findHandouts(students: readonly Student[]): { paths: Set<string>; notes: string[] } {
 	const works = students.map(({ files }) => files.filter(mayBeGraded)).filter((files) => files.length > 0);
@@ -103,7 +103,10 @@ function wrapperOf(work: readonly OwnFile[]): string {
 	return folder;
 }
 
-/** True for src/solution.py; false for flooding.py and examples/respond.py. */
+/**
+ * Whether a path consists only of generic words and does not suggest a backup or example. True for src/solution.py;
+ * false for flooding.py and examples/respond.py.
+ */
 function hasGenericName(path: string): boolean {
 	return !isBackup(path) && path.split("/").every((segment) => ownerIn(segment) === "");
 }

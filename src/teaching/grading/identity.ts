@@ -50,7 +50,7 @@ export function uploadPathOf({ student, file }: { readonly student: Identity; re
 	return (usable.find(({ path }) => `${file}/`.startsWith(`${path}/`)) ?? usable[0])?.feedbackPath ?? "";
 }
 
-/** For example "Ann Lee (4101)". The id distinguishes students with the same name. */
+/** Formats a student's name and id, as in "Ann Lee (4101)". The id distinguishes students with the same name. */
 export function formatIdentity({ name, id }: Pick<Identity, "name" | "id">): string {
 	return id === "" || id === name ? name : `${name} (${id})`;
 }
@@ -105,8 +105,9 @@ async function fromLabels(
 }
 
 /**
- * Moodle's importer (mod/assign/feedback/file/importziplib.php) splits a name at underscores and expects the
- * participant id second, so the student's name must not contain one. It skips names that start with "." or "~".
+ * Derives a student's identity and feedback path from a Moodle file name. Moodle's importer
+ * (mod/assign/feedback/file/importziplib.php) splits a name at underscores and expects the participant id second, so
+ * the student's name must not contain one. It skips names that start with "." or "~".
  */
 function fromMoodle(label: Label): Identity {
 	const [, name, id] = /^(.+)_(\d+)$/s.exec(label.name) ?? [];
@@ -117,9 +118,10 @@ function fromMoodle(label: Label): Identity {
 }
 
 /**
- * Canvas's importer (infer_comment_context_from_filename) needs the user id, or the anonymous id, followed by the id of
- * an uploaded file. It takes the first numbers between underscores for these ids, so the name must not contain one. A
- * text or link submission has no uploaded file.
+ * Derives a student's identity and feedback paths from Canvas file names. Canvas's importer
+ * (infer_comment_context_from_filename) needs the user id, or the anonymous id, followed by the id of an uploaded file.
+ * It takes the first numbers between underscores for these ids, so the name must not contain one. A text or link
+ * submission has no uploaded file.
  */
 function fromCanvas(labels: readonly Label[]): Identity {
 	const { name, id, text } = labels[0]!;
@@ -136,7 +138,10 @@ function fromCanvas(labels: readonly Label[]): Identity {
 	return { ...named(name || text), id: id || name, uploads };
 }
 
-/** Canvas gives the feedback the name of the upload, so it opens only if both have the same format. */
+/**
+ * The extension for the feedback on an upload; undefined if no format fits. Canvas gives the feedback the name of the
+ * upload, so it opens only if both have the same format.
+ */
 function feedbackExtension({ original, upload, isFolder }: Label, all: readonly Label[]): "txt" | "zip" | undefined {
 	if (all.some((other) => other.upload === upload && isOtherArchive(other.original))) return undefined;
 	// A folder is an upload that the lecturer has extracted.
@@ -149,14 +154,20 @@ async function fromRoster(name: string, parent: string | undefined, rosters: Ros
 	return { ...named(name), ...first, partners: partners.map(formatIdentity).join(", ") };
 }
 
-/** Both parts of Blackboard's TITLE_USER may contain underscores. The title is what the class shares. */
+/**
+ * Extracts USER from Blackboard's TITLE_USER. Both parts may contain underscores, so the title is taken to be the
+ * prefix that the class shares.
+ */
 function withoutTitle(name: string, classNames: readonly string[]): string {
 	const parts = name.split("_");
 	const sameAssignment = classNames.map((each) => each.split("_")).filter(([first]) => first === parts[0]);
 	return parts.slice(countSharedParts(sameAssignment)).join("_");
 }
 
-/** The innermost file or folder name that is neither generic, like "respond", nor used by most of the class. */
+/**
+ * Guesses a student's name: the innermost file or folder name that is neither generic, like "respond", nor used by most
+ * of the class.
+ */
 function nameFromPath(path: string, allSegments: readonly string[][], sharedDepth: number): string {
 	const segments = segmentsOf(path);
 	const isPersonal = (segment: string): boolean => {

@@ -14,7 +14,7 @@ declare const WebAssembly: {
 interface PythonFiles {
 	/** The URL of the pyodide package's folder. */
 	readonly folder: string;
-	/** Compiled WebAssembly is immutable, so threads can share it. */
+	/** Pyodide's compiled module. Compiled WebAssembly is immutable, so threads can share it. */
 	readonly module: object;
 	/** The JavaScript glue code for `module`, converted to a classic script. */
 	readonly glue: string;

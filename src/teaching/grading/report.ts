@@ -23,7 +23,7 @@ const STATUSES: readonly Status[] = ["holds", "fails", "waits", "absent"];
 export type Findings = s.Parsed<typeof ADVICE> & { readonly statuses: Statuses };
 export type Report = Findings & {
 	readonly file: string;
-	/** false if no code could be checked, which is not the same as wrong code. The title is then the cause. */
+	/** Whether any code could be checked. If not, `title` gives the cause, and the code is not necessarily wrong. */
 	readonly isGraded: boolean;
 };
 

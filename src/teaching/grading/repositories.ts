@@ -4,7 +4,7 @@ import { type Code, withoutComments } from "../exercise/languages.ts";
 
 /** How to recognize a repository's files. All paths are relative to the clone's root. */
 export interface Repository {
-	/** A folder with any of these paths is a clone. */
+	/** Matches the paths that identify a folder as a clone of the repository. */
 	readonly landmark: RegExp;
 	readonly isUpstreamFile: (path: string) => boolean;
 	/** The repository's file that students may fill in. */

@@ -5,7 +5,7 @@ import type { ReadFile } from "./submissions.ts";
 
 type Submitter = Readonly<Record<"name" | "id" | "email", string>>;
 
-/** A top-level key of Gradescope's YAML, and the lines of its list of submitters. */
+/** Matches a top-level key of Gradescope's YAML, and the lines of its list of submitters. */
 const SUBMISSION = /^(submission_\d+):\s*\n(?: .*\r?\n)*?( +):submitters:\s*\n((?:\2[- ] .*\r?\n?)+)/gm;
 
 export class Rosters {
@@ -19,7 +19,10 @@ export class Rosters {
 		this.#paths = paths;
 	}
 
-	/** A roster in the submission's `parent` folder takes precedence over the others. */
+	/**
+	 * Looks up who handed in a Gradescope submission. A roster in the submission's `parent` folder takes precedence over
+	 * the others.
+	 */
 	async gradescopeSubmitters(submission: string, parent: string | undefined): Promise<readonly Submitter[]> {
 		for (const path of parent === undefined ? this.#paths : [`${parent}submission_metadata.yml`, ...this.#paths]) {
 			if (!this.#parsed.has(path)) this.#parsed.set(path, parseRoster(await this.#readText(path)));

@@ -44,7 +44,7 @@ export interface Solution {
 	readonly isMeant: boolean;
 	/** true for an unchanged file of the template, which scores 0 without being run. */
 	readonly isUnchanged?: boolean;
-	/** The sentences for the row if this solution decides the score. */
+	/** Warnings for the grade table, shown if this solution decides the score. */
 	readonly caveats?: readonly string[];
 }
 
@@ -57,7 +57,10 @@ export interface Work {
 	readonly passedOver: readonly string[];
 	/** A sentence for each file that was left out, although it might be a solution. */
 	readonly problems: readonly string[];
-	/** The sentences for the row if it is unfinished: they name files that might have scored higher. */
+	/**
+	 * Notes for the grade table that name files which might have scored higher. They are shown only if the student has
+	 * not finished.
+	 */
 	readonly doubts?: readonly string[];
 }
 
@@ -120,7 +123,10 @@ interface WorkOptions {
 	readonly gradesAll: boolean;
 }
 
-/** Returns one Work, or one for each solution if `gradesAll` is set. */
+/**
+ * Reads a student's solutions, with notes for the lecturer. Returns one Work, or one for each solution if `gradesAll`
+ * is set.
+ */
 export async function readWork(
 	found: Student,
 	read: ReadFile,
@@ -212,7 +218,10 @@ export async function readWork(
 	return { works: [workOf([...graded.values()], passedOver)], notes };
 }
 
-/** An unchanged main file of the template is an untouched starter, unless it imports the student's own code. */
+/**
+ * Reclassifies a file that matches the template. An unchanged main file counts as an untouched starter, unless it
+ * imports the student's own code.
+ */
 function resolveStarter(file: OwnFile, { files, helpers }: Student): OwnFile {
 	if (file.unchanged === undefined) return file;
 	const isMain = hasStandardName(file.name);

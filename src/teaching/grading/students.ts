@@ -17,16 +17,17 @@ import { type Entry, hasWork, isSolution, isSource, leavesOf, listPaths, type Ow
 import { type Layout, LAYOUTS } from "./layouts.ts";
 import { filesOf, importsOf, type Student } from "./student-work.ts";
 
-/** Rosters, grades and the metadata of platforms. */
+/** Matches files that are not submissions: rosters, grades, READMEs and the metadata of learning platforms. */
 const DATA_FILE = /\.(csv|tsv|xlsx?|ya?ml|json|xml|toml|log)$|^readme\b/i;
 const CLASS_FOLDER = /(?<![a-z])(class|section|tutorial|submissions)(?![a-z])/i;
 const TWO_READINGS =
 	"It is unclear whether these are Canvas file names, so every solution has its own row. Choose a layout to override this.";
 
 /**
- * First takes the entries that a platform has named, grouped by person. Each remaining file or folder is one student,
- * unless it is an extra (withoutExtras) or a folder of several students (holdsStudents). With a template, a student
- * must get the same row alone as in a class, so the student's own files carry more weight.
+ * Divides a download into students. It first takes the entries that a platform has named, grouped by person. Each
+ * remaining file or folder is one student, unless it is an extra (withoutExtras) or a folder of several students
+ * (holdsStudents). With a template, a student must get the same row alone as in a class, so the student's own files
+ * carry more weight.
  */
 export function findStudents(
 	root: Entry,

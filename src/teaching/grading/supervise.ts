@@ -20,14 +20,14 @@ const POLL_INTERVAL_MS = 100;
 /** Matches the error for a missing Python module or JavaScript package, and captures its name. */
 const MISSING_MODULE = /(?:ModuleNotFoundError: (?:No module named|The module)|cannot import) ["']([\w@][^"']*)["']/;
 
-/** Grading cannot go on, whatever the submission is. The message is for the user. */
+/** Thrown if grading cannot continue for a reason unrelated to the submission. The message is for the user. */
 export class GradingError extends Error {
 	override readonly name = "GradingError";
 }
 
 export interface WorkerListener {
 	readonly onMessage: (message: unknown) => void;
-	/** The worker has ended, or has had an uncaught error. */
+	/** Called when the worker has ended, or has had an uncaught error. */
 	readonly onCrash: (reason: string) => void;
 	readonly onOutOfMemory: () => void;
 }

@@ -8,7 +8,7 @@ import { languageOf } from "./submissions.ts";
 
 export interface Archive {
 	readonly bytes: Bytes;
-	/** Only the files that grading may read, since an entry takes 8 KB of memory. */
+	/** The archive's files by path. Only those that grading may read are kept, since an entry takes 8 KB of memory. */
 	readonly files: ReadonlyMap<string, FileEntry>;
 	readonly folders: ReturnType<typeof foldersOf>;
 	/** Where each entry begins, in ascending order. */
@@ -20,14 +20,20 @@ export interface Archive {
 	readonly keptBytes?: number;
 }
 
-/** The message says why an archive, or a file in it, cannot be read. */
+/** Thrown if an archive, or a file in it, cannot be read. The message says why. */
 export class ArchiveError extends Error {}
 
 /** Entries with longer paths are skipped, since no file system supports them. */
 const MAX_PATH_CHARACTERS = 4_096;
-/** The end of an archive that is kept to read its directory. A smaller archive is kept whole. */
+/**
+ * How many bytes at the end of a compressed nested archive are kept to read its directory. A smaller archive is kept
+ * whole.
+ */
 const TAIL_BYTES = 32e6;
-/** zip.js reads the first bytes of an archive, and searches this far for the end of its directory. */
+/**
+ * The minimum kept at each end of a nested archive. zip.js reads the first bytes of an archive, and searches this far
+ * for the end of its directory.
+ */
 const EDGE_BYTES = 2 ** 17;
 /** The header before each file's data: its length without the name and extra field, and where their lengths are. */
 const LOCAL_HEADER = { signature: "PK\u0003\u0004", bytes: 30, nameLengthAt: 26, extraLengthAt: 28 };

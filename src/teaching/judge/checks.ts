@@ -23,7 +23,7 @@ export const PART_TITLES: Readonly<Record<Part, string>> = {
 export interface Check {
 	readonly level: number;
 	readonly part: Part;
-	/** The section of docs/protocol/base.md. */
+	/** The section of docs/protocol/base.md that explains the rule. */
 	readonly section: number;
 	/** The rule, as the report shows it. */
 	readonly sentence: string;

@@ -5,13 +5,13 @@
 export interface TrialDependencies {
 	/** Milliseconds since an arbitrary moment. */
 	readonly now: () => number;
-	/** Rejects if the trial is aborted. */
+	/** Waits for `ms` milliseconds. Rejects if the trial is aborted. */
 	readonly sleep: (ms: number) => Promise<void>;
 	/** How often a trial evaluates a condition that it is waiting for. */
 	readonly pollIntervalMs: number;
-	/** Rejects if nothing accepts the connection. */
+	/** Connects to a local port. Rejects if nothing accepts the connection. */
 	readonly connect: (port: number) => Promise<Connection>;
-	/** Resolves once the port accepts connections, with a function that stops listening. */
+	/** Listens on a local port. Resolves once the port accepts connections, with a function that stops listening. */
 	readonly listen: (port: number, onConnection: (connection: Connection) => void) => Promise<() => void>;
 	readonly start: (port: number, peers: readonly number[]) => NodeUnderTest;
 	readonly canConnect: (port: number) => Promise<boolean>;

@@ -6,7 +6,10 @@ import { mistakeIn, mistakeInRest, parseMessage } from "../../protocol/messages/
 import { type Conversation, type Entry, messageOf } from "./conversation.ts";
 import type { Connection, TrialDependencies } from "./dependencies.ts";
 
-/** A longer line closes its link, so that an endless line cannot fill the judge's memory. */
+/**
+ * The longest line accepted from the node. A longer one closes its link, so that an endless line cannot fill the
+ * judge's memory.
+ */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
 /** A peer's msg_ids start at its id times this, so that two peers rarely use the same msg_id by accident. */
@@ -69,13 +72,16 @@ export class FakePeer {
 
 /** One connection between a fake peer and the node under test. */
 export class FakeLink {
-	/** PINGs are answered only if both this and the peer's flag are true. */
+	/** Whether PINGs on this link are answered. FakePeer.answersPings must be true as well. */
 	answersPings = true;
 	readonly number: number;
 	/** The lines that the node has sent on this link. */
 	readonly received: Entry[] = [];
 	closedAt: number | null = null;
-	/** The unanswered PINGs of send(). A PONG does not say which PING it answers, so they are counted. */
+	/**
+	 * How many PINGs from send() are still unanswered. A PONG does not say which PING it answers, so only a count is
+	 * kept.
+	 */
 	owedPongs = 0;
 	readonly #connection: Connection;
 	readonly #peer: FakePeer;
@@ -113,7 +119,7 @@ export class FakeLink {
 	}
 
 	/**
-	 * Builds the peer's next message. `fields` override the defaults, and a field that is undefined is omitted of the
+	 * Builds the peer's next message. `fields` override the defaults, and a field that is undefined is omitted from the
 	 * JSON.
 	 */
 	createMessage(msg_type: string, fields?: Fields): Fields {

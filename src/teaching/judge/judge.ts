@@ -56,7 +56,7 @@ const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: 
 };
 
 interface JudgeOptions extends Omit<TrialOptions, "firstPort"> {
-	/** Starts the node. May contain {port}, {peers} and {folder}. */
+	/** The command that starts the node. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
 	readonly signal: AbortSignal;
 	/** The checks to report. They determine which trials are run. */
@@ -71,7 +71,7 @@ export interface Verdict {
 
 export async function judge(options: JudgeOptions): Promise<Verdict> {
 	const outcomes = new Map<CheckId, Outcome>();
-	/** Only the first outcome of a check counts. */
+	/** Records and reports a check's outcome, unless it already has one. */
 	const setOutcome = (id: CheckId, outcome: Outcome): void => {
 		if (outcomes.has(id)) return;
 		outcomes.set(id, outcome);

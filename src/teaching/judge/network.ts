@@ -27,8 +27,8 @@ const ORIGINS = [3, 10, 17, 24, 6];
 /** The node that is down during each broadcast of the churn phase. */
 const VICTIMS = [1, 6, 11, 16, 21];
 /**
- * Before the measurements, each node in turn sends a broadcast, this far apart. Nodes thus learn of each other, as in a
- * network that has run for a day.
+ * The time between the warm-up broadcasts, one from each node. They let the nodes learn of each other, as in a network
+ * that has run for a day.
  */
 const WARM_UP_INTERVAL_MS = 150;
 /** After the warm-up, how long the nodes get to connect to the peers that they have learned of. */
@@ -87,7 +87,7 @@ const LEVELS = {
 };
 
 interface NetworkOptions {
-	/** Starts one node. May contain {port}, {peers} and {folder}. */
+	/** The command that starts one node. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
 	readonly startWithinMs: number;
 	readonly signal: AbortSignal;
@@ -165,7 +165,7 @@ function describe({ origin, missing, lastNode, latencyMs, messages, unrelatedPri
 class TestNetwork {
 	readonly #options: NetworkOptions;
 	readonly #programs: Programs;
-	/** The nodes have consecutive ids from this one on. */
+	/** The lowest of the nodes' consecutive ids. */
 	readonly #firstId: number;
 	readonly #ids: readonly number[];
 	readonly #running = new Map<number, Program>();
@@ -304,7 +304,7 @@ class TestNetwork {
 		}
 	}
 
-	/** On Ctrl-C this rejects with the signal's own reason, which the caller recognises. */
+	/** Sleeps for `ms`. On Ctrl-C it rejects with the signal's own reason, which the caller recognises. */
 	async #wait(ms: number): Promise<void> {
 		const { signal } = this.#options;
 		await sleep(ms, undefined, { signal }).catch(() => signal.throwIfAborted());

@@ -12,7 +12,10 @@ const HOST = "127.0.0.1";
 /** How long a node may take to exit after SIGTERM before it is killed. */
 const STOP_TIMEOUT_MS = 1_000;
 
-/** `command` starts the node, `folder` replaces {folder} in it, and `signal` aborts the trial. */
+/**
+ * Creates a trial's real environment. `command` starts the node, `folder` replaces {folder} in it, and `signal` aborts
+ * the trial.
+ */
 export function onThisMachine(command: readonly string[], folder: string, signal: AbortSignal): TrialDependencies {
 	return {
 		now: () => performance.now(),

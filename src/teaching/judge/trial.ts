@@ -61,7 +61,7 @@ export class CheckFailure extends Error {
 	}
 }
 
-/** A precondition of a check was not met, so it has neither passed nor failed. */
+/** Thrown if a check's precondition is not met. The check has then neither passed nor failed. */
 export class NotReached extends Error {}
 
 export type Outcome =

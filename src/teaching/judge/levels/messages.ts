@@ -1,7 +1,8 @@
 // The judge's test scenarios for levels 1 and 2: a user's node must answer PINGs, split the byte stream into messages,
 // and survive invalid input. Each exported function is one scenario (a "trial", ../trial.ts): it starts a copy of the
-// node, connects fake peers to it, and runs checks, whose rules are in ../checks.ts. assert(condition, reason,
-// ...evidence) fails a check; the evidence is the entries of the transcript that the user is then shown.
+// node, connects fake peers to it, and runs checks, whose rules are in ../checks.ts.
+// assert(condition, reason, ...evidence) fails a check; the evidence is the entries of the transcript that the user is
+// then shown.
 import type { CheckId } from "../checks.ts";
 import { type Entry, explainInvalid, messageOf } from "../conversation.ts";
 import type { FakeLink, Fields } from "../fake-peer.ts";
@@ -65,8 +66,8 @@ const VALID_PINGS: readonly (readonly [CheckId, pingCount: number, PingWriter])[
 ];
 
 /**
- * Some of these are traps in common languages: the empty string is falsy, and a plain JavaScript object has a
- * "constructor".
+ * Values of msg_type that the node must ignore. Some are traps in common languages: the empty string is falsy, and a
+ * plain JavaScript object has a "constructor".
  */
 const UNKNOWN_TYPES = ["HOLIDAY", "", "ping", "constructor", "__proto__"] as const;
 
@@ -98,7 +99,7 @@ const GARBAGE: readonly (readonly [CheckId, readonly Input[]])[] = [
 	["endless-line", [["x".repeat(MAX_LINE_BYTES + 4_096), `${MAX_LINE_BYTES + 4_096} bytes without a newline`]]],
 ];
 
-/** Valid PINGs are answered however their bytes arrive, and invalid lines have no effect. */
+/** Tests that valid PINGs are answered however their bytes arrive, and invalid lines have no effect. */
 export async function framing(trial: Trial): Promise<void> {
 	/** Like trial.check(), but first restarts the node if an earlier check has crashed it. */
 	const check = async (id: CheckId, body: () => Promise<void>): Promise<void> => {
@@ -188,7 +189,7 @@ function writeLines(link: FakeLink, bytes: string, remark = ""): void {
 	link.write(bytes, bytes.trimEnd().split(/\r?\n/).join(" \\n ") + (remark === "" ? "" : `   (${remark})`));
 }
 
-/** The message of the unknown type has only the two fields that such a message needs. */
+/** Sends a message of an unknown type, with only the two fields that it needs, followed by a PING. */
 function writeUnknownTypeThenPing(link: FakeLink, msg_type: string): void {
 	const { msg_forwarder } = link.createMessage("PING");
 	writeLines(link, `${JSON.stringify({ msg_type, msg_forwarder })}\n${pingJson(link)}\n`);

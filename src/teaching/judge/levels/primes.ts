@@ -21,8 +21,8 @@ const TTL = 2;
 const NEW_PEER_INTERVAL_MS = 500;
 
 /**
- * One peer passes on to the node a PRIME that a second peer has originated. The node must forward it to the two
- * remaining peers only.
+ * Tests forwarding. One peer passes on to the node a PRIME that a second peer has originated. The node must forward it
+ * to the two remaining peers only.
  */
 export async function gossiping(trial: Trial): Promise<void> {
 	await trial.start();
@@ -153,8 +153,8 @@ function findPrime(peer: FakePeer, predicate: (prime: PrimeMessage) => boolean):
 }
 
 /**
- * A node reveals its largest prime by sending it to each new peer. So new peers keep joining until one receives a PRIME
- * that satisfies the predicate.
+ * Keeps adding peers until one receives a PRIME that satisfies the predicate. This reveals the node's largest prime,
+ * which it sends to each new peer.
  */
 function waitForNewPeerToReceive(
 	trial: Trial,
@@ -176,7 +176,7 @@ const LARGEST_PRIME_EXPONENTS = [1_279, 2_281, 4_253] as const;
 /** How long the node may take to verify one of LARGEST_PRIME_EXPONENTS. */
 const VERIFY_LARGEST_MS = 16_000;
 
-/** A new peer receives the node's largest prime, with the original finder as its originator. */
+/** Tests that a new peer receives the node's largest prime, with the original finder as its originator. */
 export async function handingOver(trial: Trial): Promise<void> {
 	await trial.start();
 	const sender = await trial.join();
@@ -198,7 +198,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 	await trial.check("hands-over", () =>
 		assert(received !== undefined, "new peers do not receive it", sent, trial.peers.at(-1)),
 	);
-	/** The precondition of the remaining checks. */
+	/** Returns the announced prime as a new peer received it. Throws NotReached if none did. */
 	const requireReceivedPrime = (): PrimeMessage => {
 		const prime = received === undefined ? null : primeOf(received);
 		if (prime === null) throw new NotReached("new peers received no prime");
@@ -240,8 +240,8 @@ export async function handingOver(trial: Trial): Promise<void> {
 }
 
 /**
- * Anti-entropy: at regular intervals a node sends its largest prime to one peer from which it has not received that
- * prime.
+ * Tests anti-entropy: at regular intervals a node sends its largest prime to one peer from which it has not received
+ * that prime.
  */
 export async function catchingUp(trial: Trial): Promise<void> {
 	await trial.start();
@@ -266,7 +266,7 @@ const MERSENNE_EXPONENTS: readonly number[] = [
 /** How long one search may take, even in a slow language. */
 const SEARCH_MS = 8_000;
 
-/** The node finds one prime after another, and continues above those that others have found. */
+/** Tests that the node finds one prime after another, and continues above those that others have found. */
 export async function finding(trial: Trial): Promise<void> {
 	const searchEveryMs = trial.periods["generate-every"];
 	const findWithinMs = searchEveryMs * PERIOD_FACTOR.max + SEARCH_MS;
@@ -336,11 +336,11 @@ function findsSentTo(trial: Trial, peer: FakePeer): Entry[] {
 	return firstCopies.filter((entry) => primeOf(entry)!.ttl > 0);
 }
 
-/** Trial division refutes these claims: 2^23 - 1 has the factor 47, and 15 is not prime. */
+/** False claims that trial division refutes: 2^23 - 1 has the factor 47, and 15 is not prime. */
 const OBVIOUSLY_FALSE_EXPONENTS = [23, 15] as const;
 /**
- * A quick trial division does not refute these: the smallest factor of 2^67 - 1 is 193707721, and that of 2^8191 - 1 is
- * 338193759479.
+ * False claims that survive a quick trial division: the smallest factor of 2^67 - 1 is 193707721, and that of
+ * 2^8191 - 1 is 338193759479.
  */
 const SMALL_FALSE_EXPONENT = 67;
 const LARGE_FALSE_EXPONENT = 8_191;
@@ -353,7 +353,9 @@ const CONTESTED_FINDS = [
 	{ data: 2_203, isLowerFirst: true },
 ] as const;
 
-/** The node verifies a claimed prime before it accepts it as its largest, and before it searches above it. */
+/**
+ * Tests that the node verifies a claimed prime before it accepts it as its largest, and before it searches above it.
+ */
 export async function verifying(trial: Trial): Promise<void> {
 	await trial.start();
 	const [liar, witness] = [await trial.join(), await trial.join()];
@@ -420,7 +422,7 @@ const HUGE_EXPONENT = 136_279_841;
  */
 const BLOCKED_WITHIN_MS = 10_000;
 
-/** The node receives a claim that it cannot test in a reasonable time. */
+/** Tests that the node keeps answering after it receives a claim that it cannot test in a reasonable time. */
 export async function stayingResponsive(trial: Trial): Promise<void> {
 	await trial.start();
 	const [{ link }, witness] = [await trial.join(), await trial.join()];
