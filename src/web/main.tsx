@@ -21,7 +21,7 @@ import "./hunt/hunt.css";
 import "./search/search.css";
 import "./nodes/nodes.css";
 
-/** Ages such as "3 s ago" have to be updated even when no event arrives. */
+/** How often the page is redrawn without an event, to update ages such as "3 s ago". */
 const REDRAW_INTERVAL_MS = 1_000;
 const VIEW_TITLES = { gossip: "Gossip", search: "Search", nodes: "Nodes and logs" } as const;
 
@@ -110,14 +110,14 @@ function NoNodes() {
 }
 
 /**
- * The default view is chosen once, when the first state arrives, so that the view does not change while somebody is
- * reading it.
+ * The view to show if the URL names none. It is chosen once, when the first state arrives, so that the view does not
+ * change while somebody is reading it.
  */
 let defaultView: string | null = null;
 
 /**
- * If the URL names no view, a member of a club opens on "Overview", another single node or a cluster with a given range
- * on "Search", and anything else on "Gossip".
+ * Returns the name of the view to show. If the URL names none, a member of a club opens on "Overview", another single
+ * node or a cluster with a given range on "Search", and anything else on "Gossip".
  */
 function currentView(): string {
 	const states = network.nodes.flatMap(({ state }) => state ?? []);

@@ -33,10 +33,13 @@ const MENUS = {
 } as const;
 type Setting = keyof typeof MENUS;
 const SETTINGS = Object.keys(MENUS) as Setting[];
-/** The delay has no menu, but a URL may set it. */
+/** The allowed range of the link delay, which has no menu but can be set in the URL. */
 const DELAY_RANGE_MS = [10, 1_000] as const;
 const DEFAULTS = { nodes: 12, links: 3, hops: 16, delay: 40 };
-/** A message with ttl 2 reaches the neighbours of its originator, and may then be forwarded twice. */
+/**
+ * How many hops a message with ttl 2 travels: it reaches the neighbours of its originator, and may then be forwarded
+ * twice.
+ */
 const HOPS_OF_TTL_2 = 3;
 
 /** The simulated cluster; null while the exercise, its challenge or the grading is shown. */

@@ -70,7 +70,8 @@ const listFiles: Plugin = {
 };
 
 /**
- * The licences of bundled packages must go with every copy: inside a page that is one file, and otherwise beside it.
+ * A plugin that ships the licences of bundled packages with every copy: inside a page that is one file, and otherwise
+ * beside it.
  */
 const licenses = (isStandalone: boolean): Plugin => ({
 	name: "licenses",
@@ -84,7 +85,7 @@ const licenses = (isStandalone: boolean): Plugin => ({
 	},
 });
 
-/** Rolldown would warn of slow plugins on a busy machine. */
+/** Turns off Rolldown's warning about slow plugins, which a busy machine would trigger. */
 const checks = { bundlerTimings: false };
 
 export default defineConfig(({ mode }) => {

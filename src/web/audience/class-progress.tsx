@@ -5,7 +5,7 @@ import { formatInt, plural, timeSince, truncate } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";
 import type { ShownStudent } from "../model/network.ts";
 
-/** The levels that the judge tests in a class. */
+/** How many levels of `gimps-node judge` are run in a class. */
 const LEVELS = 7;
 /** A program that passes this level follows all rules of the original exercise. */
 const FINISHED_LEVEL = Math.max(...REQUIRED_RULES.map(({ level }) => level));
@@ -102,7 +102,10 @@ function hasFinished({ rules, level }: ShownStudent): boolean {
 	return rules.length > 0 ? isFinishedList(rules) : level >= FINISHED_LEVEL;
 }
 
-/** The index of the tick that `next` describes. An earlier rule may be waiting for this one. */
+/**
+ * The index of the rule or level that the student is working on. It need not be the first unticked one, since an
+ * earlier rule may depend on it.
+ */
 function currentStep(student: ShownStudent): number {
 	const index = student.rules.length > 0 ? REQUIRED_RULES.findIndex(({ text }) => text === student.next) : -1;
 	return index >= 0 ? index : ticksOf(student).indexOf(false);

@@ -8,9 +8,12 @@ import { ClassProgress } from "./class-progress.tsx";
 import { QrCode, VisitorsLink } from "./invitation.tsx";
 import "./class.css";
 
-/** Until more students than this have joined, the invitation gets more room. */
+/** The largest class size for which the joining instructions get extra room. */
 const FEW_STUDENTS = 16;
-/** After a rumour the teacher is probably still talking about it, so no prime replaces it for this long. */
+/**
+ * How long a rumour (a test broadcast) stays on screen before a prime replaces it, so that the teacher can talk about
+ * it.
+ */
 const RUMOUR_SHOWN_SECONDS = 30;
 
 interface ClassViewProps {

@@ -5,7 +5,7 @@ import { useRef } from "preact/hooks";
 import { encode } from "uqr";
 import "./invitation.css";
 
-/** The white margin around the code, in modules (the code's squares). Scanners expect four. */
+/** The white margin around the QR code, in modules (the code's squares). Scanners expect four. */
 const BORDER = 4;
 
 export function QrCode({ text }: { readonly text: string }) {

@@ -12,10 +12,13 @@ interface HistoricPrime {
 	readonly story: string;
 }
 
-/** A phone times its test of this exponent, for comparison with the computer SWAC. */
+/** The exponent whose test a phone times, for comparison with the 1952 computer SWAC. */
 export const TIMED_EXPONENT = 2_203;
 
-/** Sources: the PrimePages (t5k.org), MacTutor, and the papers that announced the primes. */
+/**
+ * Historic Mersenne primes in ascending order. Sources: the PrimePages (t5k.org), MacTutor, and the papers that
+ * announced the primes.
+ */
 export const HISTORY: readonly HistoricPrime[] = [
 	{ exponent: 127, year: 1876, by: "by hand", story: "\u00c9douard Lucas proved by hand that it is prime." },
 	{ exponent: 521, year: 1952, by: "SWAC", story: "SWAC, a computer in Los Angeles, found it one night in January." },

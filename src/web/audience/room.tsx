@@ -9,7 +9,7 @@ import { Invitation, QrCode, VisitorsLink } from "./invitation.tsx";
 import { latestRecordReached, Records } from "./records.tsx";
 import { serverUrl } from "../common/server-url.ts";
 
-/** The visitors' URL is polled, because it changes when the server's machine joins another network. */
+/** How often the URL for joining is polled. It changes when the server's machine joins another network. */
 const URL_CHECK_INTERVAL_MS = 5_000;
 
 /**
@@ -46,7 +46,7 @@ export function PhoneInvitation({ url }: { readonly url: string }) {
 	);
 }
 
-/** The panel for the projector. */
+/** The panel for the projector: the QR code for joining, and the year whose record prime the network has reached. */
 export function Room({ url }: { readonly url: string }) {
 	const [leader] = network.states.toSorted((a, b) => b.biggest_prime - a.biggest_prime);
 	const largest = leader?.biggest_prime ?? 0;

@@ -3,7 +3,10 @@ import { useState } from "preact/hooks";
 
 const CONFIRMATION_MS = 3_000;
 
-/** `isCopied` is true for a few seconds after `copy` has succeeded, so that the button can say so. */
+/**
+ * A hook for a "Copy" button. `isCopied` is true for a few seconds after `copy` has succeeded, so that the button can
+ * say so.
+ */
 export function useClipboard() {
 	const [isCopied, setCopied] = useState(false);
 	const copy = (text: string): void => {

@@ -38,7 +38,7 @@ export function TableHead({ names }: { readonly names: readonly string[] }) {
 	);
 }
 
-/** Calls `draw` again only when the stamp changes, which keeps a page with many elements fast. */
+/** Caches what `draw` renders until the cache key `stamp` changes, which keeps a page with many elements fast. */
 export function Memo({ stamp, draw }: { readonly stamp: string; readonly draw: () => ComponentChild }) {
 	return <>{useMemo(draw, [stamp])}</>;
 }

@@ -7,7 +7,10 @@ import type { Plugin } from "vite";
 
 export const OLDEST_BROWSERS = { safari: "16.4", chrome: "112", firefox: "115" } as const;
 
-/** Vite rewrites newer syntax of JavaScript and CSS for these targets, but adds no missing functions. */
+/**
+ * OLDEST_BROWSERS as build targets. Vite rewrites newer syntax of JavaScript and CSS for these targets, but adds no
+ * missing functions.
+ */
 export const TARGETS = Object.entries(OLDEST_BROWSERS).map(([browser, version]) => `${browser}${version}`);
 
 const read = (file: string): string => readFileSync(new URL(file, import.meta.url), "utf8");

@@ -19,7 +19,7 @@ interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 export interface EarlierDraft {
 	readonly slot: Slot;
 	readonly code: string;
-	/** When the draft was set aside, in Unix milliseconds. */
+	/** When the draft was replaced by another, in Unix milliseconds. */
 	readonly at: number;
 }
 
@@ -40,7 +40,7 @@ export class Drafts {
 	/** The examples that are shown in place of drafts. They are not saved. */
 	readonly #examples = new Map<Slot, string>();
 
-	/** `storage` may throw, as localStorage does in some browsers for a page opened from disk. */
+	/** Loads the saved drafts. `storage` may throw, as localStorage does in some browsers for a page opened from disk. */
 	constructor(storage: () => TextStorage) {
 		this.#storage = storage;
 		this.#stored = this.#synced = this.#read();

@@ -22,7 +22,7 @@ export function indentOf(text: string, language: Language): string {
 	return /[:{]\n(\t| {2,4})\S/.exec(text)?.[1] ?? (language === "py" && !/^\t/m.test(text) ? "    " : "\t");
 }
 
-/** Keeps the indentation of this line, and adds a level after an opening bracket or a colon. */
+/** Handles Enter: keeps the indentation of this line, and adds a level after an opening bracket or a colon. */
 export function newLine({ text, from, to }: Selection, language: Language): Edit {
 	const before = text.slice(lineStart(text, from), from);
 	const opensBlock = /[{([:]\s*$/.test(before) && !before.trim().startsWith(COMMENT[language]);

@@ -27,7 +27,7 @@ interface EditorProps {
 	readonly errorLine: number | null;
 	/** The lines that the feedback panel asks to change. */
 	readonly hintLines: readonly number[];
-	/** Each new object moves the caret to this line. */
+	/** A request to move the caret to a line. Pass a new object for each request. */
 	readonly goTo: { readonly line: number } | null;
 	readonly onInput: (code: string) => void;
 }
@@ -35,7 +35,7 @@ interface EditorProps {
 export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: EditorProps) {
 	const area = useRef<HTMLTextAreaElement>(null);
 	const highlighted = useRef<HTMLPreElement>(null);
-	/** After Escape, Tab leaves the editor, so that it is no trap for keyboard users. */
+	/** Whether the previous key was Escape. Tab then leaves the editor, so that keyboard users are not trapped in it. */
 	const isAfterEscape = useRef(false);
 	const isSettingCode = useRef(false);
 	const firstGoTo = useRef(goTo);
@@ -72,7 +72,7 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		area.current!.focus();
 		scrollToLine(goTo.line);
 	}, [goTo]);
-	// The editor follows a student who only taps in the panel.
+	// Scroll to the line that the feedback is about, for a student who only uses the panel's buttons.
 	useEffect(() => {
 		if (hintLines[0] !== undefined && document.activeElement !== area.current) scrollToLine(hintLines[0]);
 	}, [hintLines[0]]);

@@ -6,10 +6,10 @@ import type { Command, Report } from "./worker.ts";
 // oxlint-disable-next-line import/default -- Vite creates this module
 import InlineWorker from "./worker.ts?worker&inline";
 
-/** A slow phone may take this long to load the worker and start Python. */
+/** The time limit for loading the worker and starting Python, which allows for a slow phone. */
 const START_TIMEOUT_MS = 90_000;
 
-/** The worker has been terminated when onSilence or onCrash is called. */
+/** The listeners of a FunctionWorker. The worker is already terminated when onSilence or onCrash is called. */
 interface Callbacks {
 	readonly onReport: (report: Report) => void;
 	/** Called if the heartbeats stop, or the worker does not start. */
@@ -27,7 +27,10 @@ export class FunctionWorker {
 		this.#callbacks.onSilence();
 	});
 
-	/** A busy worker sends a heartbeat about every 0.1 s. It is ended after `maxSilenceMs` without one. */
+	/**
+	 * `maxSilenceMs` is how long a busy worker may go without a heartbeat before it is terminated. It normally sends one
+	 * about every 0.1 s.
+	 */
 	constructor(maxSilenceMs: number, callbacks: Callbacks) {
 		this.#maxSilenceMs = maxSilenceMs;
 		this.#callbacks = callbacks;

@@ -20,7 +20,7 @@ import { nameOf, namesOf } from "../../teaching/exercise/words.ts";
 
 type Headline = readonly [title: string, caption: string];
 
-/** Primes that were found less than this long before the end are omitted, because they had no time to spread. */
+/** The time that a prime needs to spread. The headline ignores primes found closer than this to the end of the run. */
 const MIN_SPREAD_MS = 4_000;
 
 const DEAD = namesOf(CHURN.dying.map((node) => FIRST_ID + node));

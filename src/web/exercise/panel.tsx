@@ -15,7 +15,9 @@ const OFFERS = {
 
 interface PanelProps {
 	readonly feedback: Feedback;
-	/** Set once the required rules pass. The feedback is then about an optional bonus. */
+	/**
+	 * The success message and next steps, set once the required rules pass. The feedback is then about an optional bonus.
+	 */
 	readonly finish: { readonly title: string; readonly nextSteps: ComponentChild } | null;
 	/** Whether the feedback is about an earlier version of the code. */
 	readonly isOutdated: boolean;

@@ -84,7 +84,7 @@ function drawMessages(canvas: Canvas, { messages }: Trace, time: number, { point
 	}
 }
 
-/** Each node shows the exponent of its largest prime, in the colour of the node that it credits. */
+/** Draws the nodes. Each shows the exponent of its largest prime, in the colour of the node that it credits. */
 function drawNodes(canvas: Canvas, trace: Trace, time: number, { points, radius }: Layout): void {
 	const latest = new Map(trace.largestPrimes.filter(({ at }) => at <= time).map((entry) => [entry.node, entry]));
 	for (const [node, point] of points.entries()) {

@@ -14,7 +14,7 @@ export interface PythonFiles {
 	readonly snapshot?: Uint8Array;
 }
 
-/** Python could not be loaded or started. That is not the fault of the visitor's code. */
+/** Thrown if Python could not be loaded or started. That is not the fault of the visitor's code. */
 export class InterpreterError extends Error {
 	override readonly name = "InterpreterError";
 }

@@ -35,7 +35,7 @@ interface Dependencies {
 
 /** Up to this size the nodes form a ring with chords. In larger networks random links give shorter paths. */
 const MAX_RING_SIZE = 40;
-/** Connecting takes a few round trips. The nodes get this many message delays for it, but at least MIN_CONNECT_MS. */
+/** The time that the nodes get to connect, as a multiple of the message delay. They get at least MIN_CONNECT_MS. */
 const CONNECT_DELAYS = 10;
 const MIN_CONNECT_MS = 1_500;
 /**
@@ -163,7 +163,7 @@ export class RumourNetwork {
 		}
 	}
 
-	/** Returns the event that reports the cuts to the page. */
+	/** Cuts exactly these links in the simulation, and returns the event that reports the cuts to the page. */
 	#applyCuts(links: readonly string[]): ClusterEvent {
 		const pairs = links.map((link) => link.split("-").map(Number));
 		// The directions in which the simulation lets no message through, such as "5001>5002".

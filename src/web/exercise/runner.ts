@@ -19,13 +19,18 @@ export interface Attempt {
 
 interface Run {
 	readonly attempt: Attempt;
-	/** In a second run, the number of the first call that the worker reports; null in a first run. */
+	/**
+	 * When the code is rerun to locate a hang, the number of the first call that the worker reports; null in a first run.
+	 */
 	readonly traceFrom: number | null;
 	/** When the student's code began to run; null while the worker or Python is starting. */
 	startedAt: number | null;
 	/** How often the code had been called at the last heartbeat. */
 	calls: number;
-	/** The call that has started and not ended, in a second run. */
+	/**
+	 * The call of the student's code that has started but not returned. It is tracked only in a rerun that locates a
+	 * hang.
+	 */
 	openCall: Extract<Progress, { readonly type: "calling" }> | null;
 }
 
@@ -43,7 +48,7 @@ export class Runner {
 		onCrash: (reason) => this.#finish({ type: "page-error", reason }),
 	});
 	#current: Run | null = null;
-	/** A newer version, which waits for the current run to end. */
+	/** A newer version of the code, which waits for the current run to end. */
 	#waiting: Attempt | null = null;
 
 	constructor(onOutcome: OutcomeListener) {
@@ -116,8 +121,8 @@ export class Runner {
 }
 
 /**
- * Chromium does not report the line of a syntax error in a module, so this loads the code once more, as a classic
- * script in a temporary worker. Returns null if that finds no syntax error.
+ * Finds the line of a syntax error. Chromium does not report it for a module, so this loads the code once more, as a
+ * classic script in a temporary worker. Returns null if that finds no syntax error.
  */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
 	// Without a syntax error the first statement throws. So there is always an "error" event, and the student's code

@@ -17,7 +17,7 @@ export interface ClusterSettings extends Settings {
 }
 
 /**
- * The page keeps showing the previous network until this one is connected, but at most this long. That avoids flicker.
+ * The longest time for which the page keeps showing the previous network while a new one connects, to avoid flicker.
  */
 const MAX_STALE_VIEW_MS = 1_000;
 /**

@@ -12,7 +12,10 @@ import { type ClusterEvent, RumourNetwork, type Settings } from "./rumour-networ
 
 export type Command =
 	| SandboxCommand
-	/** From call number `traceFrom` on, the worker reports the start and the end of each call. */
+	/**
+	 * Evaluates the student's code. From call number `traceFrom` on, the worker reports the start and the end of each
+	 * call.
+	 */
 	| { readonly type: "try"; readonly task: Task; readonly source: Source; readonly traceFrom: number | null }
 	/** Starts the network for rumours. Without a source its nodes use the built-in function. */
 	| { readonly type: "start"; readonly settings: Settings; readonly source: Source | null }
@@ -22,7 +25,7 @@ export type Command =
 /** The reports that the worker sends while it is busy. */
 export type Progress =
 	| { readonly type: "heartbeat"; readonly calls: number }
-	/** `call` is null while the file is being loaded. */
+	/** The student's code is about to run. `call` is null while the file is being loaded. */
 	| { readonly type: "calling"; readonly call: CallInput | null }
 	| { readonly type: "returned" };
 
@@ -33,7 +36,10 @@ export type Report =
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly failed: CallRecord | null };
 
 const HEARTBEAT_INTERVAL_MS = 100;
-/** More calls than this for one command, per node and link, mean that the function floods the network. */
+/**
+ * The limit on calls of the student's function for one command, per node and link. More mean that it floods the
+ * network.
+ */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);

@@ -19,7 +19,7 @@ export interface Transmission {
 	/** The replay positions (0 to 1) at which this copy is sent and arrives. */
 	readonly start: number;
 	readonly end: number;
-	/** A copy is lost if, for example, its link was cut or the receiver was asleep. */
+	/** What became of this copy. It is lost if, for example, its link was cut or the receiver was asleep. */
 	readonly outcome: "first copy" | "duplicate" | "lost" | "in transit";
 	readonly ttl: number;
 	/** Whether the receiver has reported this copy. If not, `arrivedMs` only serves the animation. */
@@ -60,7 +60,10 @@ export interface BroadcastProps {
  * cluster resumes.
  */
 const LOST_AFTER_SECONDS = 1.5;
-/** A finder announces its prime within this time. */
+/**
+ * The longest normal delay between finding and announcing a prime. After a longer one, the replay starts at the
+ * announcement.
+ */
 const MAX_ANNOUNCE_DELAY_SECONDS = 2;
 /** In the replay, a gap between two events is at most this many times as long as the median gap. */
 const MAX_GAP_FACTOR = 25;

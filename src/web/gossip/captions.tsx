@@ -14,7 +14,7 @@ import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
 const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
-/** Beyond these limits it would take too long to try every combination of cuts. */
+/** The maximum numbers of links and cuts for which every combination of cuts is tried. More would take too long. */
 const MAX_COUNTED_LINKS = 24;
 const MAX_COUNTED_CUTS = 3;
 const HOW_GOSSIP_WORKS = "Each node passes it on to its neighbours, and they pass it on to theirs.";
@@ -65,7 +65,10 @@ export function captionOf(props: CaptionProps): Caption {
 		: describeSuccess(broadcast, props);
 }
 
-/** A node that was reset after it confirmed the displayed prime is marked "was reset", but still runs. */
+/**
+ * Whether a node is running. A node that was reset after it confirmed the displayed prime is marked "was reset", but
+ * still runs.
+ */
 function isRunning({ absence }: ShownNode): boolean {
 	return absence === "" || absence === "was reset";
 }
@@ -314,7 +317,10 @@ function isFullyObserved({ transmissions }: Broadcast): boolean {
 	return transmissions.every(({ from, to }) => watchedIds.has(from) && watchedIds.has(to));
 }
 
-/** Totals and times need the reports of all nodes. Without them, this counts only the copies that were observed. */
+/**
+ * Describes how far and how fast a broadcast spread. Unless all nodes involved report to this page, it only counts the
+ * observed copies.
+ */
 function describeSpread(broadcast: Broadcast): string {
 	const { firstCopies, transmissions } = broadcast;
 	const { nodes, watchedIds } = network;
@@ -368,7 +374,10 @@ function evictionNotice(): ComponentChild {
 	return <Explanation emphasis={emphasis} detail="A node can come back at any time." />;
 }
 
-/** Nodes report a false claim as the protocol violation "false-claim EXPONENT". */
+/**
+ * Returns a notice about a peer that recently claimed a false prime, or null. Nodes report that as the protocol
+ * violation "false-claim EXPONENT".
+ */
 function falseClaimNotice(): ComponentChild {
 	const claims = network.nodes
 		.flatMap(({ state }) => state?.acquaintances ?? [])

@@ -24,19 +24,22 @@ import { SpaceTimeDiagram } from "./space-time.tsx";
 /** The wait between a cut and the next rumour, so that the cut has reached every node. */
 const CUT_DELAY_MS = 150;
 
-/** Primes can follow each other faster than a replay lasts, so each stays at least this long. */
+/** The minimum time for which a prime is shown, since primes can follow each other faster than a replay lasts. */
 const PRIME_SHOWN_MS = 7_000;
 /** A new prime is shown only after this delay. Until the nodes have reported on it, none would appear to have it. */
 const REPORT_DELAY_SECONDS = 2;
 /**
- * Rumours in a class use the highest hop limit that a node allows, because the default is too short for a class's
- * paths.
+ * The hop limit of a rumour in a class. It is the highest that a node allows, because the default is too short for a
+ * class's paths.
  */
 const CLASS_RUMOUR_HOPS = 4;
 
 const isTakingPart = ({ absence }: ShownNode): boolean => absence === "";
 
-/** The standalone page passes its own controls as children. They replace the controls for a real cluster. */
+/**
+ * The gossip view, which replays how a broadcast spread. The standalone page passes its own controls as children. They
+ * replace the controls for a real cluster.
+ */
 export function Gossip({ children }: { readonly children?: ComponentChildren }) {
 	const [isStopMode, setStopMode] = useState(false);
 	const redraw = useRedraw();
@@ -146,7 +149,10 @@ function observersOf({ found }: Find): Pick<Network, "watchedIds" | "isCut" | "p
 	return { watchedIds, isCut, pausedUntil };
 }
 
-/** The prime that the user has chosen, the latest rumour, or by default the newest prime. */
+/**
+ * Returns the broadcast to replay: the prime that the user has chosen, the latest rumour, or by default the newest
+ * prime.
+ */
 function useShownFind(): Find | undefined {
 	const { finds, rumours, replayedKey, isClass } = network;
 	const shown = useRef({ key: "", since: 0 });
@@ -160,9 +166,10 @@ function useShownFind(): Find | undefined {
 }
 
 /**
- * Runs the game. A cluster that has no prime to show starts a rumour once it is connected. Another follows when the
- * user cuts or restores a link in the ring, and when nodes that were cut off have opened a new link. The returned
- * `context` says why the displayed rumour was started, for the captions.
+ * Runs the game in which the user cuts links to stop a rumour (a test broadcast). A cluster that has no prime to show
+ * starts a rumour once it is connected. Another follows when the user cuts or restores a link in the ring, and when
+ * nodes that were cut off have opened a new link. The returned `context` says why the displayed rumour was started, for
+ * the captions.
  */
 function useRumourGame(
 	broadcast: Broadcast | null,

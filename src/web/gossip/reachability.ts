@@ -4,7 +4,10 @@ import type { ShownLink } from "../model/network.ts";
 
 type Edge = Pick<ShownLink, "a" | "b">;
 
-/** Breadth-first search. The loop also visits the nodes that it adds to the set. */
+/**
+ * Returns the nodes reachable from `start`, by breadth-first search. The loop also visits the nodes that it adds to the
+ * set.
+ */
 export function reachableNodes(links: readonly Edge[], start: number): ReadonlySet<number> {
 	const found = new Set([start]);
 	for (const node of found) {

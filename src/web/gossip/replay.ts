@@ -13,8 +13,8 @@ const EPSILON = 1e-6;
 export type Replay = ReturnType<typeof useReplay>;
 
 /**
- * Each new broadcast starts playing as soon as none of its copies is in transit, or at once if the cluster is holding
- * all messages.
+ * A hook that holds the position of a replay (0 to 1) and its controls. Each new broadcast starts playing as soon as
+ * none of its copies is in transit, or at once if the cluster is holding all messages.
  */
 export function useReplay(broadcast: Broadcast | null) {
 	const [position, setPosition] = useState(0);

@@ -20,7 +20,10 @@ const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
 const MAX_NODES_WITH_TWO_LINES = 12;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
 const MAX_NODES_WITH_NAMES = 64;
-/** In a class, students choose the names, and long ones would leave no room for the ring. */
+/**
+ * Tighter limits for the labels in a class. Students choose their names, and long ones would leave no room for the
+ * ring.
+ */
 const CLASS_LIMITS = { nameLength: 9, nodesWithHorizontalNames: 14 };
 const ARROW_STEPS: Readonly<Record<string, number>> = { ArrowRight: 1, ArrowDown: 1, ArrowLeft: -1, ArrowUp: -1 };
 
@@ -213,7 +216,8 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 }
 
 /**
- * All nodes together are one Tab stop, and all links another. Arrow keys move within each group; Enter and Space click.
+ * Handles keyboard navigation in the ring. All nodes together are one Tab stop, and all links another. Arrow keys move
+ * within each group; Enter and Space click.
  */
 function onKeyDown(event: KeyboardEvent & { readonly currentTarget: SVGElement }): void {
 	const focused = event.target as SVGElement;

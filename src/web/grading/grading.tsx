@@ -19,13 +19,13 @@ interface Choice {
 	readonly layout: Layout;
 }
 
-/** Concurrency is limited because all Python workers share the page's process, and each may use 512 MiB. */
+/** The most submissions graded concurrently. All Python workers share the page's process, and each may use 512 MiB. */
 const MAX_GRADERS = 4;
 
 export function Grading() {
 	const [choice, setChoice] = useState<Choice>({ files: [], template: [], layout: "auto" });
 	const [progress, setProgress] = useState<Progress | null>(null);
-	/** Choosing other files, or leaving the page, aborts the previous run. */
+	/** Aborts the latest grading run when the user chooses other files or leaves the page. */
 	const latestRun = useRef(new AbortController());
 	useEffect(() => () => latestRun.current.abort(), []);
 	const choose = (next: Choice): void => {

@@ -18,7 +18,10 @@ import { WorkerFrame } from "./worker-frame.ts";
  */
 const POLICY =
 	"default-src 'none'; script-src blob: data: 'unsafe-inline' 'wasm-unsafe-eval'; worker-src blob:; style-src 'unsafe-inline'";
-/** A timer that is later than this was held up by the browser, as in a hidden tab. */
+/**
+ * The most time that one poll counts against a submission's time limit. A longer gap means that the browser held up the
+ * timer, as in a hidden tab.
+ */
 const MAX_COUNTED_GAP_MS = 1_000;
 const FRAME_ENDED = "The browser terminated the code, which usually means that it exceeded the memory limit.";
 
@@ -39,7 +42,10 @@ export function gradeInSandbox(submission: Submission | Unreadable): Promise<Rep
 	});
 }
 
-/** Python's memory is limited inside the worker, which can therefore share the page's process. */
+/**
+ * Runs a Python job in a new worker. Python's memory is limited inside the worker, which can therefore share the page's
+ * process.
+ */
 async function runPython(job: Job): Promise<Run> {
 	const python = await (snapshot ??= makeSnapshot());
 	const worker = new InlineWorker();
@@ -53,8 +59,8 @@ async function runPython(job: Job): Promise<Run> {
 }
 
 /**
- * JavaScript jobs run one at a time, because all frames share a process, and code that runs out of memory would crash
- * it.
+ * Queues a JavaScript job for a sandboxed frame. These jobs run one at a time, because all frames share a process, and
+ * code that runs out of memory would crash it.
  */
 function runJavaScript(job: Job): Promise<Run> {
 	const run = latestInFrame.then(() => runInFrame(job));

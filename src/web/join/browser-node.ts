@@ -12,7 +12,7 @@ const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
 /** The server is asked at most this often: for the names of new visitors, and whether it is still there. */
 const REQUEST_INTERVAL_MS = 2_000;
-/** Without a request timeout, a phone that has left the Wi-Fi would wait for minutes. */
+/** The timeout for requests to the server. Without it, a phone that has left the Wi-Fi would wait for minutes. */
 const REQUEST_TIMEOUT_MS = 10_000;
 /** A node that has no neighbours for this long, although the server answers, is probably being refused. */
 const REFUSED_AFTER_MS = 20_000;
@@ -45,7 +45,7 @@ export class BrowserNode {
 	readonly #worker = new Worker(new URL("./node-worker.ts", import.meta.url), { type: "module" });
 	readonly #engine = new EngineWorker((reason) => this.#onCrash(reason));
 
-	/** The kernel is the WebAssembly code for the tests. */
+	/** Starts the node in a worker. `kernel` is the WebAssembly code for the primality tests. */
 	constructor(name: string, network: NetworkInfo, kernel: ArrayBuffer) {
 		this.name = name;
 		this.#network = network;
@@ -111,7 +111,10 @@ export class BrowserNode {
 		return network !== null;
 	}
 
-	/** A browser does not say why a WebSocket has failed, so the server is asked while the node has no neighbours. */
+	/**
+	 * Polls the server while the node has no neighbours, to find the reason and set `isolation`. A browser does not say
+	 * why a WebSocket has failed.
+	 */
 	async #watchServer(dialled: readonly number[]): Promise<void> {
 		let unexplainedMs = 0;
 		while (this.crash === null && this.status.hasMoved !== true) {

@@ -27,7 +27,7 @@ export class Database {
 	 */
 	#queue: Promise<unknown> = Promise.resolve();
 
-	/** writeEverything fills a database that has been deleted. */
+	/** `writeEverything` is called to refill the database if the browser has deleted it. */
 	constructor(writeEverything: Requests) {
 		this.#writeEverything = writeEverything;
 	}
@@ -43,14 +43,14 @@ export class Database {
 		return owner !== undefined && owner !== this.#token;
 	}
 
-	/** Resolves with the result of each request. */
+	/** Runs the requests in a read-only transaction, and resolves with their results. */
 	async read(requests: Requests<IDBRequest[]>): Promise<IDBRequest["result"][]> {
 		return (await this.#transact("readonly", "default", requests)).map(({ result }) => result);
 	}
 
 	/**
-	 * Resolves when the writes are committed; if isDurable, when they would survive a power loss. Rejects after a
-	 * takeover.
+	 * Runs the requests in a write transaction. Resolves when it is committed or, with `isDurable`, when it would survive
+	 * a power loss. Rejects if another tab has taken the database over.
 	 */
 	write(isDurable: boolean, requests: Requests): Promise<void> {
 		return this.#transact("readwrite", isDurable ? "strict" : "relaxed", (stores) => {

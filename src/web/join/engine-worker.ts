@@ -5,7 +5,7 @@
 export class EngineWorker {
 	readonly #worker = new Worker(new URL("../../engine/browser/worker.ts", import.meta.url), { type: "module" });
 	readonly #channel = new MessageChannel();
-	/** To be transferred to the node's worker, for connectEngine() in runtime.ts. */
+	/** The port for talking to the engine. Transfer it to the node's worker, for connectEngine() in runtime.ts. */
 	readonly port = this.#channel.port2;
 
 	constructor(onCrash: (reason: string) => void) {

@@ -9,7 +9,7 @@ const HEIGHT = 270;
 const CENTRE_X = WIDTH / 2;
 const CENTRE_Y = HEIGHT / 2 - 6;
 const OWN_RADIUS = 42;
-/** More nodes than this would overlap on a phone's screen. */
+/** The maximum number of indirectly connected nodes to draw. More would overlap on a phone's screen. */
 const MAX_DISTANT_NODES = 12;
 const MAX_NAME_LENGTH = 12;
 
@@ -26,7 +26,7 @@ function placeOnEllipse(ids: readonly number[], radiusX: number, radiusY: number
 
 interface NeighboursProps {
 	readonly node: BrowserNode;
-	/** The nodes that are known to have this broadcast are highlighted. */
+	/** The broadcast to show, if any. The nodes that are known to have it are highlighted. */
 	readonly broadcast: PassingBroadcast | null;
 }
 

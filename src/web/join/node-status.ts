@@ -2,7 +2,7 @@
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 export interface TestStatus {
-	/** `done` runs from 0 to 1. */
+	/** The running test, or null. `done` is its progress from 0 to 1. */
 	readonly testing: { readonly exponent: number; readonly done: number; readonly secondsToGo: number } | null;
 	/** How many exponents this visit has tested or factored. */
 	readonly testCount: number;
@@ -11,7 +11,7 @@ export interface TestStatus {
 }
 
 export interface NodeStatus extends TestStatus {
-	/** null until the node has its key. */
+	/** The node's id; null until the node has its key. */
 	readonly id: number | null;
 	/** Ids of the connected nodes. */
 	readonly peers: readonly number[];

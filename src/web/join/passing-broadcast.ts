@@ -23,7 +23,10 @@ export interface PassingBroadcast {
 const NEW_NEIGHBOUR_MS = 2_000;
 
 export class BroadcastTracker {
-	/** Replaced by a new object at each change, so that the caller can detect changes by comparing references. */
+	/**
+	 * The latest broadcast, if any. It is replaced by a new object at each change, so that the caller can detect changes
+	 * by comparing references.
+	 */
 	latest: PassingBroadcast | null = null;
 	/** When each neighbour's first message arrived. */
 	readonly #connectedAt = new Map<number, number>();

@@ -14,7 +14,7 @@ import type { NodeStatus } from "./node-status.ts";
 import type { PassingBroadcast } from "./passing-broadcast.ts";
 
 const FLASH_MS = 2_500;
-/** For this long the headline is about the broadcast. */
+/** How long the headline describes a broadcast after it has passed through. */
 const HEADLINE_MS = 8_000;
 
 export function Phone({ node }: { readonly node: BrowserNode }) {

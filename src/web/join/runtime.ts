@@ -45,14 +45,14 @@ export function feed(input: Input): void {
 	driver?.feed(input);
 }
 
-/** For handlers of the node's outputs: lets the node finish the current input before it gets this one. */
+/** Passes an input to the node after it has finished the current one. Use it in handlers of the node's outputs. */
 export function feedLater(input: Input): void {
 	setTimeout(() => feed(input));
 }
 
 /**
- * The connections of a node in a browser have no back-pressure, line limits, ranking or bans, so these outputs need no
- * real handling.
+ * Stub handlers for back-pressure, line limits, link ranking and bans, which the connections of a node in a browser do
+ * not have.
  */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),

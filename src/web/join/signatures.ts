@@ -24,7 +24,7 @@ export function hashText(text: string): string {
 	return toBase64Url(sha256(utf8.encode(text)));
 }
 
-/** Returns false for anything malformed, including non-canonical base64url. */
+/** Verifies an Ed25519 signature. Returns false for anything malformed, including non-canonical base64url. */
 export function verifyText(publicKey: string, text: string, signature: string): boolean {
 	try {
 		const keyBytes = fromBase64Url(publicKey);

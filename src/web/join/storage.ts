@@ -37,7 +37,7 @@ export class BrowserStorage {
 	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
 	#notes: Notes = decodeNotes();
 
-	/** Takes the database over from any other tab. */
+	/** Loads the node's stored state, after taking the database over from any other tab. */
 	static async open(): Promise<BrowserStorage> {
 		const storage = new BrowserStorage();
 		const database = new Database(storage.#writeEverything);

@@ -64,7 +64,7 @@ export interface StoredNotes {
 		readonly message: object | null;
 		readonly isTested: boolean;
 	}[];
-	/** The trusted keys, and the rejected keys. */
+	/** The public keys that the node trusts (`known`) and has rejected (`wrong`). */
 	readonly known: readonly string[];
 	readonly wrong: readonly string[];
 	/** Pairs of conflicting batches that one key has signed. */
@@ -136,7 +136,7 @@ interface StoredPoint {
 
 export interface StoredTest {
 	readonly exponent: number;
-	/** `verified` is the last point that passed an error check. */
+	/** The test's saved state. `verified` is the last point that passed an error check. */
 	readonly state: {
 		readonly kind: "LL";
 		readonly exponent: number;
@@ -154,7 +154,8 @@ export function encodeTest({ exponent, current, verified }: SequenceState): Stor
 }
 
 /**
- * Returns null if there is no test, or it is damaged: that test then starts again, instead of failing at each visit.
+ * Decodes the stored unfinished test. Returns null if there is no test, or it is damaged: that test then starts again,
+ * instead of failing at each visit.
  */
 export function decodeTest(stored: Partial<StoredTest> = {}): SequenceState | null {
 	const { exponent = 0, state } = stored;

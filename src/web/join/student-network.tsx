@@ -10,7 +10,7 @@ const REFRESH_INTERVAL_MS = 3_000;
 const WIDTH = 460;
 const HEIGHT = 310;
 const RADIUS = 120;
-/** In a larger network there is no room for names. The caption names the student's neighbours. */
+/** The largest network whose picture has room for names. The caption names the student's neighbours in any case. */
 const MAX_NODES_WITH_NAMES = 16;
 
 function useClassNetwork(): ClassNetwork | null {
@@ -29,7 +29,7 @@ function useClassNetwork(): ClassNetwork | null {
 	return network;
 }
 
-/** `id` is the student's node; null until the class has admitted it. */
+/** Draws the class's network as a ring. `id` is the student's node; null until the class has admitted it. */
 export function StudentNetwork({ id }: { readonly id: number | null }) {
 	const network = useClassNetwork();
 	if (network === null) return <p class="soft">Waiting for the class ...</p>;

@@ -23,7 +23,7 @@ interface StudentFunction extends Source {
 const RECONNECT_DELAY_MS = 1_000;
 /** A worker that is silent for this long is assumed to be stuck in the student's function. */
 const HEARTBEAT_TIMEOUT_MS = 6_000;
-/** Python takes seconds to start, and much longer on an old phone. */
+/** The time limit for loading the student's code. Python takes seconds to start, and much longer on an old phone. */
 const LOADING_TIMEOUT_MS = 120_000;
 const STORAGE_KEY = "gimps-node class key";
 
@@ -70,8 +70,8 @@ export class StudentNode {
 	}
 
 	/**
-	 * The student's code cannot be run. The node continues with the previous function; if there is none, the class is
-	 * sent the reason.
+	 * Records that the student's code cannot be run. The node continues with the previous function; if there is none, the
+	 * class is sent the reason.
 	 */
 	reportFailure(reason: string): void {
 		this.#failureReason = reason;

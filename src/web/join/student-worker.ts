@@ -39,7 +39,10 @@ interface Start {
 	readonly enginePort: MessagePort;
 }
 
-/** "function" replaces the student's function. */
+/**
+ * A message from the main thread to the student's node. "function" replaces the student's function, and "peers" lists
+ * the nodes to dial.
+ */
 export type ToStudentNode =
 	| Start
 	| ({ readonly type: "function"; readonly grade: Progress } & Source)
@@ -47,15 +50,18 @@ export type ToStudentNode =
 	| LinkEvent;
 export type FromStudentNode =
 	| { readonly type: "heartbeat" }
-	/** Python may have to start, so the next heartbeat can take long. */
+	/** The worker is loading the student's code. Python may have to start, so the next heartbeat can take long. */
 	| { readonly type: "loading" }
 	| { readonly type: "load-error"; readonly reason: string }
 	| { readonly type: "accepts"; readonly exponent: number }
 	| LinkEvent;
 
-/** A node's address is HOST:ID here. No socket is ever opened to it. */
+/** The placeholder host in node addresses, which have the form HOST:ID. No socket is ever opened to it. */
 const HOST = "127.0.0.1";
-/** This ttl is enough to cross the network of a typical class (teaching/classroom/class-links.ts). */
+/**
+ * The initial ttl of this node's PRIMEs, which is enough to cross the network of a typical class
+ * (teaching/classroom/class-links.ts).
+ */
 const PRIME_TTL = 5;
 const HEARTBEAT_INTERVAL_MS = 1_000;
 /**
@@ -204,7 +210,10 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 	};
 }
 
-/** The teacher repeats the plan, so a link that has closed is soon dialled again. */
+/**
+ * Dials the peers that the teacher has assigned, and closes the links that are no longer assigned. The teacher repeats
+ * the list, so a link that has closed is soon dialled again.
+ */
 function followPlan(peers: readonly number[]): void {
 	for (const link of plannedLinks) if (!peers.includes(openLinks.get(link)!)) hangUp(link);
 	const linked = new Set(openLinks.values());

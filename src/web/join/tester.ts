@@ -15,14 +15,17 @@ type Purpose = "search" | "claim";
 
 interface Run {
 	readonly waiting: Map<Purpose, (outcome: Outcome | null) => void>;
-	/** Set while the search accepts a factor instead of a residue. */
+	/** Receives a factor, if one is found. Set only while the search would accept a factor instead of a residue. */
 	onFactor?: ((outcome: Factor) => void) | undefined;
 	done: number;
 }
 
-/** A test of p takes about factor * p^TIME_POWER seconds. */
+/** The power in the estimate of a test's duration: testing 2^p - 1 takes about timeFactor * p^TIME_POWER seconds. */
 const TIME_POWER = 2.1;
-/** Until there is a measurement, assume a phone that tests 2^21701 - 1 in half a second. */
+/**
+ * The factor for estimating a test's duration until one has been measured. It assumes a phone that tests 2^21701 - 1 in
+ * half a second.
+ */
 const INITIAL_TIME_FACTOR = 0.5 / 21_701 ** TIME_POWER;
 /** Tests of smaller exponents are too short to be measured. */
 const MIN_MEASURED_EXPONENT = 5_000;
@@ -49,8 +52,8 @@ export class Tester {
 	}
 
 	/**
-	 * Resolves with null if the test fails, and never if it is cancelled. If the exponent is being tested for the other
-	 * purpose, both share that run.
+	 * Runs a Lucas-Lehmer test. Resolves with null if it fails, and never if it is cancelled. The search and the check of
+	 * a claim share one run for the same exponent.
 	 */
 	test(exponent: number, purpose: Purpose): Promise<Outcome | null> {
 		const run = this.#running.get(exponent) ?? { waiting: new Map(), done: 0 };

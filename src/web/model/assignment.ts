@@ -2,7 +2,10 @@
 import { reportsError } from "../../teaching/exercise/errors.ts";
 import { network, type ShownAssignment } from "./network.ts";
 
-/** Words the score as the terminal does, and omits node errors that the advice already shows. */
+/**
+ * Returns the state of the student's assignment for display. It words the score as the terminal does, and omits node
+ * errors that the advice already shows.
+ */
 export function shownAssignment(): ShownAssignment | undefined {
 	const assignment = network.cluster?.assignment;
 	if (assignment == null) return undefined;

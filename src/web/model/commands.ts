@@ -5,10 +5,15 @@ import { type Fields, fieldsOf } from "../../common/loose-json.ts";
 import { network } from "./network.ts";
 import { reasonOf } from "./refusal.ts";
 
-/** Resolves with the server's response, or with null if the command failed. */
+/**
+ * Posts a command to a node or its cluster. Resolves with the server's response, or with null if the command failed.
+ */
 export type SendCommand = (path: string) => Promise<Fields | null>;
 
-/** `error` says why the latest command failed, and is null if it succeeded. */
+/**
+ * A hook for sending commands to a node or its cluster. `error` says why the latest command failed, and is null if it
+ * succeeded.
+ */
 export function useCommands() {
 	const [error, setError] = useState<string | null>(null);
 	const send: SendCommand = async (path) => {

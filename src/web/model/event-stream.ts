@@ -14,8 +14,8 @@ type StreamUpdate =
 
 const EVENTS = ["nodes", "cluster", "find", "rumour", "pace", "reach", "state", "message"];
 /**
- * EventSource reconnects automatically, but gives up after a response that is not a stream. It is then replaced after
- * this delay.
+ * The delay before a refused stream is reopened. EventSource reconnects by itself, except after a response that is not
+ * a stream.
  */
 const RETRY_DELAY_MS = 2_000;
 

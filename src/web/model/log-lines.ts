@@ -11,12 +11,12 @@ export function groupOf(line: Line): LineGroup {
 	return line.kind === "message" ? presentationOf(line.type).group : line.kind;
 }
 
-/** All copies of a message have the same originator and msg_id. */
+/** Whether a log line is a copy of the message: it has the same originator and msg_id. */
 export function isCopyOf(message: Pick<Message, "msg_originator" | "msg_id">, line: Line): line is Message {
 	return line.kind === "message" && line.msg_id === message.msg_id && line.msg_originator === message.msg_originator;
 }
 
-/** Nodes introduce themselves and each other with a PRIME for 2^2 - 1 and ttl 0. */
+/** Whether a message is a PRIME for 2^2 - 1 with ttl 0, by which nodes introduce themselves and each other. */
 export function isIntroduction({ type, data, ttl }: Message): boolean {
 	return type === "PRIME" && data === 2 && ttl === 0;
 }

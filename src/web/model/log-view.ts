@@ -4,7 +4,10 @@ import { groupOf, isCopyOf, type Line, type LineGroup } from "./log-lines.ts";
 import type { NodeRecord } from "./node-record.ts";
 import { type Row, summarise } from "./routine-messages.ts";
 
-/** A running log renders only a little more than fits on a large screen. Scrolling pauses it, which shows the rest. */
+/**
+ * The most rows that a running log renders: a little more than fits on a large screen. Scrolling pauses it, which shows
+ * the rest.
+ */
 const MAX_LIVE_ROWS = 50;
 
 export class LogView {
@@ -13,10 +16,15 @@ export class LogView {
 	selection: { readonly node: NodeRecord; readonly line: Line } | null = null;
 	/** Each node's lines when the view was last drawn, so that a pause freezes exactly what the user saw. */
 	readonly #drawn = new WeakMap<NodeRecord, readonly Line[]>();
-	/** Lines that stay out of summaries until the pause ends. */
+	/**
+	 * The lines that the user has selected or expanded. They are not collapsed into summary rows until the logs resume.
+	 */
 	readonly #expanded = new Set<Line>();
 
-	/** Call this before each drawing, with all nodes. */
+	/**
+	 * Takes a snapshot of each node's log, or keeps the previous one during a pause. Call it with all nodes before each
+	 * render.
+	 */
 	update(nodes: readonly NodeRecord[]): void {
 		for (const node of nodes) {
 			const drawn = this.isPaused ? this.#drawn.get(node) : undefined;
@@ -53,7 +61,7 @@ export class LogView {
 		return message !== null && isCopyOf(message, line);
 	}
 
-	/** Selecting a summary expands it, and selects its newest line. */
+	/** Selects a row and pauses the logs. Selecting a summary expands it, and selects its newest line. */
 	select(node: NodeRecord, row: Row): void {
 		const lines = row.kind === "summary" ? row.lines : [row];
 		for (const line of lines) this.#expanded.add(line);

@@ -1,7 +1,7 @@
 // How the dashboard presents each message type. The compiler requires an entry for every type of the protocol.
 import type { MessageType } from "../../protocol/messages/kinds.ts";
 
-/** Each group has a checkbox above the logs, and its own share of a log's capacity. */
+/** A category of message types. Each has a checkbox above the logs, and its own share of a log's capacity. */
 export type MessageGroup = "prime" | "ping" | "extension";
 
 interface Presentation {

@@ -25,7 +25,7 @@ export const NEWEST_PRIME = "newest";
 const MAX_FINDS = 50;
 const MAX_SPEED_SAMPLES = 1_000;
 const MAX_FOREIGN_NODES = 24;
-/** A foreign node without a link stays visible for this long after its last message. */
+/** How long a disconnected node that is known only from other nodes' reports stays visible after its last message. */
 const GONE_SHOWN_SECONDS = 600;
 
 const SPEED_SAMPLES = s.list(s.object({ at: s.number(), squarings: s.list(s.numberOrNull()) }));
@@ -43,7 +43,7 @@ const CLUSTER = s.object({
 	is_paused: s.boolean(),
 	/** The cut links, as pairs of node ids. */
 	cut: s.list(s.list(s.number())),
-	/** Filled in only if the cluster runs a class of students. */
+	/** The command for joining, and the students. Filled in only if the cluster runs a class. */
 	lesson: s.object({
 		invitation: s.text(),
 		students: s.list(
@@ -82,7 +82,7 @@ export type Condition = "awake" | "asleep" | "starting" | "stopped" | "unknown";
 
 /** A connection between the nodes with the ids a and b, where a < b. */
 export interface ShownLink {
-	/** For example "5001-5002". */
+	/** The link's identifier, such as "5001-5002". */
 	readonly key: string;
 	readonly a: number;
 	readonly b: number;
@@ -177,7 +177,7 @@ export class Network {
 		return new Set(this.nodes.map(({ id }) => id));
 	}
 
-	/** The states of the watched nodes that currently respond. */
+	/** The states of the nodes that report to the dashboard and currently respond. */
 	get states(): readonly ShownState[] {
 		return this.nodes.flatMap(({ state, isReachable }) => (state !== null && isReachable === true ? state : []));
 	}
@@ -191,7 +191,7 @@ export class Network {
 		return witness === undefined ? String(id) : labelOf(witness, id);
 	}
 
-	/** For narrow columns: the port, or the label of a node that people don't know by its port. */
+	/** A node's name for narrow columns: its port, or the label of a node that people don't know by its port. */
 	shortNameOf(id: number): string {
 		return id > MAX_READABLE_ID || this.isClass ? this.nameOf(id) : String(id);
 	}
@@ -245,8 +245,8 @@ export class Network {
 	}
 
 	/**
-	 * The server sends the list at the start of each stream and when it adds a node. If the old nodes are not on it, this
-	 * is another network.
+	 * Applies the list of nodes, which the server sends at the start of each stream and when it adds a node. If the old
+	 * nodes are not on it, this is another network.
 	 */
 	#setNodes(list: readonly unknown[]): void {
 		this.hasNodeList = true;
@@ -275,7 +275,7 @@ export class Network {
 		this.replayedKey = NEWEST_PRIME;
 	}
 
-	/** Skips known samples, since the server repeats all of them after a reconnection. */
+	/** Appends speed samples. It skips known ones, since the server repeats all of them after a reconnection. */
 	#addSpeeds(raw: unknown): void {
 		const latest = this.speeds.at(-1)?.at ?? 0;
 		const samples = s.parse(SPEED_SAMPLES, raw);

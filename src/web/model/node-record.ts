@@ -6,7 +6,10 @@ import { readState, type ShownState } from "../../daemon/state/reading.ts";
 import { nowSeconds } from "../common/format.ts";
 import { groupOf, isIntroduction, type Line, withOutput } from "./log-lines.ts";
 
-/** Each group of lines has this capacity, so that search traffic cannot push PINGs or PRIMEs out of the log. */
+/**
+ * The most log lines kept per LineGroup. Each group has its own limit, so that search traffic cannot push PINGs or
+ * PRIMEs out of the log.
+ */
 const MAX_LINES_PER_GROUP = 150;
 const MAX_EVICTED_PEERS = 16;
 /** An evicted peer stays in the list for this long, crossed out. */
@@ -37,11 +40,11 @@ export class NodeRecord {
 	/** When the node last started over, by a reset or with a new key, in Unix seconds; 0 if it never has. */
 	startedOverAt = 0;
 	#clockLagSeconds = 0;
-	/** The arguments of the last call of addEntries(). */
+	/** The `boot` and `sequence` of the last addEntries() call, by which repeated entries are recognized. */
 	#boot = "";
 	#sequence = 0;
 
-	/** The name is used until the node's state arrives. */
+	/** `name` is a provisional name, used until the node's state arrives. */
 	constructor(index: number, url: string, id: number | null, name = "") {
 		this.index = index;
 		this.url = url;

@@ -34,7 +34,11 @@ export function summarise(
 	return rows.map((row) => (row.kind === "summary" && row.lines.length === 1 ? row.lines[0]! : row));
 }
 
-/** Output and violations are routine if they repeat a newer line, apart from its numbers, and no PRIME caused them. */
+/**
+ * Returns a predicate that tells whether a log line is routine, and so may be collapsed. Call it with the newest line
+ * first. Output and violations are routine if they repeat a newer line, apart from its numbers, and no PRIME caused
+ * them.
+ */
 function createRoutineTest(): (line: Line) => boolean {
 	const seen = new Set<string>();
 	return (line) => {

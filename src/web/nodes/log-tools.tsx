@@ -106,7 +106,10 @@ function Explanation({ message }: { readonly message: Message }) {
 	);
 }
 
-/** A node logs only a description of an extension's data, which can be large. */
+/**
+ * Formats a logged message as JSON. For types outside the base protocol, whose data can be large, a node logs only a
+ * summary.
+ */
 function toJson({ raw, about }: Message): string {
 	return JSON.stringify({ ...fieldsOf(raw), ...(about !== "" && { data: `(summary) ${about}` }) }, BASE_FIELDS);
 }

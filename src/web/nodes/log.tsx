@@ -109,7 +109,7 @@ export function Log({ node, view, redraw }: LogProps & { readonly node: NodeReco
 	);
 }
 
-/** Scrolls only the list. scrollIntoView() would also move the page, once for each card. */
+/** Scrolls a log to its selected rows. scrollIntoView() would also move the page, once for each card. */
 function scrollToSelection(list: HTMLElement): void {
 	const selector = list.querySelector(".active") === null ? "[aria-selected=true]" : ".active";
 	const rows = [...list.querySelectorAll<HTMLElement>(selector)];

@@ -5,7 +5,10 @@ import { network } from "../model/network.ts";
 import type { NodeRecord } from "../model/node-record.ts";
 import { finderOf } from "./node-state.tsx";
 
-/** A wide window shows the table in several parts side by side, which leaves its height to the logs. */
+/**
+ * The minimum width of one part of the table. A wide window shows the table in several parts side by side, which leaves
+ * its height to the logs.
+ */
 const MIN_PART_WIDTH_REM = 29;
 
 interface NodeTableProps {

@@ -11,7 +11,10 @@ import { NodeTable } from "./node-table.tsx";
 
 const MAX_CARDS = 4;
 
-/** Kept outside the component, so that the filter and the selection survive a visit to a replay. */
+/**
+ * The filter and selection of the logs. They are kept outside the component, so that they survive a switch to another
+ * view.
+ */
 const view = new LogView();
 /** The nodes that the user has chosen, the oldest choice first; null until the user chooses. */
 let choice: readonly NodeRecord[] | null = null;

@@ -55,7 +55,9 @@ export const STATE_LABELS = {
 } as const;
 type ExponentState = keyof typeof STATE_LABELS;
 
-/** Disputed exponents stay visible, however small their share of a column is. */
+/**
+ * The minimum height of a bar of disputed exponents, which keeps them visible however small their share of a column is.
+ */
 const MIN_DISPUTED_HEIGHT = 3;
 
 /**

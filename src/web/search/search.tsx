@@ -58,7 +58,10 @@ export function Search() {
 /** The schema of a visit in localStorage. `search` comes from searchIdOf(), and is missing from earlier releases. */
 const VISIT = s.object({ at: s.number(), settled: s.number(), search: s.text() });
 
-/** Tells searches apart, since different nodes or ranges may be served at the same address one after another. */
+/**
+ * Returns a string that identifies a node's search, since different nodes or ranges may be served at the same address
+ * one after another.
+ */
 function searchIdOf({ key, search }: ShownState): string {
 	return `${key} ${search.from} ${search.to}`;
 }

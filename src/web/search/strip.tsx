@@ -20,7 +20,10 @@ const AXIS_HEIGHT = 16;
 /** A label this close to an edge is aligned with its start or end, so that it is not cut off. */
 const EDGE_WIDTH = 36;
 
-/** `strip` comes from the state of `reporter`. */
+/**
+ * Draws the progress across the search range as a stacked column chart. `strip` is the chart's data, as the node
+ * `reporter` reports it.
+ */
 export function Strip({ reporter, strip }: { readonly reporter: ShownState; readonly strip: ShownStrip }) {
 	const { search } = reporter;
 	const { box, width, svgSize } = useDrawingSize();

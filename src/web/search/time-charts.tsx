@@ -48,7 +48,7 @@ function TimeChart({ caption, ariaLabel, start, drawData }: TimeChartProps) {
 	);
 }
 
-/** A dot for each of the latest primes, in one row for each finder. */
+/** A chart with a dot for each of the latest primes, in one row for each finder. */
 export function PrimesChart() {
 	const { finds, nodes } = network;
 	const finders = [...new Set(finds.map(({ finder }) => finder))].toSorted((a, b) => a - b);
@@ -80,8 +80,8 @@ export function PrimesChart() {
 }
 
 /**
- * A line for each node and, if there are several, one for their total. The server's samples go back to before the
- * dashboard was opened.
+ * A chart of speed over time, with a line for each node and, if there are several, one for their total. The server's
+ * samples go back to before the dashboard was opened.
  */
 export function SpeedChart() {
 	const { speeds, nodes } = network;
@@ -92,7 +92,7 @@ export function SpeedChart() {
 	const stepCount = Math.ceil(max / step);
 	const y = (value: number): number => CHART.baseline - ((CHART.baseline - 10) * value) / (stepCount * step);
 	const drawData = (x: TimeScale) => {
-		/** Takes one value for each sample. Missing values leave gaps in the line. */
+		/** Builds an SVG path from one value per sample. Missing values leave gaps in the line. */
 		const pathOf = (values: readonly (number | null | undefined)[]): string => {
 			const segments = values.map((value, index) =>
 				value == null

@@ -79,7 +79,7 @@ function workRows(node: NodeRecord, hasStages: boolean) {
 	));
 }
 
-/** The reservations that `reporter` knows, except for the tests in WorkTable. */
+/** A table of the reserved exponents that the node `reporter` knows of, except for the tests in WorkTable. */
 export function ReservationTable({ reporter }: { readonly reporter: ShownState }) {
 	const reservations = otherReservations(reporter, network.states);
 	if (reservations.length === 0) return null;
