@@ -4,7 +4,7 @@
 // the I/O-free folders import no packages.
 
 export interface Address {
-	/** In the canonical form that parseHost() returns, without brackets. */
+	/** The host name or IP address, in the canonical form that parseHost() returns, without brackets. */
 	readonly host: string;
 	readonly port: number;
 }
@@ -101,7 +101,8 @@ export type Reach = "loopback" | "private" | "public";
 const NEAREST_FIRST: readonly Reach[] = ["loopback", "private", "public"];
 
 /**
- * Names other than localhost and *.localhost count as public, because their address is unknown until they are resolved.
+ * Classifies a host as loopback, private or public. Names other than localhost and *.localhost count as public, because
+ * their address is unknown until they are resolved.
  */
 export function reachOf(host: string): Reach {
 	if (isLoopback(host)) return "loopback";

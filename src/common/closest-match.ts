@@ -6,7 +6,7 @@ export function didYouMean(word: string, candidates: readonly string[]): string 
 	return suggestion === undefined ? "" : ` (did you mean "${suggestion}"?)`;
 }
 
-/** The search takes exponential time in the number of edits. */
+/** The largest edit distance to try, since the search takes exponential time in the number of edits. */
 const MAX_EDITS = 6;
 
 /**

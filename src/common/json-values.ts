@@ -10,7 +10,7 @@ export function isKey(value: unknown): value is string {
 	return typeof value === "string" && /^[\w-]{43}$/.test(value);
 }
 
-/** A SHA-256 hash has the same form as a key. */
+/** Whether the value has the form of a SHA-256 hash: 43 characters of base64url, like a key. */
 export const isHash = isKey;
 
 export function isSignature(value: unknown): value is string {

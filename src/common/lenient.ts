@@ -18,7 +18,9 @@ interface Config extends v.Config<v.GenericIssue> {
 	readonly clockOffset?: number;
 }
 
-/** `clockOffset` seconds are added to each timestamp, for a sender whose clock is wrong. */
+/**
+ * Parses `raw` with the schema. `clockOffset` seconds are added to each timestamp, for a sender whose clock is wrong.
+ */
 export function parse<Value>(schema: Schema<Value>, raw: unknown, clockOffset = 0): Value {
 	const config: Config = { clockOffset };
 	return v.parse(v.config(schema, config), raw);
@@ -73,7 +75,7 @@ export function objectOrNull<Entries extends v.ObjectEntries>(entries: Entries):
 	return orNull(v.object(entries));
 }
 
-/** For a field that stays absent if it is missing. */
+/** A schema for a field that stays absent if it is missing, instead of getting a default. */
 export function optional<Value>(schema: Schema<Value>): v.ExactOptionalSchema<Schema<Value>, undefined> {
 	return v.exactOptional(schema);
 }

@@ -8,7 +8,10 @@ interface Member {
 	readonly name: string;
 }
 
-/** A port or a chosen --id can stand for a node without a name. A larger id is derived from a key. */
+/**
+ * The largest node id that is shown as a label, such as a port or a chosen --id. Larger ids are taken to be derived
+ * from a key.
+ */
 export const MAX_READABLE_ID = 999_999;
 
 /** Names that imitate the program's own labels, such as "key 13TTlE47" and "Ada (13TTlE47)". */

@@ -7,7 +7,7 @@ const NAMES = (
 	"Hajratwala Cameron Shafer Findley Nowak Cooper Boone Elvenich Strindmo Pace Laroche Durant"
 ).split(" ");
 
-/** The same id always gets the same name. Id 1 gets the first. */
+/** The default name of the node with this id. The same id always gets the same name, and id 1 gets the first. */
 export function defaultName(id: number): string {
 	return NAMES[(id + NAMES.length - 1) % NAMES.length]!;
 }

@@ -1,14 +1,17 @@
 // The password of the dashboard and the HTTP API. An empty one is an error, so that a secret which failed to arrive
 // cannot leave the dashboard open.
 
-/** A password of this length fits into the headers of any server or proxy. */
+/** The maximum password length, which fits into the headers of any server or proxy. */
 const MAX_CHARACTERS = 1_000;
 
-/** The text is in a private field, so that printing or logging a config does not show it. */
+/**
+ * A validated dashboard password. The text is in a private field, so that printing or logging a config does not show
+ * it.
+ */
 export class Password {
 	readonly #text: string;
 
-	/** Trims surrounding white space. Error messages, such as "is empty", never quote the password. */
+	/** Trims the password, and throws if it is invalid. Error messages, such as "is empty", never quote the password. */
 	constructor(text: string) {
 		this.#text = text.trim().normalize();
 		if (this.#text === "") throw new Error("is empty");

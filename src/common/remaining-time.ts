@@ -18,7 +18,7 @@ export class RemainingTime {
 	}
 }
 
-/** A wrong estimate below this is soon corrected, so it is shown immediately. */
+/** Estimates up to this many seconds are shown immediately, because a wrong one is soon corrected. */
 const SHORT_SECONDS = 300;
 const SETTLING_SECONDS = 15;
 const MIN_ESTIMATES = 3;
@@ -32,7 +32,10 @@ export class EstimateCheck {
 	isSettled = false;
 	#series = { startedAt: 0, end: Number.NaN, count: 0 };
 
-	/** Returns whether the estimate agrees with the earlier ones. All times are in seconds. */
+	/**
+	 * Records an estimate of the remaining time, and returns whether it agrees with the earlier ones. All times are in
+	 * seconds.
+	 */
 	update(now: number, estimate: number): boolean {
 		const ratio = Math.max(estimate, SHORT_SECONDS) / Math.max(this.#series.end - now, SHORT_SECONDS);
 		const agrees = ratio <= MAX_RATIO && ratio >= 1 / MAX_RATIO;

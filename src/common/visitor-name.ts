@@ -1,4 +1,4 @@
-// A visitor is a node in a browser tab. It passes the name that its user chose in the URL of its WebSocket.
+// Reads the name of a visitor (a node in a browser tab), which passes its user's chosen name in its WebSocket URL.
 import { printableName } from "./printable-name.ts";
 
 const MAX_NAME_LENGTH = 24;

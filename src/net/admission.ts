@@ -1,7 +1,7 @@
 // Two defences against floods of inbound connections, besides the slots of connection-slots.ts. ConnectionGate refuses
 // banned hosts and those that connect too often. PendingConnections limits how many connections may be open without
-// having sent anything valid. Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network" (a
-// /24 or a /48), so that changing addresses helps an attacker less.
+// having sent anything valid. Hosts are counted by "source" (an IPv4 address or a public IPv6 /64) and by "network"
+// (a /24 or a /48), so that changing addresses helps an attacker less.
 import { isLoopback, networkOf, sourceOf } from "../common/address.ts";
 import { dropOldest } from "../common/drop-oldest.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
@@ -103,7 +103,7 @@ export class PendingConnections<Item> {
 		return oldest;
 	}
 
-	/** Call this when the connection has sent something valid, or has closed. */
+	/** Stops tracking a connection. Call this when it has sent something valid, or has closed. */
 	leave(item: Item): void {
 		this.hosts.delete(item);
 	}

@@ -3,7 +3,7 @@
 // the attempts overlap, and each gets the full timeout.
 import { Socket, type SocketConstructorOpts } from "node:net";
 
-/** The head start of each attempt, as the RFC recommends. */
+/** The delay between two connection attempts, as RFC 8305 recommends. */
 const ATTEMPT_DELAY_MS = 250;
 
 interface ConnectOptions {

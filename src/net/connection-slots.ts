@@ -39,7 +39,10 @@ type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 /** The property by which links are grouped, so that the largest group loses a link. */
 type Grouping = "source" | "network";
 
-/** The fraction of all links that each criterion protects: being useful, being fast, and being the first of a group. */
+/**
+ * The fraction of all links that each criterion protects from eviction: being useful, being fast, and being the first
+ * of a group.
+ */
 const PROTECTED_FRACTION = 1 / 8;
 /**
  * The evicted link is a random one of this many newest candidates. So a flood mostly churns these slots, and an honest
@@ -155,8 +158,8 @@ function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, group
 }
 
 /**
- * Returns the silent links, or else those of a network or source that would still have no fewer links than the
- * newcomer's.
+ * Returns the links whose eviction would share the slots more evenly: those overdue with their first message, or else
+ * those of a network or source that would still have at least as many links as the newcomer's.
  */
 function evictableForFairness(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, nowMs: number): Slot[] {
 	const overdue = slots.filter((slot) => isOverdue(slot, nowMs));

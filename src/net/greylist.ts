@@ -3,7 +3,10 @@
 // through. A node that has other peers retries rarely, and so waits for a free slot.
 import { dropOldest } from "../common/drop-oldest.ts";
 
-/** How long a source must keep trying. A node without peers never pauses this long between two dials. */
+/**
+ * How long an evicted source (IP address) must keep reconnecting before it may evict another link. A node without peers
+ * never pauses this long between two dials.
+ */
 export const GREYLIST_MS = 45_000;
 /** How many sources are remembered: enough for a campus, in about 1 MiB. */
 const MAX_SOURCES = 10_000;

@@ -10,8 +10,8 @@ import { ONLY_PEER_HAS_KEY, OTHER_KEY, PEER_HAS_NO_KEY } from "../common/connect
 import type { NetworkKey } from "./network-key.ts";
 
 /**
- * The first cipher suite is the one that is used. The second is listed because OpenSSL ignores pre-shared keys unless a
- * PSK suite is enabled.
+ * The TLS settings of a private network. The first cipher suite is the one that is used. The second is listed because
+ * OpenSSL ignores pre-shared keys unless a PSK suite is enabled.
  */
 const TLS_OPTIONS: SecureContextOptions = {
 	minVersion: "TLSv1.3",
@@ -23,7 +23,7 @@ const TLS_OPTIONS: SecureContextOptions = {
  * have no network key.
  */
 let context: SecureContext | undefined;
-/** A proof over the DHT is HANDSHAKE_BYTE followed by an HMAC-SHA256. */
+/** The length of a network key proof over the DHT: HANDSHAKE_BYTE followed by an HMAC-SHA256. */
 const PROOF_BYTES = 33;
 /** How long a peer has to prove the network key: two round trips to anywhere, plus a lost packet. */
 const PROOF_TIMEOUT_MS = 5_000;
@@ -45,7 +45,8 @@ export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 
 /**
- * The connection ended during the handshake. This does not mean that the key is wrong: the other node may have stopped.
+ * The failure reason for a connection that ended during the handshake. This does not mean that the key is wrong: the
+ * other node may have stopped.
  */
 const HUNG_UP = "hung up in the handshake";
 /** Reasons that mean that the two nodes do not belong to the same network. */

@@ -15,8 +15,8 @@ export const READ_TURN_MS = 8;
 /** A slice: the part of a turn that one link gets while others wait. */
 export const READ_SLICE_MS = 1;
 /**
- * The clock is read only every few lines. Reading it costs a thirtieth as much as processing a line, and even 16
- * expensive lines take only a few milliseconds.
+ * How many lines are processed between two looks at the clock. Reading the clock costs a thirtieth as much as
+ * processing a line, and even 16 expensive lines take only a few milliseconds.
  */
 export const LINES_BETWEEN_CLOCK_READS = 16;
 
@@ -25,8 +25,8 @@ export const PAUSE_FACTOR = 1.5;
 /** Replaces PAUSE_FACTOR during a sustained flood: 1 ms of reading in 8 ms. */
 export const FLOOD_PAUSE_FACTOR = 7;
 /**
- * The size of the leaky bucket, as the time in which reading without pauses would fill it. The initial sync of a
- * million records takes less.
+ * The size of the leaky bucket that detects floods, as the time in which reading without pauses would fill it. The
+ * initial sync of a million records takes less.
  */
 export const READ_BURST_MS = 1_500;
 /**
@@ -36,9 +36,9 @@ const MAX_PAUSE_MS = 200;
 /** How often the process's CPU time is queried, which takes longer than processing a line. */
 const CPU_QUERY_INTERVAL_MS = 50;
 
-/** A link is light if it sends less than this on average: a dozen short messages a second. */
+/** A link is "light", and is read first, if it sends less than this on average: a dozen short messages a second. */
 const LIGHT_BYTES_PER_MS = 2;
-/** A quiet link can save up its allowance for at most this long. */
+/** A quiet link can save up its unused byte allowance (LIGHT_BYTES_PER_MS) for at most this long. */
 export const LIGHT_WINDOW_MS = 2_000;
 
 interface Cost {
@@ -68,7 +68,10 @@ export interface Reader {
 	readLine(): boolean;
 	readonly bytesRead: number;
 	virtualTimeMs: number;
-	/** The link is heavy until performance.now() reaches this time. Every byte that it sends moves the time forward. */
+	/**
+	 * The link counts as "heavy", and is read with low priority, until performance.now() reaches this time. Every byte
+	 * that it sends moves the time forward.
+	 */
 	heavyUntilMs: number;
 }
 
@@ -84,9 +87,9 @@ export class ReadScheduler {
 	#turn: { readonly startMs: number; readonly end: NodeJS.Immediate } | undefined;
 	#pausedUntilMs = 0;
 	#pauseTimer: NodeJS.Timeout | undefined;
-	/** The leaky bucket: its level is the time from now until this moment. */
+	/** When the leaky bucket that detects floods will be empty. Its level is the time left until then. */
 	#bucketEmptyAtMs = 0;
-	/** True from when the bucket is full until it is half empty. */
+	/** Whether a sustained flood is under way: from when the leaky bucket is full until it is half empty. */
 	#isFlooded = false;
 	/**
 	 * The last query of the CPU time that all threads of this process have used, and the time spent reading since then.
@@ -175,7 +178,7 @@ export class ReadScheduler {
 		return isDrained;
 	}
 
-	/** Accounts for a read that started at nowMs, under each of the three rules. */
+	/** Charges a read that started at `nowMs` to the link's priority, its fair share, and the throttle for all links. */
 	#charge(reader: Reader, nowMs: number, cost: Cost): void {
 		reader.heavyUntilMs = Math.max(reader.heavyUntilMs, nowMs - LIGHT_WINDOW_MS) + cost.bytes / LIGHT_BYTES_PER_MS;
 		reader.virtualTimeMs += cost.ms;
@@ -189,8 +192,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * During a sustained flood, the links also pause for the work that their messages cause in any thread: replies,
-	 * signatures, garbage collection.
+	 * During a sustained flood, extends the links' pause to account for the work that their messages cause in any thread:
+	 * replies, signatures, garbage collection.
 	 */
 	#chargeOtherWork(nowMs: number): void {
 		if (nowMs < this.#cpuQuery.atMs + CPU_QUERY_INTERVAL_MS) return;

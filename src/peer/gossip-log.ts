@@ -24,7 +24,10 @@ export interface GossipEvents {
 		readonly ttl: number;
 		readonly sent_to: readonly number[];
 	};
-	/** The counts are since the start. `finder` is null for 2^2 - 1, which every node starts with. */
+	/**
+	 * The periodic summary line, with message counts since the start. `finder` is null for 2^2 - 1, which every node
+	 * starts with.
+	 */
 	readonly summary: Counts & {
 		readonly exponent: number;
 		readonly finder: number | null;
@@ -49,7 +52,10 @@ const LINE_RATE: Rate = { burst: 100, perSecond: 1 / 60 };
 const WITHHELD_REPORT_MS = 60_000;
 /** How many logged PRIMEs are remembered, so that a greeting is not logged again when it is resent with signatures. */
 const MAX_REMEMBERED_PRIMES = 256;
-/** The interval doubles, so summaries are frequent at startup but total only 1 MB a month. */
+/**
+ * The first interval between summary lines. It then doubles, so they are frequent at startup but total only 1 MB a
+ * month.
+ */
 const FIRST_SUMMARY_INTERVAL_MS = 15_000;
 const MAX_SUMMARY_INTERVAL_MS = 600_000;
 const MAX_LISTED_PEERS = 16;
@@ -62,7 +68,7 @@ export class GossipLog {
 	#largestLogged = 2;
 	/** "ORIGINATOR MSG_ID" of the latest PRIMEs that were logged. */
 	readonly #logged = new Set<string>();
-	/** The driver may hold a message back, so a line waits for the last output that sends its PRIME. */
+	/** The pending log lines, each keyed by the last output that sends its PRIME, since the driver may hold that back. */
 	readonly #waiting = new WeakMap<AnyOutput, GossipEvents["gossip"]>();
 
 	constructor(dependencies: Dependencies) {
@@ -110,7 +116,10 @@ export class GossipLog {
 		if (line !== undefined) this.#dependencies.log("gossip", line);
 	}
 
-	/** `first` is the output that reports the PRIME's arrival or, for this node's own PRIME, first sends it. */
+	/**
+	 * Prepares the log line for a new PRIME. `first` is the output that reports the PRIME's arrival or, for this node's
+	 * own PRIME, first sends it.
+	 */
 	#onNewPrime(now: number, prime: Prime, first: NodeOutput, outputs: readonly NodeOutput[]): void {
 		const { data: exponent, msg_originator: originator, msg_id, ttl } = prime;
 		if (ttl === 0 && this.#logged.has(`${originator} ${msg_id}`)) return;

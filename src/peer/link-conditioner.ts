@@ -45,15 +45,15 @@ export interface HeldReport {
 }
 
 /**
- * `Sent` is the type of the messages. It is a parameter because a cluster also uses this class for the raw lines of
- * users' own programs.
+ * What a LinkConditioner needs. `Sent`, the type of the messages, is a parameter because a cluster also uses this class
+ * for the raw lines of users' own programs.
  */
 interface Dependencies<Sent> {
 	readonly send: (to: readonly Recipient[], message: Sent) => void;
 	readonly hangUp: (link: number, reason: string) => void;
 	/** Milliseconds since 1970, the same for all processes of the machine. */
 	readonly now: () => number;
-	/** hold() suspends the node's timer, but does not affect after(). */
+	/** The node's clock. hold() suspends the node's timer, but does not affect after(). */
 	readonly clock: Pick<SystemClock, "after" | "hold">;
 	/** Fires the node's timer, even while it is suspended. */
 	readonly wake: () => void;
@@ -99,7 +99,7 @@ export class LinkConditioner<Sent = AnyMessage> {
 		this.#releaseWhile(() => true);
 	}
 
-	/** False for a message from a node that is cut off from this one. */
+	/** Whether to deliver a received message: false if the user has cut the link to its sender. */
 	admits(received: Received): boolean {
 		if (received.kind === "fault") return true;
 		return !this.#conditions.cut.includes(

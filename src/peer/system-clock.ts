@@ -3,8 +3,8 @@
 import type { Clock } from "./driver.ts";
 
 /**
- * setTimeout() cannot wait longer than 2^31 - 1 ms, so long waits are cut to a day. Waking the core early does no harm:
- * it just sets the timer again.
+ * The longest timer delay: a day, since setTimeout() cannot wait longer than 2^31 - 1 ms. Waking the core early does no
+ * harm: it just sets the timer again.
  */
 const MAX_TIMER_MS = 86_400_000;
 

@@ -3,7 +3,7 @@
 
 const actions = new Set<() => void>();
 
-/** The action must be synchronous. Returns a function that cancels it. */
+/** Registers a synchronous action to run when the process exits. Returns a function that cancels it. */
 export function atExit(action: () => void): () => void {
 	if (actions.size === 0) process.on("exit", runActions);
 	actions.add(action);

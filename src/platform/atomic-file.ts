@@ -11,8 +11,8 @@ import { ensureFolder, open, rename, renameSync, rm, rmSync, writeFileSync } fro
 import { isUnsyncable, syncFolderSync } from "./fsync.ts";
 
 /**
- * writeAtomically() leaves its temporary file behind if its process is killed. Given the name of such a file, this
- * returns that process's id.
+ * The process id in the name of a temporary file that a killed writeAtomically() left behind; undefined for other
+ * names.
  */
 export function writerPidOf(name: string): number | undefined {
 	const [, pid] = /\.(\d+)\.tmp$/.exec(name) ?? [];
@@ -20,8 +20,8 @@ export function writerPidOf(name: string): number | undefined {
 }
 
 /**
- * Creates the folder if necessary. With `backupPath` the old file is moved there first, so that for a moment there is
- * no file at `path`.
+ * Writes a file atomically, creating its folder if necessary. With `backupPath` the old file is moved there first, so
+ * that for a moment there is no file at `path`.
  */
 export async function writeAtomically(
 	path: string,
@@ -94,8 +94,8 @@ export async function sync(file: FileHandle): Promise<void> {
 }
 
 /**
- * A file larger than `maxBytes` cannot be one that this program wrote. It is not read, and appears empty, so that the
- * caller handles it like any other damaged file.
+ * Reads a file; undefined if it is missing. A file larger than `maxBytes` cannot be one that this program wrote. It is
+ * not read, and appears empty, so that the caller handles it like any other damaged file.
  */
 export async function readIfPresent(path: string, maxBytes = 2 ** 26): Promise<Buffer<ArrayBuffer> | undefined> {
 	await using file = await ifPresent(open(path, "r"));

@@ -7,9 +7,11 @@ import { ADDRCONFIG, getDefaultResultOrder, type LookupAddress, lookup } from "n
 import { isIP, type LookupFunction } from "node:net";
 import { attempt } from "../common/attempt.ts";
 
-/** Long enough for the system resolver to try three name servers twice. */
+/** The timeout for a name lookup: long enough for the system resolver to try three name servers twice. */
 const LOOKUP_TIMEOUT_MS = 60_000;
-/** The helper's idle timeout. It exceeds the pause between two dials, so that retries reuse the helper. */
+/**
+ * The idle timeout of the DNS helper process. It exceeds the pause between two dials, so that retries reuse the helper.
+ */
 const HELPER_IDLE_MS = 40_000;
 /** The number of concurrent lookups per helper process. Any more start another helper. */
 const LOOKUPS_PER_HELPER = 16;
@@ -52,8 +54,8 @@ export async function resolveName(name: string, signal?: AbortSignal): Promise<L
 const lastFound = new Map<string, LookupAddress[]>();
 
 /**
- * The option `lookup` for repeated requests to configured hosts. It answers with the name's previous addresses while it
- * refreshes them, so a slow lookup uses up only the first request's timeout.
+ * Returns a function for Node's `lookup` option, for repeated requests to configured hosts. It answers with the name's
+ * previous addresses while it refreshes them, so a slow lookup uses up only the first request's timeout.
  */
 export function cachedLookup(signal: AbortSignal): LookupFunction {
 	return (name, { all }, reply) => {
@@ -124,7 +126,7 @@ class Helper {
 		if (this.#child.connected) this.#child.send({ name, options: lookupOptions() });
 	}
 
-	/** If the helper has failed, this process takes over its lookups, unless both are being stopped. */
+	/** Ends the helper process. If it has failed, this process takes over its lookups, unless both are being stopped. */
 	#end(signal: NodeJS.Signals | null = null): void {
 		if (!helpers.delete(this)) return;
 		clearTimeout(this.#idleTimer);

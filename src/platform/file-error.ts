@@ -7,7 +7,9 @@ import { attempt } from "../common/attempt.ts";
 import { shellWord } from "../common/shell-word.ts";
 import { FenceError } from "./write-fence.ts";
 
-/** Changing the owner of one of these folders would damage the system, or take over somebody's home. */
+/**
+ * Matches the folders for which chown must not be suggested: it would damage the system, or take over somebody's home.
+ */
 const SHARED_FOLDER =
 	/^\/(|(etc|usr|proc|sys|dev)(\/.*)?|(var|home|Users)(\/[^/]+)?|root|opt|srv|mnt|media|tmp|run|boot)$/;
 
@@ -32,7 +34,7 @@ export function isDiskFull(error: unknown): boolean {
 	return isSystemError(error) && ["ENOSPC", "EDQUOT"].includes(codeOf(error) ?? "");
 }
 
-/** Node has no code for EDQUOT (quota exceeded), and reports it as an unknown error with this number. */
+/** The error's code, including EDQUOT (quota exceeded), which Node reports only as an unknown error with a number. */
 function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
 	return errno === -constants.errno.EDQUOT ? "EDQUOT" : code;
 }

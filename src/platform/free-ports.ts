@@ -4,7 +4,10 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
-/** `highest` is exclusive. The range should lie below the ports that the system assigns to outgoing connections. */
+/**
+ * Creates an allocator of `rowLength` consecutive ports at a time. `highest` is exclusive. The range should lie below
+ * the ports that the system assigns to outgoing connections.
+ */
 export function createPortAllocator(
 	rowLength: number,
 	{ lowest, highest }: { readonly lowest: number; readonly highest: number },

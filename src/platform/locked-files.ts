@@ -3,7 +3,7 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { DEFAULT_LIMIT_MIB, readUpTo } from "./read-up-to.ts";
 
-/** Below the 5 s after which Windows kills a process whose window was closed. */
+/** How long to retry a locked file: less than the 5 s after which Windows kills a process whose window was closed. */
 const RETRY_TIMEOUT_MS = 3_000;
 const RETRY_INTERVAL_MS = 20;
 
@@ -43,8 +43,8 @@ export function withRetriesSync<Args extends unknown[], Result>(action: (...args
 }
 
 /**
- * The codes that Windows reports for a file that is locked or about to be deleted. A permission that is really missing
- * looks the same.
+ * Whether the error is one that Windows reports for a file that is locked or about to be deleted. A permission that is
+ * really missing looks the same.
  */
 function isLocked(error: unknown): boolean {
 	return /^(EACCES|EBUSY|EPERM)$/.test((error as NodeJS.ErrnoException).code ?? "");

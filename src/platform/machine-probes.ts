@@ -11,7 +11,7 @@ const POWER_SUPPLIES = "/sys/class/power_supply";
 /** A PowerShell command that prints "Offline" while the machine runs on battery. */
 const POWER_LINE_STATUS =
 	"Add-Type -A System.Windows.Forms; [Windows.Forms.SystemInformation]::PowerStatus.PowerLineStatus";
-/** Processor times are too coarse to measure the load over shorter intervals. */
+/** The shortest interval over which the load is measured, since CPU times are too coarse for shorter ones. */
 const MIN_LOAD_INTERVAL_MS = 1_000;
 
 /** Interpreters, whose first argument names the script that the user started. */
@@ -19,7 +19,10 @@ const INTERPRETER = /^((ba|da|z|k)?sh|python[\d.]*|perl|ruby|node|php|lua[\d.]*|
 
 export type MachineProbes = ReturnType<typeof machineProbes>;
 
-/** Tests use the parameters to simulate other machines. */
+/**
+ * Returns functions that report the load, time, battery state and running programs. Tests use the parameters to
+ * simulate other machines.
+ */
 export function machineProbes({ platform = process.platform, processors = cpus, powerSupplies = POWER_SUPPLIES } = {}) {
 	return {
 		load: loadMeter(platform, processors),
@@ -102,7 +105,7 @@ function runningPrograms(): string[] {
 function namesOfProcess(pid: string): string[] {
 	const read = (file: string): string => attempt(() => readFileSync(`/proc/${pid}/${file}`, "utf8"), "");
 	const [command = "", ...args] = read("cmdline").split("\0");
-	// Threads of the kernel, and processes that have ended.
+	// Kernel threads and processes that have ended have no command line.
 	if (command === "") return [];
 	// The kernel keeps 15 bytes of the name of the file that was started, which may be a #! script.
 	const shortName = read("comm").trim();
@@ -113,7 +116,7 @@ function namesOfProcess(pid: string): string[] {
 	return [command, shortName, ...(isScript ? [script] : [])];
 }
 
-/** Returns "" if the command is missing or fails. */
+/** Runs a command and returns its output; "" if it is missing or fails. */
 function outputOf(command: string, ...args: readonly string[]): string {
 	return attempt(
 		() => execFileSync(command, args, { encoding: "utf8", stdio: ["ignore", "pipe", "ignore"], windowsHide: true }),

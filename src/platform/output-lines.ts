@@ -4,7 +4,10 @@ import type { Readable } from "node:stream";
 
 const MAX_LINE_LENGTH = 65_536;
 
-/** Lines end with LF, CRLF or CR. An overlong line is truncated and passed on immediately. */
+/**
+ * Calls `onLine` for each line of the stream. Lines end with LF, CRLF or CR. An overlong line is truncated and passed
+ * on immediately.
+ */
 export function readOutputLines(stream: Readable, onLine: (line: string) => void): void {
 	/** The unfinished line; null if it was cut off. */
 	let line: string | null = "";

@@ -17,16 +17,19 @@ import { type LossEvents, lineWriter } from "./line-file.ts";
 const MAX_WAITING_BYTES = 8 * 2 ** 20;
 /** At exit, the reader has this long to consume the remaining output. */
 const FINAL_FLUSH_MS = 500;
-/** The delay doubles while the reader takes nothing. */
+/** The bounds of the delay before a blocked write is retried. It doubles while the reader takes nothing. */
 const RETRY_DELAY_MS = { min: 1, max: 200 };
 
 type Stream = NodeJS.WriteStream & { readonly fd: number };
 type Write = (bytes: Buffer, done: (error?: Error) => void) => void;
 
-/** Like the streams themselves, their queues belong to the whole process. */
+/** The write queues of stdout and stderr. Like the streams, they belong to the whole process. */
 const queues = new Map<object, WriteQueue>();
 
-/** Called once, before anything is printed. */
+/**
+ * Keeps stdout and stderr from blocking the process, and handles their errors. Call this once, before printing
+ * anything.
+ */
 export function protectOutput(): void {
 	const { stdout, stderr } = process;
 	for (const stream of process.platform === "win32" ? [] : [stdout, stderr]) {
@@ -60,12 +63,12 @@ export function isBacklogged(stream: object): boolean {
 	return queues.get(stream)?.isEmpty === false;
 }
 
-/** From now on, output that waits for its reader does not keep the process alive. */
+/** Lets the process exit even if output is still waiting for its reader. */
 export function stopWaitingForReaders(): void {
 	for (const queue of queues.values()) queue.unref();
 }
 
-/** Exits silently if the reader has gone, as in `gimps-node status | head`. */
+/** Exits after an error on stdout: silently if the reader has gone, as in `gimps-node status | head`. */
 function exitOnOutputError(error: NodeJS.ErrnoException): void {
 	if (error.code === "EPIPE") process.exit();
 	process.stderr.write(`gimps-node: cannot write its output: ${error.message}\n`);
@@ -105,7 +108,7 @@ function replaceWrite(stream: Stream, write: Write): void {
 	Object.assign(stream, { _write: writeChunk, _writev: null });
 }
 
-/** Node has a handle for a terminal, a pipe or a socket, and none for a file. */
+/** Node's internal handle for the stream. A terminal, pipe or socket has one; a file does not. */
 function handleOf(stream: Stream): { setBlocking(isBlocking: boolean): void } | undefined {
 	return Reflect.get(stream, "_handle");
 }
@@ -121,7 +124,7 @@ function identityOf({ fd }: Stream): string {
 
 /** The bytes that a terminal or a pipe has not taken yet. */
 class WriteQueue {
-	/** Set permanently once the other end is gone. */
+	/** The write error, set permanently once the other end is gone. */
 	error: Error | undefined;
 	readonly #stream: Stream;
 	readonly #chunks: Buffer[] = [];
@@ -180,8 +183,8 @@ class WriteQueue {
 	}
 
 	/**
-	 * The blocking mode is set each time, because other processes share it: they may have changed it, and those on a
-	 * terminal expect it to block.
+	 * Writes as much as possible without blocking. The blocking mode is set each time, because other processes share it:
+	 * they may have changed it, and those on a terminal expect it to block.
 	 */
 	#writeWhatFits(): void {
 		const handle = handleOf(this.#stream);

@@ -16,12 +16,15 @@ type Interfaces = Readonly<
 	Record<string, readonly Pick<NetworkInterfaceInfo, "address" | "family" | "internal" | "mac">[] | undefined>
 >;
 
-/** IPv4 addresses, the likeliest first. Empty before a network is up, or if the system lists none. */
+/**
+ * This machine's IPv4 addresses, the most likely to be reachable first. Empty before a network is up, or if the system
+ * lists none.
+ */
 export function ownAddresses(): string[] {
 	return rankAddresses(attempt(networkInterfaces, {}), readDefaultRoutes);
 }
 
-/** Omits link-local addresses, which every adapter has. */
+/** This machine's IPv6 addresses, except loopback and the link-local ones that every adapter has. */
 export function ownIpv6Addresses(): string[] {
 	return Object.values(attempt(networkInterfaces, {}))
 		.flatMap((all = []) => all)
@@ -47,8 +50,8 @@ export function createAddressChooser(): (inUse: ReadonlySet<string>) => string |
 }
 
 /**
- * Puts the address of the default route first. The exception is a VPN: it often takes that route, but people in the
- * same room can reach only the Wi-Fi or cable underneath it.
+ * Lists the interfaces' IPv4 addresses, with the default route's first. The exception is a VPN: it often takes that
+ * route, but people in the same room can reach only the Wi-Fi or cable underneath it.
  */
 export function rankAddresses(interfaces: Interfaces, readRoutes: () => readonly DefaultRoute[]): string[] {
 	const candidates = Object.entries(interfaces).flatMap(([name, addresses = []]) =>

@@ -7,7 +7,9 @@ import { logicalCores } from "./resources.ts";
 
 const COMMAND_TIMEOUT_MS = 20_000;
 
-/** Falls back to the logical cores if the system does not report physical ones. Respects a container's CPU limit. */
+/**
+ * The number of physical cores, or of logical ones if the system does not report it. Respects a container's CPU limit.
+ */
 export function physicalCores(): number {
 	const count = attempt(countCores, 0);
 	return count >= 1 ? Math.min(count, logicalCores()) : logicalCores();
@@ -28,7 +30,7 @@ function countCores(): number {
 	);
 }
 
-/** The logical cores of one physical core have the same list of siblings. */
+/** Counts the usable physical cores on Linux, where the logical cores of one physical core share a list of siblings. */
 export function countLinuxCores(read: (path: string) => string): number {
 	// A list such as "0-3,8-11".
 	const [, allowed = ""] = /^Cpus_allowed_list:\s*(\S+)/m.exec(read("/proc/self/status")) ?? [];

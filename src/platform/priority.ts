@@ -11,7 +11,10 @@ import { processStat } from "./process-stat.ts";
 export const NORMAL_PRIORITY = 0;
 export const LOWEST_PRIORITY: number = constants.priority.PRIORITY_LOW;
 
-/** Linux allows unprivileged users only one autogroup change per this interval, across the whole machine. */
+/**
+ * The delay before retrying a change of session (autogroup) priority. Linux allows unprivileged users only one change
+ * per this interval, across the whole machine.
+ */
 const AUTOGROUP_RETRY_MS = 100;
 const PARENT_POLL_INTERVAL_MS = 250;
 
@@ -33,8 +36,8 @@ export function trySetPriority(nice: number, pid: number = process.pid): void {
 }
 
 /**
- * Ctrl-Z reaches only the session of the terminal. After this call, a process in its own session also pauses whenever
- * its parent is suspended.
+ * Makes a process in its own session pause whenever its parent is suspended, since Ctrl-Z reaches only the terminal's
+ * session.
  */
 export function suspendWithParent(): void {
 	if (!hasOwnSession(process.pid)) return;

@@ -1,7 +1,7 @@
 // Reads a file of bounded size. Other modules use it through readLimitedSync() of retrying-files.ts.
 import * as fs from "node:fs";
 
-/** For files without a limit of their own, such as keys and lists. A larger one must be some other file. */
+/** The default size limit for files such as keys and lists. Anything larger must be the wrong file. */
 export const DEFAULT_LIMIT_MIB = 256;
 
 /** Reads a whole file. Fails with EFBIG beyond `maxMib`, even on an endless device. */

@@ -8,11 +8,11 @@ import { posix } from "node:path";
 import { attempt } from "../common/attempt.ts";
 import { slurmJob } from "./slurm.ts";
 
-/** Returns "" for a file that cannot be read. */
+/** Reads a text file, and returns "" if it cannot be read. */
 type ReadFile = (path: string) => string;
 
 const CGROUP_ROOT = "/sys/fs/cgroup";
-/** The first two belong to version 2 of cgroups, and the last to version 1. */
+/** The cgroup files that hold memory limits. The first two belong to version 2 of cgroups, the last to version 1. */
 const MEMORY_LIMITS = ["memory.max", "memory.high", "memory.limit_in_bytes"];
 
 const readSystemFile: ReadFile = (path) => attempt(() => readFileSync(path, "utf8"), "");
@@ -42,12 +42,12 @@ export function logicalCores(read: ReadFile = readSystemFile): number {
 	return Math.max(1, Math.floor(lowestLimit([availableParallelism(), slurmJob()?.cores ?? 0, ...quotas])));
 }
 
-/** "No limit" is written as 0, as -1, or as "max", which is NaN here. */
+/** The lowest of the limits, ignoring the values that mean "no limit": 0, -1 and NaN (parsed from "max"). */
 function lowestLimit(limits: readonly number[]): number {
 	return Math.min(...limits.filter((limit) => limit > 0));
 }
 
-/** The folders of our group and its ancestors. In a container, some of them do not exist. */
+/** The folders of this process's cgroup and its ancestors. In a container, some of them do not exist. */
 function cgroupFolders(controller: string, read: ReadFile): string[] {
 	// Version 2 has the line "0::/path", and version 1 lines such as "4:cpu,cpuacct:/path".
 	const groups = [...read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)];

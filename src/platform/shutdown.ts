@@ -6,7 +6,8 @@ import { isBacklogged, protectOutput, stopWaitingForReaders } from "./output.ts"
 import { processStat } from "./process-stat.ts";
 
 /**
- * A command cannot do what the user asked for. Its message is printed without a stack trace, and the exit code is 1.
+ * Thrown when a command cannot do what the user asked for. Its message is printed without a stack trace, and the exit
+ * code is 1.
  */
 export class CommandError extends Error {
 	override readonly name = "CommandError";
@@ -68,19 +69,21 @@ export function onStopSignal(handler: () => void): void {
 }
 
 /**
- * nohup makes a process ignore SIGHUP, but Node resets ignored signals when it starts. So the user's intent is inferred
- * from other signs.
+ * Whether the process should keep running when its terminal closes. nohup makes a process ignore SIGHUP, but Node
+ * resets ignored signals when it starts. So the user's intent is inferred from other signs.
  */
 const survivesHangUp = isStartedByNohup() || isInputWriteOnly() || doesAncestorIgnoreHangUp();
 
-/** bash, zsh and ksh put the command that they run into the variable _. */
+/**
+ * Whether nohup started this process, judging by the variable _, which bash, zsh and ksh set to the command they run.
+ */
 function isStartedByNohup(): boolean {
 	return /(^|\/)nohup$/.test(process.env["_"] ?? "");
 }
 
 /**
- * GNU's nohup replaces a terminal on stdin with a write-only file. On Linux, the flags of such a file end in 1
- * (O_WRONLY).
+ * Whether stdin is write-only, a sign of nohup. GNU's nohup replaces a terminal on stdin with a write-only file. On
+ * Linux, the flags of such a file end in 1 (O_WRONLY).
  */
 function isInputWriteOnly(): boolean {
 	return /^flags:.*1$/m.test(attempt(() => readFileSync("/proc/self/fdinfo/0", "utf8"), ""));

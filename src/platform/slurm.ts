@@ -3,7 +3,7 @@
 
 export interface SlurmJob {
 	readonly cores: number;
-	/** Infinity if the job has no limit. */
+	/** The job's memory limit; infinity if it has none. */
 	readonly memoryBytes: number;
 	/** The size of the job's array; 1 without one. */
 	readonly jobsInArray: number;

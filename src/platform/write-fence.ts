@@ -13,7 +13,10 @@ import { readTextSync } from "./locked-files.ts";
 
 const LOOK_INTERVAL_MS = 500;
 
-/** Plain data, so that a child process can obey the fences of its parent. The paths are absolute. */
+/**
+ * A guard that allows writes to a folder only while its lease file contains `token`. It is plain data, so that a child
+ * process can obey the fences of its parent. The paths are absolute.
+ */
 export interface Fence {
 	/** Everything below this folder is protected. */
 	readonly folder: string;

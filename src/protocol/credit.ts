@@ -9,8 +9,8 @@ export interface Candidate {
 }
 
 /**
- * Negative if `a` is credited rather than `b`: a signed claim beats an unsigned one, then more evidence from the search
- * wins (search/shared/credit/finders.ts), and then the lower id.
+ * Compares two possible finders of a prime. Negative if `a` is credited rather than `b`: a signed claim beats an
+ * unsigned one, then more evidence from the search wins (search/shared/credit/finders.ts), and then the lower id.
  */
 export function compareCandidates(a: Candidate, b: Candidate, evidenceFor: (key: string) => number): number {
 	const scoreOf = ({ key }: Candidate): number => (key === null ? 0 : 1 + evidenceFor(key));

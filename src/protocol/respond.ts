@@ -43,7 +43,7 @@ export interface State extends Omissible<ExtraState> {
 	readonly hasSeen: (message: Message) => boolean;
 }
 
-/** A node always provides these fields, but a state that a test builds by hand may omit them. */
+/** Further fields of State. A node always provides them, but a state that a test builds by hand may omit them. */
 export interface ExtraState {
 	/** The current time in seconds. A simulation has a clock of its own. */
 	readonly now: number;
@@ -62,7 +62,7 @@ export type Action =
 	 * the originator of a PRIME.
 	 */
 	| { readonly do: "hear"; readonly peer: number }
-	/** From now on this message counts as seen. */
+	/** Marks the received message as seen, so that `state.hasSeen` recognises its duplicates. */
 	| { readonly do: "remember" }
 	/**
 	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that the function has
@@ -84,8 +84,8 @@ export type RoutineAction =
 	| { readonly do: "evict"; readonly peer: number };
 
 /**
- * Hard mode: a file may also export `send_pings_to_everyone`, which runs every 5 s, and `evict_stale_peers`, which runs
- * every second. Each replaces the node's own routine.
+ * A periodic routine that the user writes ("hard mode"). Besides `respond`, a file may export `send_pings_to_everyone`,
+ * which runs every 5 s, and `evict_stale_peers`, which runs every second. Each replaces the node's own routine.
  */
 export type Routine = (state: State) => readonly RoutineAction[];
 

@@ -16,7 +16,7 @@ export function functionsOf(module: Readonly<Record<string, unknown>>): UserResp
 }
 
 export interface Replaceable {
-	/** Always calls the latest version, and has that version's routines. */
+	/** A function that always calls the latest version of the user's `respond`, and has that version's routines. */
 	readonly respond: UserRespond;
 	readonly replace: (version: UserRespond) => void;
 }

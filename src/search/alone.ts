@@ -29,7 +29,7 @@ export class SoloSearch {
 	above: number | null = null;
 	/** The range has no prime above this exponent, as a completed search has shown. */
 	#doneAbove = Number.POSITIVE_INFINITY;
-	/** The latest searches have found no prime in this interval, so an interrupted one need not start over. */
+	/** An interval in which the latest searches found no prime. It lets an interrupted search resume. */
 	#withoutPrime = { above: 0, upTo: 0 };
 	/** Exponents above `#withoutPrime` that had already tested composite when a search was interrupted. */
 	readonly #compositesAhead = new Set<number>();
@@ -56,7 +56,8 @@ export class SoloSearch {
 	}
 
 	/**
-	 * Ignores the inputs that only concern the shared search, so that the caller can treat both kinds of search alike.
+	 * Handles one input and returns the resulting outputs. Inputs that only concern the shared search are ignored, so the
+	 * caller can treat both kinds of search alike.
 	 */
 	handle(input: SoloInput | SharedInput): SoloOutput[] {
 		this.#outputs = [];

@@ -9,10 +9,11 @@ export interface Block {
 }
 
 /**
- * A block should hold enough work to be worth a message (about a second), and otherwise be as small as possible, so
- * that many nodes can work on the lowest exponents. Below 8,192 a block has some 90 candidates that take a few
- * milliseconds each; at 100,000 two that take half a second each; further up rarely more than one, and often none. The
- * widths are powers of two and change at multiples of themselves, so the blocks cover all exponents without gaps.
+ * The block width for each range of exponents. A block should hold enough work to be worth a message (about a second),
+ * and otherwise be as small as possible, so that many nodes can work on the lowest exponents. Below 8,192 a block has
+ * some 90 candidates that take a few milliseconds each; at 100,000 two that take half a second each; further up rarely
+ * more than one, and often none. The widths are powers of two and change at multiples of themselves, so the blocks
+ * cover all exponents without gaps.
  */
 const WIDTHS = [
 	{ below: 8_192, width: 1_024 },
@@ -29,11 +30,7 @@ export function blockOf(exponent: number): Block {
 	return { start, end: start + width };
 }
 
-// Rendezvous hashing (highest random weight: D. Thaler and C. V. Ravishankar, 1998). Every node computes the same
-// pseudo-random weight for each key and block. A node prefers the blocks with high weights for its own key. If two
-// nodes reserve the same block, the key with the higher weight usually keeps it. The hash is not cryptographic, because
-// reserving a block is only advisory.
-
+/** The 32-bit FNV-1a hash of a text. It need not be cryptographic, because reserving a block is only advisory. */
 export function fnv1a(text: string): number {
 	let hash = 0x811c9dc5;
 	for (let index = 0; index < text.length; index++) hash = Math.imul(hash ^ text.charCodeAt(index), 0x01000193);
@@ -41,8 +38,10 @@ export function fnv1a(text: string): number {
 }
 
 /**
- * The weight of a block (given by its first exponent) for a key (given by its fnv1a() hash), in [0, 1). The bits are
- * mixed by the finalizer of MurmurHash3.
+ * The pseudo-random weight, in [0, 1), of a block (given by its first exponent) for a key (given by its fnv1a() hash),
+ * mixed by the MurmurHash3 finalizer. This is rendezvous hashing (highest random weight: D. Thaler and C. V.
+ * Ravishankar, 1998): every node computes the same weights and prefers the blocks that weigh most for its own key. If
+ * two nodes reserve the same block, the key with the higher weight usually keeps it.
  */
 export function weight(keyHash: number, block: number): number {
 	let mixed = keyHash ^ Math.imul(block, 0x9e3779b1);

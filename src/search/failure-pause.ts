@@ -12,7 +12,7 @@ export class FailurePause {
 		this.#failingSince = null;
 	}
 
-	/** Returns how many milliseconds to wait before telling the core. */
+	/** Records a failed test, and returns how many milliseconds to wait before reporting it to the core. */
 	onFailure(now: number): number {
 		if (this.#failingSince !== null) return Math.min(PAUSE_MS.max, Math.max(PAUSE_MS.min, now - this.#failingSince));
 		this.#failingSince = now;

@@ -10,7 +10,7 @@ const MAX_NAME_LENGTH = 64;
 const MAX_FIRST_TESTS = 65_536;
 /** How many tests are tracked per exponent. Any further tests count as checks. */
 const MAX_TESTS_PER_EXPONENT = 8;
-/** At least this many of the latest batches with results are kept, to measure the pace of a club. */
+/** At least this many of the latest batches with results are kept, to measure the pace of a club (private network). */
 const LATEST_BATCHES = 512;
 /** The placeholder exponent of name records, since every record must begin with one. No journal has a result for 3. */
 export const NAME_EXPONENT = 3;
@@ -37,7 +37,7 @@ interface JournalSummary {
 	statusSeq?: number;
 	tests: number;
 	factors: number;
-	/** Checked proofs, and tests that repeat an earlier one. */
+	/** The number of proofs that the key checked, plus its tests that repeat an earlier test. */
 	checks: number;
 	/** When the latest batch was written, by its owner's clock: Unix seconds. */
 	time: number;

@@ -18,7 +18,7 @@ interface OtherProgramRun {
 	readonly programLine: string;
 }
 
-/** The result lines of GIMPS's programs have about 1,000 characters. */
+/** The longest result line that is published. The lines of GIMPS's programs have about 1,000 characters. */
 const MAX_LINE_LENGTH = 4_000;
 
 /** Encodes a provenance record. In a journal it follows the record that describes the proof. */

@@ -7,7 +7,7 @@ export interface Timing {
 	readonly minIntervalMs: number;
 }
 
-/** Five times a second is the rate of HAVE messages that a partner accepts (protocol/limits.ts). */
+/** The minimum interval after hurry(). A peer accepts five HAVE messages per second (protocol/limits.ts). */
 const HURRIED_INTERVAL_MS = 200;
 
 export class Throttle {
@@ -27,7 +27,7 @@ export class Throttle {
 		);
 	}
 
-	/** A requested action becomes due without the delay, and after a much shorter interval. */
+	/** Brings a requested action forward: skips the delay, and shortens the minimum interval to HURRIED_INTERVAL_MS. */
 	hurry(now: number): void {
 		if (this.dueAt === Number.POSITIVE_INFINITY) return;
 		this.dueAt = Math.min(this.dueAt, Math.max(now, this.#lastRunAt + HURRIED_INTERVAL_MS));

@@ -8,9 +8,15 @@ import { renameSync, rmSync } from "../platform/retrying-files.ts";
 import { syncFileSync, syncFolderSync } from "../platform/fsync.ts";
 import { StorageError } from "./types.ts";
 
-/** The write-ahead log's header changes whenever the log is reset: https://sqlite.org/fileformat.html#walformat */
+/**
+ * The size of the write-ahead log's header, which changes whenever the log is reset:
+ * https://sqlite.org/fileformat.html#walformat
+ */
 const LOG_HEADER_BYTES = 32;
-/** A copy is retried if the write-ahead log was reset meanwhile, which happens after about 4 MB of writes. */
+/**
+ * How many times a copy is attempted. It is retried if the write-ahead log was reset meanwhile, which happens after
+ * about 4 MB of writes.
+ */
 const MAX_ATTEMPTS = 10;
 
 /**

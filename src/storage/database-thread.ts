@@ -15,7 +15,10 @@ export type Request =
 	| { readonly type: "records"; readonly afterId: number }
 	| { readonly type: "close" };
 
-/** The first reply reports the opening of the database. After that there is one reply for each request. */
+/**
+ * A message from the database thread. The first reports the opening of the database. After that there is one reply for
+ * each request.
+ */
 export type Reply =
 	| { readonly type: "done"; readonly value: unknown }
 	| { readonly type: "error"; readonly code: StorageErrorCode; readonly message: string };
@@ -102,7 +105,10 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 	});
 }
 
-/** Writing to a deleted file would succeed, but the data could never be read again. */
+/**
+ * Throws StorageError if the database file was deleted or replaced since it was opened. Writes would still succeed, but
+ * could never be read again.
+ */
 function assertSameFile(path: string, opened: Stats): void {
 	const current = statSync(path, { throwIfNoEntry: false });
 	if (current?.ino === opened.ino) return;

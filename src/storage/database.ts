@@ -31,8 +31,8 @@ import { isBatchOf, Store, withUnwrittenTimes } from "./store.ts";
 /** How long to wait if another process, such as one of SQLite's own tools, has locked the database. */
 const BUSY_TIMEOUT_MS = 5_000;
 /**
- * The integrity check reads the whole file, at about 1 GB a second. Larger files skip it; their batches are still
- * checked when they are read.
+ * The largest database that gets an integrity check, which reads the whole file, at about 1 GB a second. Larger files
+ * skip it; their batches are still checked when they are read.
  */
 const MAX_CHECKED_BYTES = 256 * 1_048_576;
 /** The write-ahead log is truncated to this size after a burst. */

@@ -30,7 +30,7 @@ import {
 import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
-/** A holder that has missed two heartbeats has probably ended. */
+/** How long a folder's lease holder may be silent before it has probably ended: two missed heartbeats. */
 const SILENCE_MS = 2.5 * HEARTBEAT_MS;
 /**
  * A silent holder loses its lease after this time: long enough for a busy host, but less than a scheduler takes to
@@ -48,7 +48,10 @@ const OUTAGE_MS = 600_000;
 const DELETION_MS = 20_000;
 const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
 const WATCH_INTERVAL_MS = 250;
-/** A heartbeat overwrites the file in place, which needs no free space if its length stays the same. */
+/**
+ * The fixed length of the lease file. A heartbeat overwrites the file in place, which needs no free space if its length
+ * stays the same.
+ */
 const FILE_LENGTH = 512;
 
 /** Where a process runs, and how it sees the folder. */
@@ -165,7 +168,9 @@ export function remoteHolder(folder: string): Holder | undefined {
 	}, undefined);
 }
 
-/** Resolves with false at the next heartbeat, or with true if the holder has probably ended. */
+/**
+ * Watches the folder's lease. Resolves with false at the next heartbeat, or with true if the holder has probably ended.
+ */
 export async function isSilent(folder: string, signal?: AbortSignal): Promise<boolean> {
 	const text = attempt(() => readLease(folder), undefined);
 	if (text === undefined) return false;
@@ -210,14 +215,17 @@ async function watchLease(folder: string, text: string, forMs: number, signal?: 
 	return latest;
 }
 
-/** Starts the heartbeat and the fence. Returns the function that releases the lease. */
+/**
+ * Starts the lease's heartbeat, and the write fence that blocks writes once it is lost. Returns the function that
+ * releases the lease.
+ */
 function hold(folder: string, self: Holder, { protects = folder, onAway, onBack, onLost }: LeaseOptions): () => void {
 	const fence: Fence = { folder: resolve(protects), leaseFile: leaseFileIn(folder), token: self.token };
 	const opened = openFolder(folder);
 	let { device } = self;
 	let tenure: Tenure = "held";
 	let beats = 0;
-	/** Counts heartbeats instead of elapsed time, so that time spent suspended does not count toward the timeout. */
+	/** The heartbeats missed while the folder is unreachable. Unlike elapsed time, this excludes time spent suspended. */
 	let missedBeats = 0;
 
 	const lose = (cause: string): void => {

@@ -11,14 +11,14 @@ import { StorageError } from "./types.ts";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
 import { readFileSync, renameSync } from "../platform/retrying-files.ts";
 
-/** Only the owner may read the key file, as with SSH private keys. */
+/** The key file's permissions: only the owner may read it, as with SSH private keys. */
 const KEY_FILE_MODE = 0o600;
 const GROUP_AND_OTHERS_BITS = 0o077;
 
 export interface Identity {
 	/** The public key, as 43 characters of base64url. */
 	readonly publicKey: string;
-	/** Returns the signature: 86 characters of base64url. */
+	/** Signs the text, and returns the signature: 86 characters of base64url. */
 	sign(text: string): string;
 	/** The 32 bytes of the private key, which the DHT library needs to authenticate our connections (net/swarm). */
 	seed(): Buffer;
@@ -128,7 +128,7 @@ function readIdentity(path: string): Identity {
 	};
 }
 
-/** Stores the key durably before it is used: a node that has signed with a key must find it again. */
+/** Generates a key and stores it durably before it is used: a node that has signed with a key must find it again. */
 function generateKey(path: string): void {
 	const { privateKey } = generateKeyPairSync("ed25519", {
 		publicKeyEncoding: { type: "spki", format: "pem" },

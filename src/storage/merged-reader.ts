@@ -22,7 +22,7 @@ export function largestFirst(folders: readonly string[]): string[] {
 }
 
 export class MergedReader {
-	/** The keys of the nodes themselves, and those among them that have made a mistake. */
+	/** The keys of the nodes whose databases are read. `mistakenKeys` are their keys that have signed a wrong result. */
 	readonly ownKeys = new Set<string>();
 	readonly mistakenKeys = new Set<string>();
 	/** The keys that any of the nodes trusts, has rejected, or has seen a fork of. */

@@ -18,14 +18,14 @@ import { readSmallTables } from "./schema.ts";
 import { query, toStorageError } from "./sqlite.ts";
 import { assertIntact, toBatch, withUnwrittenTimes } from "./store.ts";
 
-/** Short queries let a running node truncate its write-ahead log in between. */
+/** How many batches one query reads. Short queries let a running node truncate its write-ahead log in between. */
 const BATCHES_PER_QUERY = 64;
 
 export interface BatchRange {
-	/** Only batches that may contain exponents in this range. */
+	/** The lower bound of an exponent range. Only batches that may contain exponents from `from` to `to` are read. */
 	readonly from?: number;
 	readonly to?: number;
-	/** Only batches of this key. */
+	/** If set, only this key's batches are read. */
 	readonly key?: string;
 }
 
@@ -36,7 +36,7 @@ export class DatabaseReader {
 	readonly #database: DatabaseSync;
 	#removeCopy = (): void => {};
 
-	/** Throws StorageError if the folder contains no database that this version can read. */
+	/** Opens the folder's database read-only. Throws StorageError if there is none that this version can read. */
 	constructor(folder: string) {
 		this.#path = databasePath(folder);
 		if (!existsSync(this.#path)) {

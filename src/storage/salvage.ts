@@ -13,8 +13,8 @@ import { checksum, type Store, toBatch, toRow } from "./store.ts";
 const EMPTY_JOURNAL = { seq: 0, hash: "" };
 
 /**
- * Returns the number of batches copied, and whether the journal of `ownKey` is certainly complete, so that the node may
- * continue it without asking its peers.
+ * Copies the intact data of a damaged database into `target`. Returns the number of batches copied, and whether the
+ * journal of `ownKey` is certainly complete, so that the node may continue it without asking its peers.
  */
 export function salvage(
 	damagedPath: string,

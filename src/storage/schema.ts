@@ -64,8 +64,8 @@ export const NOTES = {
 } as const;
 
 /**
- * A note whose name is this prefix and a key says that the key is rejected, whether or not the note "standing" lists
- * it.
+ * The prefix of a row name in the table "notes" that marks a key as rejected, whether or not the row "standing" lists
+ * it. The key follows the prefix.
  */
 export const REJECTED_PREFIX = "rejected ";
 
@@ -103,7 +103,10 @@ export function hasExpectedTables(database: DatabaseSync): boolean {
 	return version > 0 && attempt(() => database.prepare(ALL_COLUMNS) !== undefined, false);
 }
 
-/** Columns are read by position, not by name, so that their data can be salvaged even if a column's name is damaged. */
+/**
+ * A table row. Columns are read by position, not by name, so that their data can be salvaged even if a column's name is
+ * damaged.
+ */
 export type Row = readonly SQLOutputValue[];
 
 type Check = (value: unknown) => boolean;
@@ -133,8 +136,8 @@ function isStoredPeer(value: unknown): boolean {
 }
 
 /**
- * The small tables have no checksums, and a flipped bit often leaves valid JSON. These are the parts without which the
- * node would crash at every start, or sign a malformed batch.
+ * Validators for the JSON in the small tables, which have no checksums, although a flipped bit often leaves valid JSON.
+ * They cover the fields without which the node would crash at every start, or sign a malformed batch.
  */
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),

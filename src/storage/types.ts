@@ -9,7 +9,7 @@ import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
  * second fork of a key.
  */
 export interface Change extends SearchChange {
-	/** Replaces any stored prime with the same exponent. */
+	/** The primes to store. Each replaces any stored prime with the same exponent. */
 	readonly primes?: readonly StoredPrime[];
 	/** The other nodes that this one knows. Replaces the whole list. */
 	readonly peers?: StoredState["peers"];
@@ -23,7 +23,7 @@ export interface StoredState extends Pick<
 > {
 	readonly primes: readonly StoredPrime[];
 	readonly peers: readonly StoredPeer[];
-	/** The last batch of the node's own journal that a peer has confirmed as stored. */
+	/** The number of the last batch of the node's own journal that a peer has confirmed as stored. */
 	readonly delivered?: { readonly key: string; readonly seq: number } | undefined;
 	/** The trusted keys (`known`), and those that published a false result (`wrong`). */
 	readonly standing: Pick<RestoredSearch, "known" | "wrong" | "isKnownOutdated" | "trustsAllKeys">;

@@ -36,8 +36,7 @@ export async function loadDht(): Promise<DhtPackage> {
 }
 
 /**
- * hyperdht's UDP library crashes the process if it cannot list the network interfaces. This patches it to see an empty
- * list.
+ * Makes hyperdht's UDP library see an empty list of network interfaces. It crashes the process if it cannot list them.
  */
 function stubNetworkInterfaces(): void {
 	const requireInHyperdht = createRequire(createRequire(import.meta.url).resolve("hyperdht"));
@@ -64,7 +63,9 @@ interface DhtOptions {
 	readonly port: number;
 }
 
-/** Resolves with a function that stops the DHT. Rejects with the system's error if a port is taken. */
+/**
+ * Starts a private DHT, and resolves with a function that stops it. Rejects with the system's error if a port is taken.
+ */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
 	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
 	// Each node also binds an ephemeral port, which must not be the fixed port of a later node.

@@ -9,7 +9,10 @@ import { randomBytes } from "node:crypto";
 import type HyperDHT from "hyperdht";
 
 const TOKEN_BYTES = 8;
-/** The token list must fit into one packet. A node whose token has dropped out appends it again. */
+/**
+ * The most tokens in the DHT record, which must fit into one packet. A node whose token has dropped out appends it
+ * again.
+ */
 const MAX_TOKENS = 64;
 
 type Records = Pick<HyperDHT, "defaultKeyPair" | "mutableGet" | "mutablePut">;

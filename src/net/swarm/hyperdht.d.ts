@@ -26,7 +26,9 @@ declare module "hyperdht" {
 		/** 64 bytes that only the two ends can derive. */
 		readonly handshakeHash: Buffer;
 		readonly rawStream: RawStream;
-		/** False if the caller should wait for "drain". */
+		/**
+		 * Sends the chunk. Returns false if the caller should wait for "drain".
+		 */
 		write(chunk: Buffer): boolean;
 		pause(): void;
 		resume(): void;
@@ -36,7 +38,9 @@ declare module "hyperdht" {
 
 	export interface DhtServer extends EventEmitter {
 		readonly relayAddresses: readonly DhtAddress[];
-		/** keyPair defaults to the node's own. */
+		/**
+		 * Starts accepting connections for `keyPair`, which defaults to the node's own.
+		 */
 		listen(keyPair?: KeyPair): Promise<DhtServer>;
 		/** Announces the server's address to the DHT again soon. */
 		refresh(): void;
@@ -63,13 +67,17 @@ declare module "hyperdht" {
 		readonly relayAddresses?: readonly DhtAddress[];
 		/** The keys of candidate relays. hyperdht uses one of them. */
 		readonly relayThrough?: readonly Buffer[];
-		/** False: do not try an address in the same local network. */
+		/**
+		 * Whether to try an address in the same local network.
+		 */
 		readonly localConnection?: boolean;
 	}
 
 	interface Query extends AsyncIterable<{ readonly peers: readonly { readonly publicKey: Buffer }[] }> {
 		readonly successes: number;
-		/** Rejects if too few nodes answered. */
+		/**
+		 * Resolves when the query has finished. Rejects if too few nodes answered.
+		 */
 		finished(): Promise<void>;
 		destroy(): void;
 	}
@@ -87,17 +95,23 @@ declare module "hyperdht" {
 		 * to a different port.
 		 */
 		readonly randomPunchInterval?: number;
-		/** True: store nothing for others. */
+		/**
+		 * If true, the node stores nothing for others.
+		 */
 		readonly ephemeral?: boolean;
 	}
 
-	/** Emits "close" when it is destroyed. */
+	/**
+	 * A node of the DHT. Emits "close" when it is destroyed.
+	 */
 	export default class HyperDHT extends EventEmitter {
 		static keyPair(): KeyPair;
 		static bootstrapper(port: number, host: string, options?: DhtOptions): HyperDHT;
 		constructor(options: DhtOptions);
 		readonly defaultKeyPair: KeyPair;
-		/** Once this is true, lookups throw. */
+		/**
+		 * Whether the node has been destroyed, after which lookups throw.
+		 */
 		readonly destroyed: boolean;
 		readonly io: { readonly networkInterfaces: { destroy(): unknown } };
 		/** Whether the router maps each connection to a different port. */
@@ -129,8 +143,8 @@ declare module "blind-relay" {
 	export class Server {
 		constructor(options: { readonly createStream: (options: object) => RawStream });
 		/**
-		 * Emits "pair" (isInitiator, token, stream) when both ends of a pair have requested it. Each
-		 * has its own stream at the relay.
+		 * Accepts a relay client. The result emits "pair" (isInitiator, token, stream) when both ends of a pair have
+		 * requested it. Each has its own stream at the relay.
 		 */
 		accept(stream: SecretStream, options: { readonly id: Buffer }): EventEmitter;
 	}

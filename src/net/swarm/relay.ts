@@ -11,7 +11,7 @@ import { sourceOf } from "../../common/address.ts";
 export const RELAY_TOPIC = createHmac("sha256", "").update("gimps-node relay 1").digest();
 
 const LIMITS = {
-	/** A pair needs two client connections for as long as it is relayed. */
+	/** The maximum number of clients. Each relayed pair of nodes needs two. */
 	clients: 128,
 	clientsPerSource: 32,
 	/**
@@ -22,7 +22,8 @@ const LIMITS = {
 	bytesPerSecond: 64 * 2 ** 10,
 };
 /**
- * All that a client sends on its own connection is one pairing request. The relayed data travels in a separate stream.
+ * The most that a client may send on its own connection, which carries only one pairing request. The relayed data
+ * travels in a separate stream.
  */
 const MAX_REQUEST_BYTES = 256;
 const ACCOUNTING_INTERVAL_MS = 1_000;
@@ -33,7 +34,7 @@ const ACCOUNTING_INTERVAL_MS = 1_000;
 const EVICTION_INTERVAL_MS = 60_000;
 
 export class Relay {
-	/** Totals since the start. */
+	/** The number of node pairs and bytes relayed since the start. */
 	readonly stats = { pairs: 0, bytes: 0 };
 	readonly #keyPair: KeyPair;
 	readonly #onFirstPair: () => void;

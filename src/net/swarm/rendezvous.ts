@@ -14,8 +14,8 @@ import { RELAY_TOPIC, type Relay } from "./relay.ts";
 import { DuplicateKeyDetector } from "./duplicate-key-detector.ts";
 
 /**
- * Hole punching through a symmetric NAT tries hundreds of ports at once, so attempts are spaced out to leave room for
- * other traffic.
+ * The pause between attempts at hole punching through a symmetric NAT. Each tries hundreds of ports at once, so the
+ * pause leaves room for other traffic.
  */
 const HOLE_PUNCH_INTERVAL_MS = 10_000;
 /**
@@ -23,9 +23,12 @@ const HOLE_PUNCH_INTERVAL_MS = 10_000;
  * and a search may meet several in a row.
  */
 const SEARCH_TIMEOUT_MS = 20_000;
-/** A stopping node does not wait long for its announcement to be removed, because the announcement also expires. */
+/**
+ * How long a stopping node waits for its DHT announcement to be removed. It can be short, since announcements also
+ * expire.
+ */
 const UNANNOUNCE_TIMEOUT_MS = 500;
-/** DHT nodes that are remembered for a restart, in case the bootstrap nodes are gone. */
+/** How many DHT nodes are remembered for a restart, in case the bootstrap nodes are gone. */
 const MAX_REMEMBERED_NODES = 64;
 
 export interface RendezvousOptions {
@@ -48,8 +51,8 @@ export interface RendezvousOptions {
 }
 
 /**
- * hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports below it by default, and
- * may be started here later.
+ * The preferred UDP port. hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports
+ * below it by default, and may be started here later.
  */
 const FIRST_PORT = 49_741;
 
@@ -202,8 +205,9 @@ export function topicOf(name: string, networkKey: NetworkKey | undefined): Buffe
 }
 
 /**
- * Debian resolves a machine's own name to 127.0.1.1. A node that contacted a DHT on its own machine in that way would
- * be announced with a loopback address, so it uses the machine's network address.
+ * Resolves a bootstrap node's name to an IPv4 address. Debian resolves a machine's own name to 127.0.1.1. A node that
+ * contacted a DHT on its own machine in that way would be announced with a loopback address, so it uses the machine's
+ * network address.
  */
 async function resolveBootstrap(name: string, signal: AbortSignal): Promise<{ host: string }> {
 	const host = (await resolveName(name, signal)).find(({ family }) => family === 4)?.address;

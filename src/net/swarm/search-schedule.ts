@@ -1,13 +1,16 @@
 // How long a node waits between searches of the DHT for other nodes: exponential backoff while it has too few links,
 // and a long interval once it has enough.
 
-/** The interval while the DHT does not answer. It is short because the internet connection may return at any moment. */
+/**
+ * The interval between searches while the DHT does not answer. It is short because the internet connection may return
+ * at any moment.
+ */
 const OFFLINE_INTERVAL_MS = 3_000;
 const MIN_BACKOFF_MS = 8_000;
 const MAX_BACKOFF_MS = 300_000;
 /**
- * The interval with enough links. A search also renews the node's announcement, which the DHT forgets after twice this
- * time.
+ * The interval between DHT searches once the node has enough links. A search also renews the node's announcement, which
+ * the DHT forgets after twice this time.
  */
 const REFRESH_INTERVAL_MS = 600_000;
 

@@ -15,8 +15,8 @@ import { Rendezvous, type RendezvousOptions, topicOf } from "./rendezvous.ts";
 import { pauseAfterSearch } from "./search-schedule.ts";
 
 /**
- * Within this time, hole punching succeeds 19 times in 20 even through a router that maps each connection to a
- * different port.
+ * The timeout for a dial over the DHT. Within this time, hole punching succeeds 19 times in 20 even through a router
+ * that maps each connection to a different port.
  */
 const DIAL_TIMEOUT_MS = 15_000;
 /**
@@ -39,7 +39,10 @@ const REPLACE_INTERVAL_MS = 2_000;
 export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap" | "onTwinFound"> {
 	/** The name of the network. */
 	readonly name: string;
-	/** With fewer links than `min` the node searches often, and uses relays. With `max` it accepts few new ones. */
+	/**
+	 * The target range for the number of links. With fewer links than `min` the node searches often, and uses relays.
+	 * With `max` it accepts few new ones.
+	 */
 	readonly links: { readonly min: number; readonly max: number };
 	/** Whether this node is hidden from discovery, to save traffic on a metered connection. */
 	readonly isQuiet: boolean;
@@ -80,8 +83,8 @@ export class Swarm {
 	/** When to search next; infinity during a search. */
 	#searchAtMs = Infinity;
 	/**
-	 * True at the start, when all links are lost, and while the DHT does not answer: the machine may have moved to
-	 * another network.
+	 * Whether the node may be offline. True at the start, when all links are lost, and while the DHT does not answer: the
+	 * machine may have moved to another network.
 	 */
 	#isOffline = true;
 	#doesDhtAnswer: boolean | undefined;

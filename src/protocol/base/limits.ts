@@ -8,7 +8,7 @@ export const GENERATE_INTERVAL_MS = 10_000;
 export const PING_INTERVAL_MS = 5_000;
 export const EVICT_INTERVAL_MS = 1_000;
 export const STALE_AFTER_MS = 10_000;
-/** Routines start after a random delay, so that nodes that start together do not all send at the same moments. */
+/** The longest random delay before a routine first runs, so that nodes that start together do not send in lockstep. */
 export const START_JITTER_MS = 2_000;
 /**
  * How often a node sends its largest prime to one peer, so that it also reaches nodes beyond the three hops of the
@@ -18,7 +18,7 @@ export const CATCH_UP_INTERVAL_MS = 30_000;
 
 /** The time to live of a new PRIME: it is forwarded twice, so it travels three hops. */
 export const PRIME_TTL = 2;
-/** A message with a larger ttl is a protocol violation. */
+/** The largest valid ttl. Exceeding it is a protocol violation. */
 export const MAX_VALID_TTL = 64;
 /** The longest address in a message: a DNS name of 253 characters and a port. */
 export const MAX_ADDRESS_LENGTH = 262;

@@ -36,7 +36,7 @@ export const TRY_INTERVAL_MS = 10_000;
  * retired node would often form separate groups.
  */
 const MIN_LINKS_AFTER_LOSS = 2;
-/** The stored time of a connected peer advances in these steps, since each change costs a write. */
+/** The resolution of a connected peer's stored last-seen time. It is coarse because each change costs a write. */
 const LAST_SEEN_STEP_MS = 60_000;
 
 export class AddressBook {
@@ -118,18 +118,21 @@ export class AddressBook {
 		return this.tcp.hasPartedFrom(id) || this.dht.hasPartedFrom(id);
 	}
 
-	/** A lost peer has answered that no link is needed. Call this before onLost(). */
+	/** Records that a lost peer has answered that no link is needed. Call this before onLost(). */
 	onRedundant(now: number, address: string, id: number): void {
 		this.#onReached(now, address);
 		this.#listOf(address).onRedundant(address, id);
 	}
 
-	/** This node closes a link on purpose. Call this before onLost(). */
+	/** Records that this node is closing a link on purpose. Call this before onLost(). */
 	onDropped(address: string): void {
 		this.#listOf(address).onDropped(address);
 	}
 
-	/** Lost peers tend to return together, so an answered probe is followed by the next without a pause. */
+	/**
+	 * Records that a node answered at the address. Lost peers tend to return together, so an answered probe is followed
+	 * by the next without a pause.
+	 */
 	#onReached(now: number, address: string): void {
 		this.#listOf(address)
 			.entries.get(address)
@@ -137,7 +140,10 @@ export class AddressBook {
 		if (address === this.#lastProbe?.address) this.#lastProbe = null;
 	}
 
-	/** With --links 0 a node waits for others to dial it, but still looks for one peer while it has none. */
+	/**
+	 * How many TCP links this node should dial. With --links 0 a node waits for others to dial it, but still looks for
+	 * one peer while it has none.
+	 */
 	#wantedTcpLinks(isLinked: IsLinked): number {
 		if (this.#targetTcpLinks >= MIN_LINKS_AFTER_LOSS) return this.#targetTcpLinks;
 		if (this.#targetTcpLinks === 1) {
@@ -175,7 +181,10 @@ export class AddressBook {
 		this.tcp.addLearned(now, address, { id, wasLinked, learnedFrom });
 	}
 
-	/** The peer on a new link has sent its id. If the link replaces another, returns the address of that one. */
+	/**
+	 * Updates the addresses once the peer on a new link has sent its id. If the link replaces another, returns the
+	 * replaced link's address.
+	 */
 	onIdentified(now: number, link: PeerLink, id: number): string | null {
 		const address = link.redialAddress;
 		if (address !== null) {
@@ -205,8 +214,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * In the base protocol a node's id is its port, so try that port on the link's host. On this machine a node may
-	 * listen on IPv4 or IPv6.
+	 * Adds the likely addresses of a node that has advertised none. In the base protocol a node's id is its port, so try
+	 * that port on the link's host. On this machine a node may listen on IPv4 or IPv6.
 	 */
 	#addGuesses(
 		now: number,
@@ -226,7 +235,7 @@ export class AddressBook {
 		for (const { id, history } of this.#entries) if (id === peer) history.onSeen(unixMs);
 	}
 
-	/** A dial has failed or a link has closed. Returns true if a configured peer fails for a new cause. */
+	/** Records a failed dial or a closed link. Returns true if a configured peer fails for a new cause. */
 	onLost(now: number, address: string, failure: Diagnosis | null = null): boolean {
 		const list = this.#listOf(address);
 		const history = list.entries.get(address)?.history;
@@ -289,7 +298,7 @@ export class AddressBook {
 		return [...peers, ...unused.slice(0, MAX_LEARNED_ADDRESSES)];
 	}
 
-	/** Skips remembered TCP peers with --links 0, and DHT peers that belong to a different network. */
+	/** Restores the stored peers. Skips remembered TCP peers with --links 0, and DHT peers of a different network. */
 	restore(now: number, peers: readonly StoredPeer[]): void {
 		for (const peer of peers) {
 			const isWanted = this.#targetTcpLinks > 0 || this.tcp.entries.has(peer.address);

@@ -15,7 +15,7 @@ export class AddressHistory {
 	failure: Diagnosis | null = null;
 	/** Whether an attempt in this run has got past the name lookup. */
 	hasResolved = false;
-	/** The causes that were logged since the node was last seen, so that retries do not repeat them. */
+	/** The failure causes that were logged since the node was last seen, so that retries do not repeat them. */
 	readonly loggedCauses = new Set<Cause>();
 
 	onSeen(unixMs: number): void {
@@ -37,6 +37,8 @@ export interface AddressStatus extends Readonly<Pick<AddressHistory, "lastSeenAt
 	readonly address: string;
 	readonly id: number | null;
 	readonly source: "configured" | "remembered" | "learned";
-	/** "connecting" is only the first attempt: an address stays "failed" while it is retried. */
+	/**
+	 * The connection state. "connecting" covers only the first attempt: an address stays "failed" while it is retried.
+	 */
 	readonly state: "connected" | "connecting" | "failed" | "idle";
 }

@@ -14,9 +14,7 @@ import { STABLE_LINK_MS } from "./tcp-addresses.ts";
 
 /** How many unconnected nodes are remembered: enough to choose from, and to reconnect if the DHT stops answering. */
 export const MAX_DHT_CANDIDATES = 64;
-/**
- * Connecting through routers (hole punching) is slow and fills their port tables, so only a few dials run concurrently.
- */
+/** The most concurrent DHT dials. Connecting through routers (hole punching) is slow and fills their port tables. */
 export const MAX_PARALLEL_DHT_DIALS = 3;
 /**
  * How often a link is replaced: rarely enough to cost little, and often enough that no closed group of nodes lasts a
@@ -33,7 +31,10 @@ interface Entry {
 	readonly address: string;
 	readonly id: number;
 	readonly history: AddressHistory;
-	/** The idle nodes are the candidates. "inbound": the node dialled this one, and "outbound" is the reverse. */
+	/**
+	 * The connection state. Only "idle" nodes are candidates for dialling. "inbound": the node dialled this one;
+	 * "outbound" is the reverse.
+	 */
 	state: "idle" | "dialling" | "inbound" | "outbound";
 	/**
 	 * What became of the last link. "none": there never was one. "wanted": it is open or was lost. "spare": the peer
@@ -44,7 +45,7 @@ interface Entry {
 	udpAddress: string | null;
 	dialledAt: number;
 	/**
-	 * False if the node has connected to this one, but no search has found it. Then it can be dialled only within a LAN.
+	 * Whether a DHT search has found the node. If it has only connected to this one, it can be dialled only within a LAN.
 	 */
 	wasFound: boolean;
 	/** When an idle node may be dialled next. */
@@ -190,8 +191,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * A link has opened, in either direction. In a rotation or at the maximum of links, returns the address of a random
-	 * link to close, if one qualifies.
+	 * Records that a link has opened, in either direction. If a periodic replacement is due or the link limit is reached,
+	 * returns the address of a random link to close, if one qualifies.
 	 */
 	onLinked(now: number, address: string, udpAddress: string | null = null): string | null {
 		const entry = this.entries.get(address) ?? newEntry(now, address);

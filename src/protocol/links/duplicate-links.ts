@@ -40,8 +40,8 @@ export class DuplicateLinks {
 	}
 
 	/**
-	 * The active link works, so its standby is closed. After simultaneous dials only the lower id closes it, or each end
-	 * might close a different link.
+	 * Closes a peer's standby link once a message shows that the active link works. After simultaneous dials only the
+	 * lower id closes it, or each end might close a different link.
 	 */
 	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
@@ -67,9 +67,7 @@ export class DuplicateLinks {
 		return key !== null && key !== link.provedKey;
 	}
 
-	/**
-	 * The peer has proved its key on this link. The link becomes the active one, unless the active one has a proof too.
-	 */
+	/** Makes a link on which the peer has proved its key the active one, unless the active link has a proof too. */
 	onKeyProved(link: PeerLink): void {
 		const active = this.active.get(link.peer!)!;
 		link.isContender = false;

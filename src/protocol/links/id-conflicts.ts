@@ -21,8 +21,8 @@ export class IdConflicts {
 	}
 
 	/**
-	 * The first message on a link carries this node's id. `sentOn` is the link on which this node sent that very message,
-	 * if it did: then the node has dialled itself.
+	 * Diagnoses a link whose first message carries this node's id. `sentOn` is the link on which this node sent that very
+	 * message, if it did: then the node has dialled itself.
 	 */
 	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
 		// `sentOn` is reported when the reply arrives, because it has the address that was dialled.
@@ -33,15 +33,15 @@ export class IdConflicts {
 		if (this.#isNew(link, hint)) this.#emit(event("own-id-met", { address, direction, hint }));
 	}
 
-	/** The peer reports that it is connected to another node with this node's id. */
+	/** Warns that the peer reports being connected to another node with this node's id. */
 	onRejected(link: PeerLink): void {
 		link.diagnosis = duplicateId(this.#ownId, "that node already has a peer with this node's id");
 		this.#warn(link, this.#ownId);
 	}
 
 	/**
-	 * This node closes `link` because `holder` has the same peer id. Returns false if the two may well lead to the same
-	 * node.
+	 * Diagnoses `link`, which this node is closing because `holder` has the same peer id. Returns false if the two may
+	 * well lead to the same node.
 	 */
 	onTaken(now: number, link: PeerLink, holder: PeerLink): boolean {
 		if (isSameNode(link, holder)) return false;

@@ -27,8 +27,8 @@ export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
 	/**
-	 * Over the DHT, the connection itself proves the peer's key (`swarmKey`), and the peer must use the id derived from
-	 * it. Null for other links.
+	 * The id that the peer must use on a DHT link, derived from the key that the connection proves (`swarmKey`); null for
+	 * other links.
 	 */
 	readonly requiredId: number | null;
 	provedKey: string | null;
@@ -90,7 +90,8 @@ export class KeyProof {
 }
 
 /**
- * The text to sign, in UTF-8. binding: a value that both ends derive from an encrypted connection; empty for any other.
+ * The text that `signer` signs, in UTF-8, to prove its key to `other`. `binding` is a value that both ends derive from
+ * an encrypted connection; it is empty for an unencrypted one.
  */
 function linkText(signer: LinkEnd, other: LinkEnd, challenge: string, binding: string): string {
 	return JSON.stringify(["gimps-node link", signer.key, signer.id, other.key, other.id, challenge, binding]);

@@ -5,7 +5,7 @@ import { HOST_PENALTIES } from "../../common/penalties.ts";
 import type { LineFault } from "../base/messages.ts";
 import { BAN_POINTS, PENALTY_HALF_LIFE_MS, MAX_OFFENDERS } from "../limits.ts";
 
-/** The code of a violation and its details. hint: the likely mistake, in words. */
+/** A protocol violation: its code and details. `hint` describes the peer's likely mistake. */
 export type Fault = { readonly hint?: string | undefined } & (
 	| LineFault
 	| { readonly code: "line-too-long" | "invalid-utf8" | "too-deep" | "no-newline" }

@@ -37,15 +37,21 @@ export const RECENT_MS = 600_000;
 export const FULL_PAUSE_MS = 600_000;
 /** A learned address at which another program has answered is left alone for this long. */
 export const NOT_A_NODE_PAUSE_MS = 600_000;
-/** The first pause after a failure that only a person can fix. It then doubles. */
+/** The first redial delay after a failure that only a person can fix, such as a duplicate id. It then doubles. */
 const MISCONFIGURED_PAUSE_MS = 2_500;
-/** The base protocol forbids a prompt redial of a node with our own id, but its user may correct the id. */
+/**
+ * The delay before redialling a node that has this node's id. The base protocol forbids a prompt redial, but the user
+ * may correct the id.
+ */
 const OWN_ID_PAUSE_MS = 20_000;
 /** A configured link replaces a learned one only after this time, because the peer may still reject it. */
 const PROBATION_MS = 3_000;
-/** The pause before each rotation. There are only five, so that the topology settles. */
+/**
+ * The pause before each rotation, in which a new node replaces its oldest learned link with a random one. There are
+ * only five, so that the topology settles.
+ */
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
-/** A rotation that has found no address to dial within this time after the first one is omitted. */
+/** How long after its first link rotation (see ROTATION_PAUSES_MS) a node may still perform the remaining ones. */
 const ROTATION_PERIOD_MS = 45_000;
 /** With fewer learned links than this, none is dropped for a returning peer, as that could partition the network. */
 const MIN_LINKS_TO_DROP_ONE = 4;
@@ -130,7 +136,7 @@ export class TcpAddresses {
 	/** The target number of links, from the latest call of takeDue(). */
 	#wantedLinks = Infinity;
 	#unprovenDials: readonly number[] = [];
-	/** The times of the rotations so far. */
+	/** The times at which this node has rotated a link (see ROTATION_PAUSES_MS). */
 	#rotations: number[] = [];
 
 	constructor(random: () => number) {
@@ -193,8 +199,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * A node has advertised its address, so its other learned addresses (mostly guesses of address-book.ts) are removed
-	 * unless they are in use or have answered in this run.
+	 * Removes a node's other learned addresses (mostly guesses) once it has advertised one. Keeps those that are in use
+	 * or have answered in this run.
 	 */
 	dropGuesses(id: number, advertised: string): void {
 		for (const entry of this.#where((other) => other.id === id && other.kind === "learned")) {
@@ -390,8 +396,8 @@ export class TcpAddresses {
 	// The results of dials
 
 	/**
-	 * The node at a dialled address has sent its id. If there are too many links now, returns the address whose link must
-	 * be closed.
+	 * Marks a dialled address as linked once its node has sent its id. If there are too many links now, returns the
+	 * address whose link must be closed.
 	 */
 	onAnswered(address: string, id: number): string | null {
 		const entry = this.entries.get(address);
@@ -407,7 +413,7 @@ export class TcpAddresses {
 		return others[0]?.address ?? null;
 	}
 
-	/** The node at a dialled address has answered that no link is needed. Call this before onLost(). */
+	/** Records that the node at a dialled address has answered that no link is needed. Call this before onLost(). */
 	onRedundant(address: string, id: number): void {
 		const entry = this.entries.get(address);
 		if (entry === undefined) return;
@@ -416,8 +422,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Nodes known only from gossip are probed as a fallback, in case no former peer leads back to them. Once one of them
-	 * answers, that part of the network is reachable, so the others need no probe.
+	 * Records which node answered at an address. Nodes known only from gossip are probed as a fallback, in case no former
+	 * peer leads back to them. Once one of them answers, that part of the network is reachable, so the others need no
+	 * probe.
 	 */
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);
@@ -426,8 +433,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The node at a dialled address has sent an id that another link holds. The address is not dialled again while that
-	 * link is open.
+	 * Records that the node at a dialled address has sent an id that another link holds. The address is not dialled again
+	 * while that link is open.
 	 */
 	onIdTaken(address: string, id: number): void {
 		const entry = this.entries.get(address);
@@ -445,13 +452,16 @@ export class TcpAddresses {
 		entry.id = id;
 	}
 
-	/** This node closes the link on purpose. Call this before onLost(). */
+	/** Records that this node is closing the link on purpose. Call this before onLost(). */
 	onDropped(address: string): void {
 		const entry = this.entries.get(address);
 		if (entry?.kind === "learned") this.#setStateOfNode(entry, "dropped");
 	}
 
-	/** Sets the state of all unused learned addresses of the node too, or it would still count as lost at those. */
+	/**
+	 * Sets the state of an address and of its node's other unused learned addresses, where it would otherwise still count
+	 * as lost.
+	 */
 	#setStateOfNode(entry: Entry, state: "spare" | "dropped"): void {
 		const others = this.#where(({ id, kind, isInUse }) => id === entry.id && kind === "learned" && !isInUse);
 		for (const each of [entry, ...others]) each.state = state;
@@ -491,9 +501,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The address leads to this node's own id. A learned one is removed. A configured one that is this node itself is
-	 * retried much later. A name may resolve differently next time, as a load balancer's does, so its pause starts short
-	 * and doubles.
+	 * Handles an address that leads to this node's own id. A learned one is removed. A configured one that is this node
+	 * itself is retried much later. A name may resolve differently next time, as a load balancer's does, so its pause
+	 * starts short and doubles.
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);

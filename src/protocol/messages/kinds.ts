@@ -37,7 +37,8 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: false },
-	// A RESULT need not wait: it carries batches of signed results from the database, or two batches that prove a fork.
+	// A RESULT need not wait for pending writes: it carries batches of signed results from the database, or two batches
+	// that prove a fork.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
@@ -49,9 +50,9 @@ export interface PingMessage extends Enveloped<"PING", null> {
 }
 
 export interface PongMessage extends Enveloped<"PONG", null> {
-	/** The two nodes are in the same network already, and the sender closes the link. */
+	/** Set if the sender is closing the link because the two nodes are already in the same network. */
 	readonly msg_redundant?: true;
-	/** The sender is connected to another node with the recipient's id, and closes the link. */
+	/** Set if the sender is closing the link because it is connected to another node with the recipient's id. */
 	readonly msg_id_taken?: true;
 }
 
@@ -101,8 +102,8 @@ export type IdentityMessage = Envelope & IdentityPayload;
 // carries a part of a proof file.
 
 /**
- * In memory, the data of a LEASE or WANT is always a list. `version: 1` makes wireForm() write its only item without
- * the list, as version 1 expects.
+ * A message of the shared search. In memory, the data of a LEASE or WANT is always a list. `version: 1` makes
+ * wireForm() write its only item without the list, as version 1 expects.
  */
 export type SharedMessage = Envelope & SharedPayload & { readonly version?: 1 };
 

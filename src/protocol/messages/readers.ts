@@ -15,7 +15,7 @@ import {
 } from "../base/messages.ts";
 import type { AnyMessage, MessageOf, MessageType, PingMessage, PongMessage, PrimeMessage } from "./kinds.ts";
 
-/** Each reader returns the message, or the name of an invalid field. */
+/** The parser for each message type. It returns the message, or the name of an invalid field. */
 const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 	PING: readPing,
 	PONG: readPong,
@@ -46,7 +46,10 @@ function readerOf<Type extends string, Data>(
 const readPlainPing = readProbe("PING");
 const readPlainPong = readProbe("PONG");
 
-/** An invalid `msg_peers` is ignored, since another implementation may use that field name for something else. */
+/**
+ * Parses a PING. An invalid `msg_peers` is ignored, since another implementation may use that field name for something
+ * else.
+ */
 function readPing(wire: Wire): PingMessage | BadField {
 	const message = readPlainPing(wire);
 	const { msg_peers } = wire;
@@ -71,7 +74,7 @@ function readPrimeMessage(wire: Wire): PrimeMessage | BadField {
 		: "msg_originator_sig";
 }
 
-/** A challenge has the same format as a key: 32 bytes in base64url. */
+/** Parses the data of a KEY message. Its key and its challenge are both 32 bytes in base64url. */
 function readKey(data: unknown) {
 	const { key, challenge } = fieldsOf(data);
 	return isKey(key) && isKey(challenge) ? { key, challenge } : undefined;

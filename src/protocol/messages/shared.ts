@@ -20,8 +20,8 @@ export type JournalsPayload =
 	| { readonly msg_type: "PIECE"; readonly data: ProofPiece };
 
 /**
- * Version 2 puts many leases, requests or batches into one message, where version 1 normally has one. A node reads
- * both, and writes what the peer uses.
+ * The current version of the shared search's messages. Version 2 puts many leases, requests or batches into one
+ * message, where version 1 normally has one. A node reads both, and writes what the peer uses.
  */
 export const SHARED_VERSION = 2;
 
@@ -47,7 +47,7 @@ export interface Have {
 	 * count to decide whether to send all the leases that it knows.
 	 */
 	readonly leases?: number | undefined;
-	/** The version that the sender uses. */
+	/** The version of the shared search's messages that the sender uses. */
 	readonly version?: number | undefined;
 }
 
@@ -78,7 +78,7 @@ export function versionOf({ version, leases }: Have): number {
 	return version ?? (leases === undefined ? 1 : 2);
 }
 
-/** Version 1 sends a single request as an object, instead of a list. */
+/** Parses the requests in a WANT. Version 1 sends a single request as an object instead of a list. */
 export function readWants(value: unknown): Want[] | undefined {
 	const { key, from, pages } = fieldsOf(value);
 	const wants = Array.isArray(value) ? value : [[key, from, pages]];
@@ -115,8 +115,8 @@ export interface Batch {
 }
 
 /**
- * The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K (list of factors), C (finders), N (name), S
- * (status), and those of search/notices.ts.
+ * A journal record as it is sent and stored. The kinds are F (factor), L (Lucas-Lehmer), R (PRP), V (checked proof), K
+ * (list of factors), C (finders), N (name), S (status), and those of search/notices.ts.
  */
 export type WireRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
@@ -175,7 +175,7 @@ function isResidue(value: unknown): boolean {
 export interface SignedLease {
 	/** The owner's Ed25519 public key, 43 characters of base64url. */
 	readonly key: string;
-	/** A lease replaces all leases of its key that have lower numbers. */
+	/** The lease's sequence number. A lease replaces all leases of its key that have lower numbers. */
 	readonly number: number;
 	/** The first exponent of each block, ascending. The protocol calls a block a "cell". */
 	readonly cells: readonly number[];
@@ -212,7 +212,7 @@ function readSignedLease(value: unknown): SignedLease | undefined {
 /** A piece of a proof file. Without `bytes`, it is a request for that piece. */
 export interface ProofPiece {
 	readonly hash: string;
-	/** The position in the file. */
+	/** The piece's byte offset in the file. */
 	readonly at: number;
 	/** The piece in base64url without padding; empty if the sender does not have the file. */
 	readonly bytes?: string;

@@ -13,19 +13,19 @@ import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /**
- * Announcements are delayed so that one message covers many batches, and so that partners that announce a batch
- * meanwhile need not be sent it.
+ * The timing of HAVE announcements. The delay lets one message cover many batches, and skips peers that announce the
+ * same batch in the meantime.
  */
 export const ANNOUNCE_TIMING = { delayMs: 500, minIntervalMs: 2_000 };
 export const ANNOUNCE_FANOUT = 4;
 export const ANTI_ENTROPY_INTERVAL_MS = 30_000;
-/**
- * At the end of a search, a new checksum is sent without delay. The minimum interval respects the partners' rate limit
- * on HAVE.
- */
+/** The timing of journal checksums at the end of a search: no delay, but within the peers' rate limit on HAVE. */
 const FINAL_CHECKSUM_TIMING = { delayMs: 0, minIntervalMs: 200 };
 
-/** Announcing more heads would overflow a link's send queue. The rest follow after the next checksum mismatch. */
+/**
+ * The most journal heads to announce in one go, since more would overflow a link's send queue. The rest follow after
+ * the next checksum mismatch.
+ */
 const MAX_HEADS_AT_ONCE = MAX_JOURNALS;
 
 /** A node that is about to exit asks this often whether its last batch has arrived. */
@@ -124,8 +124,8 @@ export class Announcer {
 	}
 
 	/**
-	 * At the end of a search, partners wait for confirmation that their journals have arrived here. So they are sent the
-	 * checksum when it changes.
+	 * Schedules sending the journal checksum if it has changed. Called once the search range is finished, when peers wait
+	 * for confirmation that their journals have arrived here.
 	 */
 	onRangeResolved(now: number): void {
 		const { partners, table } = this.#dependencies;
@@ -148,8 +148,8 @@ export class Announcer {
 	}
 
 	/**
-	 * Answers with this node's heads of the journals that the partner listed, and of those in which the partner seems to
-	 * be behind.
+	 * Answers a differing checksum with this node's heads of the journals that the partner listed, and of those in which
+	 * the partner seems to be behind.
 	 */
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, random } = this.#dependencies;
@@ -166,8 +166,8 @@ export class Announcer {
 	}
 
 	/**
-	 * The checksum does not cover untrusted journals. One of them may belong to the partner, which needs to know its head
-	 * if it has lost its database.
+	 * Sends the partner the heads of all untrusted journals, which the checksum does not cover. One of them may be the
+	 * partner's own, whose head it needs if it has lost its database.
 	 */
 	announceUntrusted(partner: PartnerState): void {
 		const untrusted = this.#dependencies.table.all().filter(({ trust }) => trust !== "trusted");

@@ -40,7 +40,7 @@ export type JournalsOutput =
 	/** A batch that arrived over this link was appended to its journal. */
 	| { readonly type: "batch"; readonly journal: Journal; readonly batch: Batch; readonly link: number }
 	| { readonly type: "forked"; readonly journal: Journal }
-	/** Batches of a forked journal that this node wrote under a former key. */
+	/** Batches of a forked journal that this node wrote under a former key have been read. */
 	| { readonly type: "former-batches"; readonly batches: readonly Batch[] }
 	/** These journals were deleted to make room. Their numbers may now be given to other keys. */
 	| { readonly type: "deleted"; readonly journals: readonly Journal[] };

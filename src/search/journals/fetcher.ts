@@ -18,8 +18,8 @@ import type { PartnerState } from "./partners.ts";
  */
 const MAX_IN_FLIGHT_PER_LINK = 24;
 /**
- * Batches of untrusted keys are requested only while the link has fewer in flight, which leaves room for trusted
- * journals during a flood.
+ * Batches of untrusted keys are requested only while the link has fewer than this many in flight, which leaves room for
+ * trusted journals during a flood.
  */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 /**
@@ -27,11 +27,11 @@ const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
  * other links cannot block them.
  */
 const MAX_IN_FLIGHT = 256;
-/** Waiting after an announcement lets one WANT request many batches. */
+/** The timing of request rounds. The short delay after an announcement lets one WANT request many batches. */
 const ROUND_TIMING = { delayMs: 50, minIntervalMs: 500 };
 /** The rate limit for sending WANT: 80% of the rate above which a partner drops them (protocol/limits.ts). */
 const REQUEST_RATE: Rate = { burst: 80, perSecond: 40 };
-/** Bounds the work of a round in which most partners are busy. */
+/** The most journals that one request round takes from each queue. It bounds the work when most peers are busy. */
 const MAX_JOURNALS_PER_ROUND = 256;
 
 /** A request for consecutive batches of one journal. */
@@ -64,19 +64,25 @@ export class Fetcher {
 	readonly #requests = new Map<string, Request>();
 	/** The keys whose journals may have batches that are not requested yet. */
 	readonly #queue = new Set<string>();
-	/** Trusted keys have their own queue, so that they never wait behind keys that anybody can create. */
+	/**
+	 * The trusted keys whose journals may have unrequested batches. They are queued separately so that they never wait
+	 * behind untrusted keys, which anybody can create.
+	 */
 	readonly #trustedQueue = new Set<string>();
 	/** Links on which a request timed out and no batch has arrived since. Other links are preferred. */
 	readonly #unresponsive = new Set<number>();
 	readonly #rateByLink = new Map<number, TokenBucket>();
-	/** By link: when a part of a long line last arrived. */
+	/** When part of a long, still incomplete message last arrived on each link. */
 	readonly #receivingAt = new Map<number, number>();
 	/** No request times out before this time. */
 	#timeoutAt = Number.POSITIVE_INFINITY;
 	readonly rounds = new Throttle(ROUND_TIMING);
-	/** While the database is failing, the fetcher requests nothing. */
+	/** Whether the database is working. While it is not, the fetcher requests nothing. */
 	isStorageWorking = true;
-	/** Nothing is requested before start-up is complete, because new results must be compared with all stored ones. */
+	/**
+	 * Whether start-up is complete. Nothing is requested earlier, because new results must be compared with all stored
+	 * ones.
+	 */
 	isStarted = false;
 
 	constructor(dependencies: Dependencies) {
@@ -117,7 +123,7 @@ export class Fetcher {
 		if (this.#dependencies.partners.get(link) !== undefined) this.#receivingAt.set(link, now);
 	}
 
-	/** Whether a long line has lately been arriving on this link. */
+	/** Whether part of a long message has arrived on this link within the last WANT_TIMEOUT_MS. */
 	isReceiving(now: number, link: number): boolean {
 		return now < (this.#receivingAt.get(link) ?? Number.NEGATIVE_INFINITY) + WANT_TIMEOUT_MS;
 	}
@@ -184,7 +190,7 @@ export class Fetcher {
 		};
 		for (const request of this.#requests.values()) countInFlight(request);
 
-		// If this round requests nothing, no answer would start the next one.
+		// Schedule another round for the rest of a long queue. If this round requests nothing, no answer will trigger one.
 		const queues = [this.#trustedQueue, this.#queue];
 		if (queues.some(({ size }) => size > MAX_JOURNALS_PER_ROUND) && this.isStorageWorking) this.rounds.request(now);
 		const wants = new Map<PartnerState, Want[]>();
@@ -257,7 +263,10 @@ export class Fetcher {
 		return candidates[Math.floor(this.#dependencies.random() * candidates.length)];
 	}
 
-	/** The partner did not deliver what it had announced. Forgets its announcement, so that another partner is asked. */
+	/**
+	 * Requeues a request that the partner failed to answer, and forgets its announcement so that another partner is
+	 * asked.
+	 */
 	#fail(request: Request): void {
 		this.#dependencies.partners.get(request.link)?.heads.set(request.key, 0);
 		this.#requeue(request);

@@ -76,7 +76,10 @@ export class ForkDetector {
 		);
 	}
 
-	/** Verifies both signatures, even that of a batch from the database, because a disk can corrupt it. */
+	/**
+	 * Records a fork if the two batches prove one. Both signatures are verified, because even a stored batch may have
+	 * been corrupted on disk.
+	 */
 	#verifyFork(a: Batch, b: Batch): void {
 		if (a.key !== b.key || a.seq !== b.seq || this.#dependencies.forks.has(a.key) || batchText(a) === batchText(b)) {
 			return;

@@ -15,11 +15,13 @@ import type { PartnerState } from "./partners.ts";
 /** A partner is skipped after this many unanswered requests, until it connects again. */
 const MAX_TIMEOUTS = 3;
 
-/** The download of one partner's branch. */
+/** The download of one partner's version (branch) of a forked journal. */
 interface Download {
 	readonly key: string;
 	readonly partner: PartnerState;
-	/** The highest batch that is still missing, and its hash unless it is the head. */
+	/**
+	 * The number of the highest missing batch. `hash` is its expected hash, which is unknown for the branch's last batch.
+	 */
 	seq: number;
 	hash?: string;
 	headHash?: string;
@@ -57,7 +59,10 @@ export class ForkedJournals {
 		return this.#download?.requestAt ?? Number.POSITIVE_INFINITY;
 	}
 
-	/** Sends at most one request, which leaves most of a partner's rate limit to the fetcher. */
+	/**
+	 * Continues reading the forked journals. Sends at most one request, to leave most of a partner's rate limit to the
+	 * fetcher.
+	 */
 	onTimer(now: number): void {
 		const { emit, partners, table } = this.#dependencies;
 		if (this.#download === undefined) {

@@ -36,7 +36,7 @@ export class HeadCheck {
 		this.#dependencies = dependencies;
 	}
 
-	/** Call this once batches can be fetched. */
+	/** Starts the timer for the peers' answers, if the check is needed. Call this once batches can be fetched. */
 	start(now: number): void {
 		if (!this.isWaiting) return;
 		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;

@@ -7,11 +7,11 @@ import { EVICTION_FRACTION, MAX_JOURNALS } from "../limits.ts";
 import type { Journal, TrustLevel } from "../shared/events.ts";
 
 /**
- * The quota of all untrusted keys together: about a million records. It grows in proportion if the table has room for
- * more than MAX_JOURNALS.
+ * The storage quota of all untrusted keys together: about a million records. It grows in proportion if the table has
+ * room for more than MAX_JOURNALS.
  */
 const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
-/** The quota of one untrusted key: roughly two million imported factors. */
+/** The storage quota of one untrusted key: roughly two million imported factors. */
 export const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
 /**
  * Up to this size the journal of a trusted key may grow at any speed: a million records, for which a thousand
@@ -53,8 +53,8 @@ export class JournalTable {
 	/** The total size of the journals of untrusted and rejected keys. */
 	#untrustedBytes = 0;
 	/**
-	 * The number of the last batch of each deleted journal; infinity for a rejected key. A journal is fetched again only
-	 * if it has further batches, and after a pause.
+	 * The deleted journals by key, each with its last batch number (infinity for a rejected key). A journal is fetched
+	 * again only if it has grown, and not before `pausedUntil`.
 	 */
 	readonly #deleted = new Map<string, { readonly seq: number; readonly pausedUntil: number }>();
 
@@ -88,8 +88,8 @@ export class JournalTable {
 	}
 
 	/**
-	 * Call this when a valid signature of the key arrives. Returns its journal, which is created if necessary; undefined
-	 * if the table is full.
+	 * Returns the key's journal, creating it if necessary; undefined if the table is full. Call this when a valid
+	 * signature by the key arrives.
 	 */
 	admit(now: number, key: string): Journal | undefined {
 		let entry = this.#byKey.get(key);
@@ -160,7 +160,7 @@ export class JournalTable {
 		return this.hasRoom(now, key) && this.isNew(key, seq);
 	}
 
-	/** False for a batch that was deleted with its journal, and for the number 0. */
+	/** Whether batch `seq` comes after all batches that were deleted with the key's journal. Always false for 0. */
 	isNew(key: string, seq: number): boolean {
 		return seq > (this.#deleted.get(key)?.seq ?? 0);
 	}

@@ -142,7 +142,7 @@ export class Journals {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
 
-	/** The last batch of this node's journal that any partner has confirmed in this run. */
+	/** The number of the last batch of this node's journal that any partner has confirmed in this run. */
 	get deliveredSeq(): number {
 		const { own } = this.table;
 		const seqs = this.partners.active().map((partner) => this.partners.confirmedSeqOf(partner));
@@ -208,8 +208,8 @@ export class Journals {
 	}
 
 	/**
-	 * Announcements and requests normally wait, so that one message serves many batches. A node that has run out of work
-	 * calls this instead, because the end of the search waits for these batches.
+	 * Skips the delay that normally lets one announcement or request cover many batches. A node calls this when it runs
+	 * out of work, because the end of the search is waiting for those batches.
 	 */
 	hurry(now: number): void {
 		this.announcer.hurry(now);
@@ -255,8 +255,8 @@ export class Journals {
 	}
 
 	/**
-	 * Requests the batches that this node is missing, follows up signs of forks, and announces the batches that the
-	 * partner is missing.
+	 * Handles a partner's HAVE: requests the batches that this node is missing, follows up signs of forks, and announces
+	 * the batches that the partner is missing.
 	 */
 	onHave(now: number, from: Partner, have: Have): void {
 		const { announcer, fetcher, forkDetector, table } = this;

@@ -6,8 +6,8 @@ import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
 /**
- * Each partner may list at least this many heads of journals that this node lacks. Otherwise the limit is an equal
- * share of the table's capacity. Heads that don't fit are announced again later.
+ * The minimum number of unknown journals whose heads are remembered per partner. The limit rises to an equal share of
+ * the journal table's capacity if that is larger. Heads that don't fit are announced again later.
  */
 const MIN_UNKNOWN_KEYS = 2_048;
 
@@ -24,9 +24,9 @@ export interface PartnerState extends Partner {
 	 * was sent count too.
 	 */
 	readonly heads: Heads;
-	/** The last batch of this node's journal that the partner has said it has, and so has evaluated. */
+	/** The number of the last batch of this node's journal that the partner has said it has, and so has evaluated. */
 	confirmedSeq: number;
-	/** What this node has announced to the partner. */
+	/** The journal heads (last batch numbers) that this node has announced to the partner. */
 	readonly announcedHeads: Heads;
 	/** The latest requests that fork-detector.ts has sent to the partner, oldest first. */
 	readonly forkRequests: Map<string, { readonly at: number; isPending: boolean }>;
@@ -88,7 +88,7 @@ export class Partners {
 		return checksum === this.#table.checksum || confirmedSeq >= own.seq;
 	}
 
-	/** The last batch of this node's journal that the partner has reported as stored. */
+	/** The number of the last batch of this node's journal that the partner has reported as stored. */
 	confirmedSeqOf({ checksum, confirmedSeq }: PartnerState): number {
 		return checksum === this.#table.checksum ? this.#table.own.seq : confirmedSeq;
 	}
@@ -126,8 +126,8 @@ export class Partners {
 class Heads {
 	readonly #table: Table;
 	/**
-	 * There may be thousands of journals for each of dozens of partners. To save memory, set() stores the text of a key
-	 * only if this node lacks its journal.
+	 * The last batch number of each journal that this node has. Indexing by object instead of key string saves memory,
+	 * since there may be thousands of journals for each of dozens of partners.
 	 */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();

@@ -38,7 +38,7 @@ export class Recovery {
 	#lastSeq = 0;
 	/** Since when the node has been waiting for its first peer, or for the next batch. */
 	#waitingSince = 0;
-	/** A partner was seen to have the journal at least up to this batch. */
+	/** The highest batch number of this node's journal that any partner has announced. */
 	#announcedSeq = 0;
 	timerAt = Number.POSITIVE_INFINITY;
 
@@ -52,7 +52,7 @@ export class Recovery {
 		this.timerAt = now + POLL_INTERVAL_MS;
 	}
 
-	/** A peer has announced which batches it has. */
+	/** Notes how much of this node's journal the partners have announced. The first HAVE starts the quiet period. */
 	onHave(now: number): void {
 		if (!this.isNeeded) return;
 		this.#noteAnnouncements();

@@ -8,10 +8,7 @@ import type { BatchesRead, Partner } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import { forkBytes } from "./fork-detector.ts";
 
-/**
- * The sustained rate for all partners together. Sending at this rate takes an eighth of one
- * CPU core.
- */
+/** The sustained upload limit for all partners together. Sending at this rate takes an eighth of one CPU core. */
 const BYTES_PER_MS = 2_000;
 /** A burst may be BYTES_PER_MS times this duration: enough for a new node that is missing a million records. */
 const BURST_MS = 32_000;
@@ -30,7 +27,7 @@ export class Server {
 	readonly #queue = new Map<number, Requests>();
 	/** Links that are still sending their last answer. */
 	readonly #busyLinks = new Set<number>();
-	/** Only one read from the disk runs at a time. */
+	/** Whether a disk read is in progress. Only one runs at a time. */
 	#isReading = false;
 	/** The rate limit is a leaky bucket, which will be empty at this time. */
 	#bucketEmptyAt = Number.NEGATIVE_INFINITY;
@@ -58,8 +55,8 @@ export class Server {
 	}
 
 	/**
-	 * Queues at most MAX_CONCURRENT_PROOFS requests per link, since a partner requests one piece at a time of each file
-	 * that it is fetching.
+	 * Queues a request for a piece of a proof file. A link may have MAX_CONCURRENT_PROOFS queued, since a partner
+	 * requests one piece at a time per file.
 	 */
 	onPieceRequest(now: number, from: Partner, piece: ProofPiece): void {
 		const requests = this.#requestsOf(from);
@@ -132,8 +129,8 @@ export class Server {
 			const requests = this.#requestsOf(to);
 			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
 			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
-			// The partner ignores batches that come too late, so they must be announced again. Only the head of this node's
-			// journal is repeated anyway, with every checksum.
+			// Count only this node's own batches as received, since its journal head is repeated with every checksum anyway.
+			// Other batches may need another announcement, because the partner ignores those that arrive too late.
 			for (const { key, seq } of batches) if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
 		}
 		this.serve(now);

@@ -12,8 +12,8 @@ import { event, type SearchChange } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 
 /**
- * The first batch is written sooner, because other nodes cannot begin to trust the key until they have results to
- * check.
+ * How long records wait for a journal's first batch. The delay is short, because other nodes cannot begin to trust the
+ * key until they have results to check.
  */
 const FIRST_BATCH_DELAY_MS = 1_000;
 /** An upper bound for the size of a batch without its records. */
@@ -75,7 +75,7 @@ export class Writer {
 		this.#add(now, { record, time: undefined }, nextResultInMs);
 	}
 
-	/** Adds a record that an earlier key has published with this time. */
+	/** Queues a record that a former key of this node published, keeping its original `time` (Unix seconds). */
 	addAgain(now: number, record: WireRecord, time: number): void {
 		this.#add(now, { record, time }, 0);
 	}
@@ -102,7 +102,7 @@ export class Writer {
 		while (this.#pending.length > 0 && !this.#isBlocked);
 	}
 
-	/** No batch may be signed while the journal is being recovered from peers, or after it has forked or been retired. */
+	/** Whether signing is forbidden: the journal is being recovered from peers, has forked, or its key is retired. */
 	get #isBlocked(): boolean {
 		const { isRecovering, forks, table } = this.#dependencies;
 		return isRecovering() || this.isRetired || forks.has(table.own.key);

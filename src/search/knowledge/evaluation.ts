@@ -52,8 +52,8 @@ function confirmedStateOf(entry: Entry): number {
 }
 
 /**
- * One of the states in exponent-states.ts; OPEN if there is no trusted result. `entries` are all results for the
- * exponent, trusted or not.
+ * Returns the exponent's state, a constant from exponent-states.ts; OPEN if there is no trusted result. `entries` are
+ * all results for the exponent, trusted or not.
  */
 export function evaluate(exponent: number, entries: readonly Entry[], evaluator: Evaluator): number {
 	const trusted = entries.filter(evaluator.isTrusted);
@@ -69,7 +69,7 @@ export function evaluate(exponent: number, entries: readonly Entry[], evaluator:
 	return hasConflict(trusted) ? DISPUTED : stateOf(trusted[0]!);
 }
 
-/** The keys that contradict a certain result, ascending. It does not matter who is trusted. */
+/** The keys that contradict a result known to be correct, in ascending order, whether trusted or not. */
 export function wrongKeysOf(exponent: number, entries: readonly Entry[], evaluator: Evaluator): number[] {
 	const factor = entries.find((entry) => entry.kind === FACTOR && evaluator.isTrusted(entry));
 	const certain = certainOf(exponent, entries, evaluator);
@@ -82,14 +82,14 @@ function certainOf(exponent: number, entries: readonly Entry[], { ownKey, isRepe
 }
 
 /**
- * Who disagrees. "untrusted": the trusted keys agree with each other, so only untrusted ones dissent. "two-trusted" and
- * "many-trusted": two, or more than two, trusted keys are involved.
+ * Which keys disagree about an exponent. "untrusted": the trusted keys agree with each other, so only untrusted ones
+ * dissent. "two-trusted" and "many-trusted": two, or more than two, trusted keys are involved.
  */
 export type DisputeKind = "untrusted" | "two-trusted" | "many-trusted";
 
 /**
- * Whether keys disagree in a way that a check by this node would decide; null if not. `residues` are those of all keys
- * that are not rejected.
+ * The kind of dispute over the exponent; null unless keys disagree and a check by this node would decide it. `residues`
+ * are those of all keys that are not rejected.
  */
 export function disputeOf(exponent: number, residues: readonly Entry[], evaluator: Evaluator): DisputeKind | null {
 	const disagree = (some: readonly Entry[]): boolean => hasConflict(some) && keysOf(some).length > 1;
@@ -116,8 +116,8 @@ function majorityOf(residues: readonly Entry[]): Entry | undefined {
 }
 
 /**
- * Applies the majority rule (rule 2 in the file header). `majorities` holds the residue of the majority for one kind of
- * test, or for both.
+ * Returns the state of an exponent on whose residue most trusted keys agree. `majorities` holds that residue for one
+ * kind of test, or for both.
  */
 function evaluateMajorities(
 	exponent: number,
@@ -160,11 +160,13 @@ function keysOf(entries: readonly Entry[]): number[] {
 /** How a new result relates to the earlier ones for its exponent. */
 export interface Effect {
 	/**
-	 * first: there is no other result to compare it with.
-	 * compared: it agrees with or contradicts the result of another key.
-	 * duplicate: it was not stored, because the key has already published this residue or two smaller ones; or it is the
-	 * key's second factor. irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is
-	 * too small to share and this node has tested it.
+	 * How the result was classified:
+	 * - first: there is no other result to compare it with.
+	 * - compared: it agrees with or contradicts the result of another key.
+	 * - duplicate: it was not stored, because the key has already published this residue or two smaller ones; or it is
+	 *   the key's second factor.
+	 * - irrelevant: the exponent needs no test anyway: it is not prime, a factor is known, or it is too small to share
+	 *   and this node has tested it.
 	 */
 	readonly type: "first" | "compared" | "duplicate" | "irrelevant";
 	/** The other keys with the same residue, trusted or not; ascending. */

@@ -8,11 +8,11 @@ import { type Block, blockOf } from "../blocks.ts";
 // The states of an exponent. Their order matters: those from FACTORED to PRIME come from a result, and those from
 // UNCHECKED up may need a test.
 
-/** Not an odd prime, so that no test is needed. */
+/** The state of an exponent that is not an odd prime, and so needs no test. */
 const NOT_PRIME = 0;
 /** 2^p - 1 has a factor so small that every node finds it itself, with hasSmallFactor(). */
 const SMALL_FACTOR = 1;
-/** A node has published a factor. */
+/** The state of an exponent for which a node has published a factor. */
 export const FACTORED = 2;
 export const TESTED = 3;
 export const DOUBLE_CHECKED = 4;
@@ -21,10 +21,10 @@ export const PRIME = 5;
 export const UNCHECKED = 6;
 /** Like UNCHECKED, but known to have no small factor. */
 export const OPEN = 7;
-/** Trusted results contradict each other. */
+/** The state of an exponent whose trusted results contradict each other. */
 export const DISPUTED = 8;
 
-/** Indexed by state. UNCHECKED is reported as "open" if the exponent has no small factor. */
+/** The display name of each state. UNCHECKED is reported as "open" if the exponent has no small factor. */
 const STATE_NAMES = [
 	"none",
 	"refuted",
@@ -39,8 +39,8 @@ const STATE_NAMES = [
 export type State = (typeof STATE_NAMES)[number];
 
 /**
- * A multiple of the width of every block (blocks.ts). A chunk takes 4 KiB, and a million prime exponents take about 10
- * MB.
+ * The number of consecutive integers in a chunk: a multiple of the width of every block (blocks.ts). A chunk takes 4
+ * KiB, and a million prime exponents take about 10 MB.
  */
 export const CHUNK_WIDTH = 8_192;
 
@@ -107,7 +107,7 @@ export class Chunk {
 export interface Column {
 	/** How many exponents need a test. This is an estimate where they have not been tried for small factors yet. */
 	readonly open: number;
-	/** Tested, but not double-checked. */
+	/** How many exponents are tested but not double-checked. */
 	readonly tested: number;
 	readonly doubleChecked: number;
 	readonly factored: number;
@@ -238,7 +238,10 @@ function isResolvedByResult(state: number): boolean {
 	return state >= FACTORED && state <= PRIME;
 }
 
-/** Whatever the results say, a number with a small factor is not OPEN, DISPUTED or PRIME. */
+/**
+ * Corrects an evaluated state for small factors: whatever the results say, a number with one is not OPEN, DISPUTED or
+ * PRIME.
+ */
 function stateToStore(exponent: number, before: number, evaluated: number): number {
 	if (evaluated !== OPEN && evaluated !== DISPUTED && evaluated !== PRIME) return evaluated;
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;

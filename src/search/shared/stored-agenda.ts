@@ -1,4 +1,5 @@
-// The stored form of the agenda (agenda.ts). Later versions may add fields, but must still read these.
+// The stored form of the agenda, the unfinished work that a node resumes after a restart (agenda.ts). Later versions
+// may add fields, but must still read the existing ones.
 import type { DisputeKind } from "../knowledge/evaluation.ts";
 import type { ResidueRecord } from "../record.ts";
 
@@ -20,7 +21,7 @@ export interface StoredAgenda {
 	/** When the rate limit allows the next check of a dispute (gate.ts), in Unix milliseconds. */
 	readonly disputesPausedUntil?: number | undefined;
 	readonly mistakes: readonly Mistake[];
-	/** One entry for each exponent that several keys have reserved (reservations.ts). */
+	/** The first reservation time of each exponent that several keys have reserved (reservations.ts). */
 	readonly firstReserved?: readonly FirstReserved[] | undefined;
 	readonly postponed?: readonly Postponement[] | undefined;
 	readonly repeated?: readonly RepeatedTest[] | undefined;
@@ -57,14 +58,17 @@ export interface OwedCheck {
 
 export interface Test {
 	readonly exponent: number;
-	/** own-block: the exponent is part of this node's own work. confirmation: the second run of its own prime. */
+	/**
+	 * Why the test runs. "own-block": it is part of this node's own work. "confirmation": it is the second test of a
+	 * prime that this node found. Any other value is the reason for checking another node's result.
+	 */
 	readonly reason: "own-block" | "confirmation" | CheckReason;
 	/** The kind of test to run, if the residue must be comparable with an earlier one. */
 	readonly kind?: ResidueRecord["kind"] | undefined;
 }
 
 export interface BegunTest extends Test {
-	/** The completed share, from 0 to 1. */
+	/** The completed fraction of the test, from 0 to 1. */
 	readonly done: number;
 	/** Set while the test is yielded to another key that reports more progress. */
 	readonly isLeft?: boolean | undefined;

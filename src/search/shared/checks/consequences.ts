@@ -3,7 +3,7 @@
 
 interface VerifiedPrime {
 	readonly exponent: number;
-	/** Whether this node is to announce it as its own find. */
+	/** Whether this node should announce the prime as its own find. */
 	readonly isFound: boolean;
 	/** The key that counts as the finder until a PRIME message names one. */
 	readonly claimant: string | undefined;

@@ -6,7 +6,10 @@ import { dropOldest } from "../../../common/drop-oldest.ts";
 import { type PackedRecord, packRecord } from "../../record.ts";
 import type { RepeatedTest } from "../stored-agenda.ts";
 
-/** The list is short because each change rewrites the stored agenda. Forgetting a residue costs at most one test. */
+/**
+ * How many reproduced residues are remembered. The list is short because each change rewrites the stored agenda.
+ * Forgetting a residue costs at most one test.
+ */
 const MAX_REPEATED_TESTS = 256;
 
 export class RepeatedTests {

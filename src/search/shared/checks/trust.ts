@@ -9,18 +9,21 @@ import type { TrustLevel } from "../events.ts";
 export const OWN = 0;
 
 /**
- * Keys and agreements among them cost nothing, and published residues can be copied. Only a result that this node
- * checks afterwards shows real work. So a node trusts this many keys, and KEYS_PER_CHECK more for each such check. A
- * newcomer to a network of 4,000 nodes thus needs 125 checks.
+ * How many keys a node trusts before it has checked any result itself. Each check allows KEYS_PER_CHECK more, so a
+ * newcomer to a network of 4,000 nodes needs 125. The limit exists because keys are free and residues can be copied:
+ * only a result that this node checks afterwards shows real work.
  */
 export const KEYS_WITHOUT_CHECK = 16;
 export const KEYS_PER_CHECK = 32;
-/** The journals of trusted keys are never deleted, so they must leave room for those of new keys. */
+/**
+ * The largest share of the journal table that trusted keys may fill. Their journals are never deleted, so they must
+ * leave room for new keys.
+ */
 const MAX_TRUSTED_FRACTION = 3 / 4;
 export const MAX_TRUSTED_KEYS = MAX_TRUSTED_FRACTION * MAX_JOURNALS;
 /**
- * Any number of keys can publish the same residue, and their pairs grow with its square. So a result is paired with at
- * most this many earlier ones of trusted keys, and as many of others.
+ * A result's agreement is recorded with at most this many earlier trusted keys, and as many untrusted ones. Otherwise
+ * the pairs would grow quadratically with the number of keys that publish one residue.
  */
 const MAX_PAIRS_PER_RESULT = 8;
 
@@ -61,7 +64,7 @@ export class Trust {
 		return this.levelOf(key) === "rejected";
 	}
 
-	/** Neither trusted nor rejected. */
+	/** Whether the key is neither trusted nor rejected. */
 	isUntrusted(key: number): boolean {
 		return this.levelOf(key) === "untrusted";
 	}
@@ -160,7 +163,7 @@ export class Trust {
 	}
 
 	/**
-	 * Trusts a key that was trusted before a restart. As before, that depends on the keys that confirmed it. Returns
+	 * Trusts a key that was trusted before a restart. Its trust still depends on the keys that confirmed it. Returns
 	 * false if it is rejected.
 	 */
 	restore(key: number): boolean {

@@ -9,14 +9,12 @@ import { base64Length, type ProofPiece, type PublishedProof } from "../../payloa
 import type { PartialDownload, Partner } from "../events.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 
-/**
- * A partner that sends more slowly is replaced. A connection this slow is not good enough for taking part in the
- * search.
- */
+/** The lowest acceptable download speed. A slower peer is replaced: its connection is too slow for the search. */
 const MIN_BYTES_PER_MS = 16;
 /**
- * A node drops the PIECEs on a link beyond a burst of 100 and 50 a second (protocol/limits.ts). Requests and answers
- * count together, so two nodes that download from each other get half each.
+ * The rate limit for requesting proof pieces. A node drops PIECE messages on a link beyond a burst of 100 and 50 per
+ * second (protocol/limits.ts). Requests and answers count together, so two nodes that download from each other get half
+ * each.
  */
 const REQUEST_RATE = { intervalMs: 1_000 / 48, burstMs: 800 };
 /** A partner counts as downloading for this long after its latest request. */
@@ -61,7 +59,7 @@ export class ProofFetcher {
 	readonly #downloads = new Map<number, Download>();
 	/** How many bytes of each interrupted download are on the disk, by hash; the oldest first. */
 	readonly #interrupted = new Map<string, number>();
-	/** The rate limit of each link is a leaky bucket, which will be empty at this time. */
+	/** When each link's rate limiter, a leaky bucket, will be empty. */
 	readonly #bucketEmptyAt = new Map<number, number>();
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
@@ -116,7 +114,8 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * The complete file had a wrong hash. If several partners sent parts of it, any of them may still have the right one.
+	 * Restarts a download whose complete file had the wrong hash. If several partners sent parts of it, any of them may
+	 * still have the right file.
 	 */
 	onWrongFile(now: number, exponent: number): void {
 		const download = this.#downloads.get(exponent);
@@ -155,7 +154,7 @@ export class ProofFetcher {
 		emit({ type: "check-proof", exponent, hash, ...(isHashOnly && { isHashOnly }) });
 	}
 
-	/** The partner has requested a piece from this node. */
+	/** Notes that the partner is downloading from this node, so both directions must share the link's rate limit. */
 	onAsked(now: number, from: Partner): void {
 		this.#askedAt.set(from.link, now);
 	}

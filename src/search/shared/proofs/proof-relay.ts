@@ -13,9 +13,12 @@ import type { PartDependencies } from "../part-dependencies.ts";
 import { ProofFetcher } from "./proof-fetcher.ts";
 import { savesTest } from "./proof-offers.ts";
 
-/** The list of offers is trimmed to this size once it is twice as long. Each key keeps an equal share, newest first. */
+/**
+ * The list of offered proofs is trimmed to this size once it is twice as long. Each key keeps an equal share, newest
+ * first.
+ */
 const KEPT_OFFERS = 1_024;
-/** A failed download is repeated after a delay that doubles, or when a partner connects. */
+/** The exponential backoff for failed downloads. A download is also retried when a partner connects. */
 const RETRY = { firstMs: 30_000, maxMs: 6 * 3_600_000 };
 
 interface Dependencies extends Pick<
@@ -44,7 +47,7 @@ export class ProofRelay {
 	#offers: Offer[] = [];
 	/** The offers whose files are being fetched, by exponent. */
 	readonly #running = new Map<number, Offer>();
-	/** Anybody can claim a prime, so a check that confirms none is followed by a pause. */
+	/** When proof checks may resume. Anybody can claim a prime, so a check that confirms none is followed by a pause. */
 	#checksPausedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
@@ -66,7 +69,7 @@ export class ProofRelay {
 		return this.#running.has(exponent);
 	}
 
-	/** Fetches the file now, even if there is no room to keep it for long. */
+	/** Fetches the proof file that the notice offers now, even if there is no room to keep it for long. */
 	download(now: number, notice: Notice): void {
 		const offer = this.#read(now, notice);
 		if (offer === undefined || this.#running.has(offer.exponent)) return;
@@ -74,7 +77,7 @@ export class ProofRelay {
 		this.#start({ ...offer, primeResidue: null });
 	}
 
-	/** After a restart, takes up the stored offers and the downloads that were interrupted. */
+	/** After a restart, restores the stored offers and the downloads that were interrupted. */
 	restore(now: number, notices: readonly Notice[], downloads: readonly PartialDownload[]): void {
 		for (const notice of notices) this.onNotice(now, notice);
 		this.fetcher.restore(downloads, (hash) => this.#offers.some((offer) => offer.hash === hash));
@@ -110,7 +113,7 @@ export class ProofRelay {
 		this.#onStored(now, exponent);
 	}
 
-	/** The engine has checked the proof of a prime. */
+	/** Handles the engine's verdict on the proof of a claimed prime. */
 	onChecked(now: number, exponent: number, verdict: ProofVerdict): Consequences | void {
 		const offer = this.#running.get(exponent)!;
 		const checkMs = now - this.fetcher.awaitingVerdict.get(exponent)!;
@@ -186,8 +189,8 @@ export class ProofRelay {
 	}
 
 	/**
-	 * Each key gets one slot, so that a slow one does not hold up the others. Primes share a slot of their own, since a
-	 * check takes hours.
+	 * Whether work on the offered proof may start now. Each key gets one slot, so that a slow one does not hold up the
+	 * others. Primes share a separate slot, since a check takes hours.
 	 */
 	#hasFreeSlot({ exponent, hash, journal, primeResidue }: Offer): boolean {
 		const running = [...this.#running.values()];

@@ -16,10 +16,16 @@ interface Search {
 	readonly tests: RunningTests;
 }
 
-/** Faster nodes can supply an endless stream of double checks, which must not stop this node's own search. */
+/**
+ * The most double checks to run between two of this node's own tests. Faster nodes can supply an endless stream of
+ * them, which must not stop its search.
+ */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
-/** Tests in progress come first, then checks of other keys' results, then this node's own blocks. */
+/**
+ * Chooses the next test to run. Tests in progress come first, then checks of other keys' results, then this node's own
+ * blocks.
+ */
 export function nextTest(now: number, search: Search): Test | undefined {
 	const begun = search.scheduler.begun.next(now, search.isSearching);
 	if (begun !== undefined || !search.takesNewTests) return begun;

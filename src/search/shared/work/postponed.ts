@@ -23,8 +23,8 @@ export class Postponed {
 	readonly #unixMs: (now: number) => number;
 	readonly #from: number;
 	/**
-	 * Each postponement has two deadlines: `until` in Unix time, for storage, and `endsAt` on the clock of the inputs, in
-	 * case the system clock is set back.
+	 * The postponed tests by exponent. Each has two deadlines: `until` in Unix time, for storage, and `endsAt` on the
+	 * clock of the inputs, in case the system clock is set back.
 	 */
 	readonly #byExponent = new Map<number, { readonly key: number; until: number; readonly endsAt: number }>();
 	readonly #countByKey = new Map<number, number>();
@@ -57,8 +57,8 @@ export class Postponed {
 	}
 
 	/**
-	 * The postponements of the lowest long tests. If each restart began them again, a machine that is off at night would
-	 * never run these tests.
+	 * The postponements to store: those of the long tests with the lowest exponents. If every restart renewed them, a
+	 * machine that is off at night would never run these tests.
 	 */
 	get toStore(): Postponement[] {
 		this.#lowestLong ??= [...this.#long].sort((a, b) => a - b).slice(0, MAX_STORED);
