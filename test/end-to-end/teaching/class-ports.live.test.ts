@@ -53,7 +53,9 @@ test("a class exits if the port that was given for browsers is in use, before it
 	);
 	onTestFinished(() => clearInterval(attempts));
 	expect((await teacher.ended).code).toBe(1);
-	expect(teacher.stderr).toBe(`gimps-node: port ${visitors} is in use: choose another port with --visitors\n`);
+	expect(teacher.stderr).toBe(
+		`gimps-node: port ${visitors} is in use: choose another port with --visitors, 1024 or higher\n`,
+	);
 });
 
 test("a class runs without a page for browsers, and the public URL names the host in its command", async () => {
