@@ -99,7 +99,9 @@ export class Site {
 	argumentsOf({ role, name, number, port, httpPort, disk, dataDir }: Machine): string[] {
 		if (role === "work") return `work --dir ${disk} --nice 0 --proof-power 2 --status status.json`.split(" ");
 		const words = [
-			this.isClub ? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0` : `--port ${port}`,
+			this.isClub
+				? `join ${this.top}/club.txt --name ${name} --prove-above 0 --http-host 0.0.0.0 --http-no-password`
+				: `--port ${port}`,
 			`--from ${this.from} --to ${this.to} --nice 0`,
 			`--data-dir ${dataDir} --http ${httpPort} --log-format json`,
 		];
