@@ -50,6 +50,8 @@ export function defineCommand<Table extends Options, Args = object>(
 	const [name = ""] = usage.split(" ");
 	const build = (yargs: Argv): Argv<Args> =>
 		addOptions(builder(yargs), options)
+			// When a command runs, yargs formats its help without printing it. Wrapping that text would slow the start.
+			.middleware(() => void yargs.wrap(null))
 			.example(examples.slice(0, EXAMPLES_IN_HELP))
 			.epilogue(`For details, see docs/reference/commands.md#${name}`);
 	const addTo = (yargs: Argv): Argv => yargs.command({ ...help, builder: build, handler: run });

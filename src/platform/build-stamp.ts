@@ -1,13 +1,14 @@
 // Each step of the build records a hash of its inputs in dist/. The next build skips a step whose inputs are the same,
 // and a program built in a git clone can tell that it is older than its sources.
 import { createHash } from "node:crypto";
-import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { existsSync, lstatSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { attempt } from "../common/attempt.ts";
 
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 export const SOURCES: readonly string[] = ["src", "package.json", "package-lock.json"];
 
+/** The path of the file with a step's hash. Its modification time is when the inputs were hashed. */
 export function stampOf(step: string): string {
 	return `${ROOT}dist/.built-${step}`;
 }
@@ -27,7 +28,22 @@ export function hashInputs(inputs: readonly string[]): string {
 
 export function warnIfBuildIsStale(): void {
 	const isBuiltClone = import.meta.url.endsWith(".js") && existsSync(`${ROOT}src/build`);
-	if (isBuiltClone && attempt(() => readFileSync(stampOf("program"), "utf8") !== hashInputs(SOURCES), false)) {
+	if (isBuiltClone && attempt(isProgramStale, false)) {
 		process.stderr.write(`gimps-node: this build is older than its sources: run \`npm run build\` in ${ROOT}\n`);
 	}
+}
+
+/** Compares the sources with the stamp. Hashing would slow down every command, so file times are compared first. */
+function isProgramStale(): boolean {
+	const stamp = stampOf("program");
+	const { mtimeMs } = statSync(stamp);
+	if (!SOURCES.some((path) => hasChangedSince(ROOT + path, mtimeMs))) return false;
+	return readFileSync(stamp, "utf8") !== hashInputs(SOURCES);
+}
+
+/** Whether a file, or anything in a folder, has changed. This uses ctime, because tools that copy can keep mtime. */
+function hasChangedSince(path: string, timeMs: number): boolean {
+	const stats = lstatSync(path, { throwIfNoEntry: false });
+	if (stats === undefined || stats.isSymbolicLink() || stats.ctimeMs >= timeMs) return true;
+	return stats.isDirectory() && readdirSync(path).some((name) => hasChangedSince(`${path}/${name}`, timeMs));
 }

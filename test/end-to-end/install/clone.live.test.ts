@@ -9,6 +9,7 @@ import {
 	readFileSync,
 	rmSync,
 	symlinkSync,
+	utimesSync,
 	writeFileSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
@@ -43,6 +44,9 @@ test("after a pull, the old build keeps its version, and says that it is old", (
 	const clone = copyClone();
 	const run = () => spawnSync(process.execPath, [join(clone, "bin/gimps-node.js"), "--version"], { encoding: "utf8" });
 	writeFileSync(join(clone, "src/.DS_Store"), "");
+	expect(run().stderr).toBe("");
+	// As after a build, the stamp is now newer than all sources.
+	utimesSync(join(clone, "dist/.built-program"), new Date(), new Date());
 	expect(run().stderr).toBe("");
 	appendFileSync(join(clone, "src/cli/main.ts"), "\n");
 	expect(run().stderr).toMatch(/^gimps-node: this build is older than its sources: run `npm run build` in .*\n$/);
