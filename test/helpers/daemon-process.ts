@@ -10,6 +10,12 @@ export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The built program, which test/setup/build.ts updates first. */
 export const CLI = `${ROOT}dist/cli/main.js`;
 
+/** The variables that let a process start from the cache that test/setup/compile-cache.ts fills. */
+export const COMPILE_CACHE = {
+	NODE_COMPILE_CACHE: `${ROOT}node_modules/.cache/node`,
+	NODE_COMPILE_CACHE_READONLY: "1",
+};
+
 /**
  * Options for short intervals. The timeout for silent peers stays long, because a busy machine may
  * suspend a process for some seconds.
@@ -65,8 +71,8 @@ export class DaemonProcess {
 	/** The output so far. */
 	stdout = "";
 	stderr = "";
-	/** Tests poll the log fifty times a second, so it is parsed again only after new output. */
-	#parsed = { stdout: "", log: [] as LogLine[] };
+	/** Tests poll the log fifty times a second, so each line is parsed only once. */
+	#parsed = { length: 0, log: [] as LogLine[] };
 
 	constructor(
 		args: readonly string[],
@@ -100,11 +106,10 @@ export class DaemonProcess {
 
 	/** The complete lines of its log. Throws if one is not JSON. */
 	get log(): LogLine[] {
-		const { stdout } = this;
-		if (stdout !== this.#parsed.stdout) {
-			const lines = stdout.split("\n").slice(0, -1);
-			this.#parsed = { stdout, log: lines.map((line): LogLine => JSON.parse(line)) };
-		}
+		const text = this.stdout.slice(this.#parsed.length);
+		const lines = text.split("\n");
+		const length = this.stdout.length - lines.pop()!.length;
+		this.#parsed = { length, log: this.#parsed.log.concat(lines.map((line): LogLine => JSON.parse(line))) };
 		return [...this.#parsed.log];
 	}
 
@@ -182,5 +187,5 @@ export function seededProgram(): [string, ...string[]] {
  */
 function plainEnvironment(): NodeJS.ProcessEnv {
 	const kept = Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name));
-	return { ...Object.fromEntries(kept), GIMPS_NODE_NICE: "0" };
+	return { ...Object.fromEntries(kept), ...COMPILE_CACHE, GIMPS_NODE_NICE: "0" };
 }

@@ -4,7 +4,10 @@ import { setTimeout as sleep } from "node:timers/promises";
 
 /** A generous limit, which only failing tests reach. */
 export const TIMEOUT_MS = 100_000;
-const POLL_INTERVAL_MS = 20;
+const MIN_PAUSE_MS = 20;
+const MAX_PAUSE_MS = 250;
+/** The pause after a check is this multiple of its duration, so that polling leaves the processor to the program. */
+const PAUSE_FACTOR = 10;
 
 /**
  * Resolves with the first result that is neither false nor undefined. A condition that throws does
@@ -20,6 +23,7 @@ export async function until<T>(
 	const deadline = performance.now() + timeoutMs;
 	let reason = "";
 	for (;;) {
+		const startedAt = performance.now();
 		try {
 			const result = await condition();
 			if (result !== false && result !== undefined) return result;
@@ -32,6 +36,6 @@ export async function until<T>(
 		if (performance.now() > deadline) {
 			throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
 		}
-		await sleep(POLL_INTERVAL_MS);
+		await sleep(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - startedAt))));
 	}
 }

@@ -1,6 +1,6 @@
-// Tests start hundreds of processes and threads from TypeScript source, and each spends most of its start on
-// stripping types. Node's compile cache avoids that, but is written only at an orderly exit, and most of these
-// processes are killed. So this global setup fills the cache for them.
+// Tests start thousands of processes and threads, and each spends much of its start on compiling, or on stripping
+// types. Node's compile cache avoids that, but is written only at an orderly exit, and most of these processes are
+// killed. So this global setup fills the cache for them.
 import { spawnSync } from "node:child_process";
 import { globSync } from "node:fs";
 import { join } from "node:path";
@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import type { TestProject } from "vitest/node";
 
 const ENTRY_POINTS = [
+	"dist/{cli,daemon,engine,storage,teaching}/**/*.js",
 	"src/{engine,daemon,storage}/**/*-{main,thread}.ts",
 	"src/engine/{create-engine,integers/half-gcd}.ts",
 	"test/daemon/compute/cards/stand-in-main.ts",

@@ -9,13 +9,13 @@ import { openNodeDatabase } from "../../src/storage/node-database.ts";
 import { batchText } from "../../src/search/batch.ts";
 import { hashText } from "../../src/storage/signatures.ts";
 import { seeded } from "../engine/reference.ts";
-import { isLong } from "../helpers/long.ts";
+import { isFullSweep, isLong } from "../helpers/long.ts";
 import { Child } from "./child.ts";
 import { leaseOf, batchesOf } from "./journal-maker.ts";
 import { SEED } from "../helpers/seed.ts";
 import { skipIf } from "../helpers/skip.ts";
 
-const KILLS = isLong ? 20 : 2;
+const KILLS = isFullSweep ? 20 : 5;
 const MAX_KILL_DELAY_MS = 300;
 
 describe("a database under failures", () => {
