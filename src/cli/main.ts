@@ -4,6 +4,7 @@
 import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
+import { setTimerScale } from "../common/timer-scale.ts";
 import { IN_CLUSTER_VARIABLE } from "../daemon/config/options.ts";
 import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../daemon/config/reading.ts";
 import { flag } from "../daemon/config/values.ts";
@@ -28,6 +29,7 @@ const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPack
 installProcessHandlers();
 if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();
 await bypassProxyForLocalhost();
+setTimerScale(Number(process.env["GIMPS_TEST_TIMER_SCALE"]));
 
 // 1. Find the command, and load its module.
 const args = process.argv.slice(2).map(decodeArgument);

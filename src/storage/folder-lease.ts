@@ -15,6 +15,7 @@ import { join, resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
 import { sanitize } from "../common/printable-name.ts";
+import { scaled } from "../common/timer-scale.ts";
 import { isSystemError } from "../platform/file-error.ts";
 import { isOnLocalDisk } from "../platform/local-disk.ts";
 import { readTextSync } from "../platform/locked-files.ts";
@@ -120,9 +121,9 @@ export async function takeLease(folder: string, options: LeaseOptions): Promise<
 			rmSync(file, { force: true });
 			continue;
 		}
-		let latest = await watchLease(folder, text, SILENCE_MS, options.signal);
+		let latest = await watchLease(folder, text, scaled(SILENCE_MS), options.signal);
 		if (latest === text) {
-			const remainingMs = LEASE_MS - SILENCE_MS;
+			const remainingMs = scaled(LEASE_MS - SILENCE_MS);
 			options.onWait?.(describe(holder), Math.round((remainingMs + SETTLE_MS) / 1_000));
 			latest = await watchLease(folder, text, remainingMs, options.signal);
 		}
@@ -174,7 +175,7 @@ export function remoteHolder(folder: string): Holder | undefined {
 export async function isSilent(folder: string, signal?: AbortSignal): Promise<boolean> {
 	const text = attempt(() => readLease(folder), undefined);
 	if (text === undefined) return false;
-	return (await watchLease(folder, text, SILENCE_MS, signal).catch(() => undefined)) === text;
+	return (await watchLease(folder, text, scaled(SILENCE_MS), signal).catch(() => undefined)) === text;
 }
 
 /**
@@ -233,7 +234,7 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 		clearInterval(timer);
 		onLost?.(new StorageError("lost", `the data folder ${folder} ${cause}`));
 	};
-	const patienceMs = (): number => (opened.showsDeletion() ? DELETION_MS : OUTAGE_MS);
+	const patienceMs = (): number => (opened.showsDeletion() ? scaled(DELETION_MS) : OUTAGE_MS);
 	const look = (): Tenure => {
 		const before = tenure;
 		if (before !== "taken") tenure = readTenure(fence);
@@ -259,11 +260,11 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 			if (currentDevice() !== device) reportReturn();
 			// If this keeps failing, another host may take the folder, which the fence then notices.
 			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
-		} else if (tenure === "out-of-reach" && missedBeats++ * HEARTBEAT_MS >= patienceMs()) {
+		} else if (tenure === "out-of-reach" && missedBeats++ * scaled(HEARTBEAT_MS) >= patienceMs()) {
 			lose(opened.showsDeletion() ? "or its lock.lease was deleted" : STAYED_AWAY);
 		}
 	};
-	const timer = setInterval(beat, HEARTBEAT_MS).unref();
+	const timer = setInterval(beat, scaled(HEARTBEAT_MS)).unref();
 	addFence(fence, look);
 	return () => {
 		clearInterval(timer);

@@ -6,6 +6,7 @@
 // a known data loss (recovery.ts). Tests run meanwhile, and their results are stored unsigned. If the peers with the
 // later batches are switched off, the journal does fork, and forked-journals.ts saves its results.
 import { SLOW_LINE_TIMEOUT_MS } from "../../common/connection.ts";
+import { scaled } from "../../common/timer-scale.ts";
 import { WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
@@ -40,7 +41,7 @@ export class HeadCheck {
 	start(now: number): void {
 		if (!this.isWaiting) return;
 		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;
-		this.#endsAt = now + FIRST_PEER_TIMEOUT_MS;
+		this.#endsAt = now + scaled(FIRST_PEER_TIMEOUT_MS);
 		this.timerAt = now;
 	}
 

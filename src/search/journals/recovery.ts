@@ -2,6 +2,7 @@
 // batches of the journal that the node no longer has. If it signed another batch with one of their numbers, that would
 // count as a fork, and nobody would trust its key again. So the node signs no batch until it has fetched its journal
 // back and no peer has delivered more of it for a while. If it finds no peer, it gives up its key.
+import { scaled } from "../../common/timer-scale.ts";
 import { event } from "../shared/events.ts";
 import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
@@ -82,7 +83,7 @@ export class Recovery {
 		this.#lastSeq = seq;
 		this.timerAt = now + POLL_INTERVAL_MS;
 		if (this.#quietSince === null) {
-			if (now - this.#waitingSince < FIRST_PEER_TIMEOUT_MS) return;
+			if (now - this.#waitingSince < scaled(FIRST_PEER_TIMEOUT_MS)) return;
 			this.timerAt = Number.POSITIVE_INFINITY;
 			this.isGivenUp = true;
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
@@ -94,7 +95,7 @@ export class Recovery {
 			return this.start(now);
 		}
 		if (seq < this.#announcedSeq && now - this.#waitingSince < DELIVERY_TIMEOUT_MS) this.#quietSince = now;
-		if (now - this.#quietSince < QUIET_PERIOD_MS) return;
+		if (now - this.#quietSince < scaled(QUIET_PERIOD_MS)) return;
 		// Even a key that was given up can be used again if a peer answers before the node restarts.
 		this.isNeeded = this.isGivenUp = false;
 		this.timerAt = Number.POSITIVE_INFINITY;
