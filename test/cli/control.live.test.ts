@@ -12,9 +12,9 @@ import { runGimpsNode } from "./gimps-node.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 const LIMIT = { timeout: 180_000 };
-/** A known prime, so that no factor ends its test. */
-const EXPONENT = 136_279_841;
-const HUNT = { from: EXPONENT, to: EXPONENT, name: "Ada" };
+/** A known prime, so that no factor ends its test, which takes well over ten minutes on any machine. */
+const EXPONENT = 6_972_593;
+const HUNT = { from: EXPONENT, to: EXPONENT, name: "Ada", throttle: 25 };
 const bed = new TestBed();
 const nodes: StartedNode[] = [];
 afterEach(async () => {
@@ -39,7 +39,7 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	const first = await start(dir, HUNT);
 	expect(statSync(join(dir, "node-1", "control")).mode & 0o077).toBe(0);
 	await expect.poll(() => first.status().search.testing, LIMIT).toHaveLength(1);
-	expect(await command(dir, "status")).toMatch(/^0 Largest prime.* Ada is searching\n.*M136279841/s);
+	expect(await command(dir, "status")).toMatch(/^0 Largest prime.* Ada is searching\n.*M6972593/s);
 	await expect.poll(() => command(dir, "pause"), LIMIT).toMatch(/^0 the node has paused/);
 	expect(await command(dir, "drop 11")).toMatch(/^1 .*has not started M11/);
 	expect(await command(dir, `drop M${EXPONENT}`)).toMatch(/^0 the node has dropped/);
@@ -53,11 +53,11 @@ it("pause, drop and leave outlast a restart, and can be taken back", LIMIT, asyn
 	await expect.poll(() => second.status().search.testing, LIMIT).toHaveLength(1);
 	await command(dir, "pause");
 	expect(await command(dir, "leave")).toMatch(
-		/^0 the node accepts no new tests, and exits after M136279841.*paused now/s,
+		/^0 the node accepts no new tests, and exits after M6972593.*paused now/s,
 	);
 	await second.stop();
 	const third = await start(dir, HUNT);
-	expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and will leave.*M136279841 +waiting at/s);
+	expect(await command(dir, "status")).toMatch(/ Ada is paused.*, and will leave.*M6972593 +waiting at/s);
 	expect(await command(dir, "leave --undo")).toBe("0 the node is no longer leaving\n");
 	expect(third.status().hunt?.is_leaving).toBe(false);
 	await command(dir, `drop ${EXPONENT}`);
@@ -188,7 +188,7 @@ it("the page says healthy only while the node and its peer answer", { ...skipFor
 	// No test can wait for a prime of this size, so a copy of the state gets one.
 	const state = await ada.state();
 	const claims = [
-		{ exponent: EXPONENT, finder: "Bob", is_own: false, is_new: true, is_verified: true, is_contradicted: false },
+		{ exponent: 136_279_841, finder: "Bob", is_own: false, is_new: true, is_verified: true, is_contradicted: false },
 	];
 	const finder = new FakeNode(5_001, { ...state, hunt: { ...state.hunt!, claims, warnings: [] } });
 	const http = await startNodeHttp({ host: "127.0.0.1", port: 0, view: finder, control: finder });

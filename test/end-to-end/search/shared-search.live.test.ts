@@ -8,6 +8,7 @@ import type { Batch } from "../../../src/search/batch.ts";
 import { recordsOf } from "../../../src/search/batch.ts";
 import type { ResultRecord } from "../../../src/search/record.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { until } from "../../helpers/until.ts";
@@ -33,17 +34,19 @@ class NodeGroup {
 	readonly folder = bed.folder();
 	readonly #first: number;
 	readonly #range: readonly string[];
+	readonly #env: Readonly<Record<string, string>>;
 
-	constructor(first: number, range: readonly string[]) {
+	constructor(first: number, range: readonly string[], env = {}) {
 		this.#first = first;
 		this.#range = range;
+		this.#env = env;
 	}
 
 	start(index: number, more: readonly string[] = []): DaemonProcess {
 		const port = this.#first + index;
 		const peers = index === 0 ? [] : ["--peers", String(port - 1)];
 		const common = ["--data-dir", this.folder, "--workers", "1", "--nice", "0", "--generate-every", "0", "--http", "0"];
-		return bed.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more]);
+		return bed.run(["--port", String(port), ...peers, ...common, ...this.#range, ...more], { env: this.#env });
 	}
 
 	/** The signed batches in the database of a node. */
@@ -91,7 +94,8 @@ test.concurrent("a node without workers has the results of the others, also afte
 	];
 	const startWatcher = (more: readonly string[] = []): DaemonProcess =>
 		bed.run(["--port", String(port + 1), "--peers", String(port), "--workers", "0", ...range, ...more]);
-	await bed.run(["--port", String(port), ...range]).logged("range settled");
+	const searcher = bed.run(["--port", String(port), ...range]);
+	await searcher.logged("range settled");
 	const first = await startWatcher().listening();
 	await until("it has all results", async () => (await first.state()).search.frontier === null);
 	expect((await first.state()).search.settled).toMatchObject({
@@ -100,6 +104,7 @@ test.concurrent("a node without workers has the results of the others, also afte
 	});
 	await first.end("SIGTERM");
 	expect(await startWatcher(["--exit-when-done"]).ended).toEqual({ code: 0, signal: null });
+	await searcher.end("SIGTERM");
 });
 
 test.concurrent("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
@@ -138,7 +143,8 @@ test.concurrent(
 	"a killed node keeps its identity and its published results, and continues",
 	{ tags: "long" },
 	async () => {
-		const group = new NodeGroup(await freePorts(2), ["--from", "20000", "--to", "22000", "--exit-when-done"]);
+		const search = ["--from", "20000", "--to", "20600", "--throttle", "25", "--exit-when-done"];
+		const group = new NodeGroup(await freePorts(2), search, FAST_TIMERS);
 		const one = group.start(0);
 		const two = group.start(1);
 		const key = (await two.logged("listening"))["key"];
@@ -181,6 +187,8 @@ test.concurrent("a second process reports which process uses the folder", async 
 	expect(await second.ended).toMatchObject({ code: 1 });
 	expect(second.stderr.trim().split("\n")).toHaveLength(1);
 	expect(second.stderr).toContain(String(first.pid));
+	// Its search has no end, and would compute for as long as the other tests run.
+	await first.end("SIGTERM");
 });
 
 test.concurrent(
@@ -188,7 +196,7 @@ test.concurrent(
 	{ tags: "long" },
 	async () => {
 		const first = await freePorts(3);
-		const group = new NodeGroup(first, []);
+		const group = new NodeGroup(first, ["--throttle", "25"], FAST_TIMERS);
 		// The folder contains a key and a signed batch when it is copied.
 		const original = group.start(1, ["--from", "20000"]);
 		const key = (await original.logged("listening"))["key"];
@@ -204,7 +212,7 @@ test.concurrent(
 		}
 		// The range has no results yet. Otherwise a node could end before it finds the other.
 		const nodes = [0, 1, 2].map((index) =>
-			group.start(index, ["--from", "60000", "--to", "60500", "--exit-when-done"]),
+			group.start(index, ["--from", "60000", "--to", "60100", "--exit-when-done"]),
 		);
 		for (const node of nodes.slice(1)) {
 			await node.logged("own journal forked");
@@ -219,7 +227,7 @@ test.concurrent(
 		}
 		for (const node of nodes) {
 			expect(await node.ended).toEqual({ code: 0, signal: null });
-			await node.logged("range settled", { from: 60_000, to: 60_500 });
+			await node.logged("range settled", { from: 60_000, to: 60_100 });
 		}
 	},
 );

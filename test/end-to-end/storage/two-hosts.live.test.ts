@@ -4,6 +4,7 @@ import { existsSync, readdirSync, readFileSync, statSync, writeFileSync } from "
 import { join } from "node:path";
 import { describe, type TestContext, test, vi } from "vitest";
 import { CLI, type DaemonProcess, type ProcessOptions } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { suspend } from "../../helpers/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../../helpers/shared-disk.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -24,7 +25,7 @@ function withSharedLocks(name: string): ProcessOptions {
 	return { program: ["unshare", "--uts", "--net", "sh", "-ec", script, "sh", process.execPath, CLI] };
 }
 
-function setUp({ onTestFinished }: TestContext) {
+function setUp({ onTestFinished }: TestContext, timers = {}) {
 	const bed = new TestBed();
 	const dir = bed.folder();
 	const disk = new SharedDisk(dir);
@@ -32,7 +33,8 @@ function setUp({ onTestFinished }: TestContext) {
 		await bed.close();
 		await disk.close();
 	});
-	const run = (host: ProcessOptions, line: string): DaemonProcess => bed.run(line.split(" "), host);
+	const run = (host: ProcessOptions, line: string): DaemonProcess =>
+		bed.run(line.split(" "), { ...host, env: { ...host.env, ...timers } });
 	const node = (host: ProcessOptions, options = "--workers 0"): DaemonProcess =>
 		run(host, `--port 5001 --data-dir ${dir} ${options}`);
 	return { dir, folder: join(dir, "node-5001"), disk, run, node };
@@ -103,7 +105,7 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 	});
 
 	test("goes to a requeued job, which waits while its holder lives, although a hung host keeps its lock", async (context) => {
-		const { node } = setUp(context);
+		const { node } = setUp(context, FAST_TIMERS);
 		const first = node(withSharedLocks("n1"));
 		const { key } = await first.logged("listening");
 		const second = node({ ...withSharedLocks("n2"), env: { SLURM_RESTART_COUNT: "1" } });
@@ -117,7 +119,7 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 	});
 
 	test("is not written to by a node that wakes up after it has lost it", async (context) => {
-		const { folder, disk, node } = setUp(context);
+		const { folder, disk, node } = setUp(context, FAST_TIMERS);
 		const first = node(await disk.host("n1"), HUNT);
 		await until("the test has a file", () => readdirSync(join(folder, "tests")).length > 0);
 		const wake = await suspendBetweenWrites(first, folder);
@@ -135,9 +137,9 @@ describe.concurrent("a folder on a shared disk", skipFor(skipReason), () => {
 	});
 
 	test("is kept by gimps-node work in the same way, with its worktodo.txt", async (context) => {
-		const { dir, disk, run } = setUp(context);
+		const { dir, disk, run } = setUp(context, FAST_TIMERS);
 		const [n1, n2] = [await disk.host("n1"), await disk.host("n2")];
-		writeFileSync(join(dir, "worktodo.txt"), "PRP=1,2,216091,-1,99,0\n");
+		writeFileSync(join(dir, "worktodo.txt"), "PRP=1,2,86243,-1,99,0\n");
 		const first = run(n1, `work --dir ${dir} --exit-when-done`);
 		await until("it has begun", () => existsSync(join(dir, "gimps-data", "tests")));
 		const wake = await suspendBetweenWrites(first, dir);
