@@ -64,7 +64,7 @@ async function nested(depth: number): Promise<Buffer> {
 }
 
 test("a zip gives the rows of its folder, with or without that folder in it", { tags: "long" }, async () => {
-	for (const seed of seedsOf(24)) {
+	for (const seed of seedsOf(8, 8, 24)) {
 		const { files } = generateClass(seed);
 		for (const inside of [files, prefixed("all/", files)]) {
 			const rows = JSON.stringify(await read({ "c.zip": await zipOf(inside) })).replaceAll(/c\.zip(\/all)?/g, "c");

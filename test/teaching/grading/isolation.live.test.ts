@@ -4,6 +4,7 @@ import { basename, join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { SeededRandom } from "../../../src/simulation/random.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { writeFolder } from "./handed-in.ts";
@@ -53,6 +54,12 @@ function misbehaviours(folder: string): Record<string, string> {
 	};
 }
 
+/**
+ * The files that the gate grades alone, since each costs a start of the grader. Its class still has every misbehaviour,
+ * followed by a witness.
+ */
+const SAMPLE = new Set(["witness.py", "witness.js", "checker.py", "prototype.js"]);
+
 /** The rows by the names of their files. */
 async function judge(path: string): Promise<[string, object][]> {
 	const command = bed.run(["judge", "--json", path]);
@@ -74,6 +81,7 @@ test("each row of a class equals that of its file graded alone", { timeout: 900_
 	for (const [name, code] of Object.entries(kinds)) files[name] = `${name.endsWith(".py") ? PY : JS}\n${code}\n`;
 	const alone = new Map<string, object>();
 	for (const [name, code] of Object.entries(files)) {
+		if (!isFullSweep && !SAMPLE.has(name)) continue;
 		const [row] = await judge(join(writeFolder(bed.folder(), { [name]: code }), name));
 		alone.set(...row!);
 	}
@@ -87,7 +95,7 @@ test("each row of a class equals that of its file graded alone", { timeout: 900_
 		const names = shuffled.flatMap((name) => [name, `witness${name.slice(-3)}`]);
 		const numbered = Object.fromEntries(names.map((name, index) => [`${index} ${name}`, files[name]!]));
 		const rows = await judge(writeFolder(bed.folder(), numbered));
-		expect(rows, `seed ${seed}`).toEqual(names.map((name) => [name, alone.get(name)]));
+		expect(rows, `seed ${seed}`).toEqual(names.map((name) => [name, alone.get(name) ?? expect.anything()]));
 	}
 	expect(readdirSync(outside)).toEqual([]);
 });

@@ -9,7 +9,7 @@ import type { Result } from "../../../src/teaching/exercise/evaluate.ts";
 import { examplesOf } from "../../../src/teaching/exercise/functions.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { ALL_RULES } from "../../../src/teaching/exercise/rules.ts";
-import { LANGUAGES, load, NO_OBSERVER, tryCode } from "../../web/exercise/try-code.ts";
+import { LANGUAGES, load, NO_OBSERVER, tryRules } from "../../web/exercise/try-code.ts";
 import { judgeFunction } from "./simulated.ts";
 
 describe.each(LANGUAGES)("%s: page and judge agree on a function that", (language) => {
@@ -18,7 +18,7 @@ describe.each(LANGUAGES)("%s: page and judge agree on a function that", (languag
 	);
 
 	test.each(examples)("$name", async ({ code }) => {
-		const { statuses } = (await tryCode(code, language)).outcome as Result;
+		const { statuses } = (await tryRules(code, language)).outcome as Result;
 		const { respond } = new Program(await load(code, language), NO_OBSERVER);
 		const outcomes = await judgeFunction(respond, [answering, pinging, evicting, learning, gossiping, handingOver]);
 		const checked = ALL_RULES.filter(({ id }) => statuses[id] === "holds" || statuses[id] === "fails");

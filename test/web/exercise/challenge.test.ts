@@ -10,6 +10,7 @@ import type { ChallengeResult } from "../../../src/teaching/exercise/evaluate.ts
 import { startOf } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
 
 type Solution = Readonly<Record<Language, string>>;
@@ -92,7 +93,8 @@ test.each([
 	["suppression", suppression, 3, /Trickle[^]*met all targets/],
 ] as const)("%s", async (_, solution, targetsMet, says) => {
 	const scores = [];
-	for (const language of LANGUAGES) {
+	// Suppression builds on the other techniques, so it represents them in Python.
+	for (const language of isFullSweep || solution === suppression ? LANGUAGES : (["js"] as const)) {
 		const { outcome, text } = await tryCode(solution[language], language, "challenge");
 		const { score } = outcome as ChallengeResult;
 		expect(TARGETS.map(({ isMet }) => isMet(score))).toEqual(TARGETS.map((__, index) => index < targetsMet));

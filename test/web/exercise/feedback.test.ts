@@ -12,7 +12,7 @@ import type { Result } from "../../../src/teaching/exercise/evaluate.ts";
 import { checkRules } from "../../../src/teaching/exercise/check-rules.ts";
 import { Program } from "../../../src/teaching/exercise/program.ts";
 import { STYLES } from "../../daemon/respond/python/styles.ts";
-import { change, LANGUAGES, load, NO_OBSERVER, tryCode } from "./try-code.ts";
+import { change, LANGUAGES, load, NO_OBSERVER, tryCode, tryRules } from "./try-code.ts";
 
 type Change = readonly [from: string, to: string];
 type Mistake = readonly [name: string, says: RegExp, changes: Readonly<Partial<Record<Language, readonly Change[]>>>];
@@ -189,7 +189,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 		let code = startOf("exercise", language);
 		let earned: readonly boolean[] = [];
 		for (;;) {
-			const { feedback, outcome } = await tryCode(code, language);
+			const { feedback, outcome } = await tryRules(code, language);
 			const { rules, next } = (outcome as Result).grade;
 			expect(
 				rules.filter((holds, index) => earned[index] && !holds),
@@ -204,7 +204,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 	});
 
 	test("an error in the forwarding costs no earlier rule its tick", async () => {
-		const { outcome } = await tryCode(
+		const { outcome } = await tryRules(
 			change(solutionOf(language), language === "js" ? ["to: others", "to: othrs"] : ["peer, copy", "peer, cpy"]),
 			language,
 		);
@@ -213,8 +213,8 @@ describe.each(LANGUAGES)("%s", (language) => {
 
 	test("the steps that the panel offers lead to the solution, and then to hard mode", async () => {
 		let code = startOf("exercise", language);
-		let { feedback } = await tryCode(code, language);
-		while (feedback.offer?.type === "step") ({ feedback } = await tryCode((code = feedback.offer.code), language));
+		let { feedback } = await tryRules(code, language);
+		while (feedback.offer?.type === "step") ({ feedback } = await tryRules((code = feedback.offer.code), language));
 		expect(code).toEqual(solutionOf(language));
 		expect(feedback.offer).toEqual({ type: "hard mode" });
 	});
@@ -243,7 +243,7 @@ describe.each(LANGUAGES)("%s", (language) => {
 	});
 
 	test.each(MISTAKES.filter(([, , changes]) => language in changes))("the panel names %s", async (_, says, changes) => {
-		expect((await tryCode(change(hardSolution(language), ...changes[language]!), language)).text).toMatch(says);
+		expect((await tryRules(change(hardSolution(language), ...changes[language]!), language)).text).toMatch(says);
 	});
 
 	test("code in the other language is recognised", async () => {
@@ -293,7 +293,7 @@ test.each([
 	["raises a limit that should not be there", "js", ["to: others", "to: others.slice(0, 2)"]],
 	["skips the line with the error", "py", [".add(", ".insert("]],
 ] as const)("no hint suggests a change that only %s", async (_, language, mistake) => {
-	const { feedback, text } = await tryCode(change(solutionOf(language), mistake), language);
+	const { feedback, text } = await tryRules(change(solutionOf(language), mistake), language);
 	expect(feedback.tone).not.toBe("done");
 	expect(text).not.toContain("in place of");
 });
@@ -318,12 +318,12 @@ test.each([
 	["time.monotonic()", /since the computer started/],
 ])("%s is no timestamp for the original's eviction", async (value, says) => {
 	const code = change(solutionOf("py"), [PY_HEAR, `STATE["peers"][msg_forwarder] = ${value}`]);
-	const { outcome, text } = await tryCode(code, "py");
+	const { outcome, text } = await tryRules(code, "py");
 	expect((outcome as Result).statuses.alive).toBe("fails");
 	expect(text).toMatch(says);
 });
 
 test("a copy with another msg_id breaks the rule in Python, too", async () => {
-	const { text } = await tryCode(change(solutionOf("py"), ['"data": data', '"data": data, "msg_id": 0']), "py");
+	const { text } = await tryRules(change(solutionOf("py"), ['"data": data', '"data": data, "msg_id": 0']), "py");
 	expect(text).toContain("give the copy msg_id 7, not 0");
 });

@@ -2,14 +2,14 @@
 import { fileURLToPath } from "node:url";
 import { loadPyodide } from "pyodide";
 import { PYODIDE_OPTIONS, type Python } from "../../../src/daemon/respond/python/python-respond.ts";
-import { evaluate, type Outcome } from "../../../src/teaching/exercise/evaluate.ts";
+import { evaluate, type Evaluation, type Outcome } from "../../../src/teaching/exercise/evaluate.ts";
 import { type Feedback, feedbackOn } from "../../../src/teaching/exercise/feedback.ts";
 import type { Task } from "../../../src/teaching/exercise/functions.ts";
 import type { Language } from "../../../src/teaching/exercise/languages.ts";
 import { loadCode } from "../../../src/teaching/exercise/load-code.ts";
 import { createPython } from "../../../src/teaching/exercise/load-source.ts";
 import type { LoadedFunction } from "../../../src/teaching/exercise/loaded-function.ts";
-import { isLong } from "../../helpers/long.ts";
+import { isFullSweep, isLong } from "../../helpers/long.ts";
 
 /** Python takes many times as long. */
 export const LANGUAGES: readonly Language[] = isLong ? ["js", "py"] : ["js"];
@@ -41,8 +41,20 @@ export interface Tried {
 	readonly text: string;
 }
 
-export async function tryCode(code: string, language: Language, task: Task = "exercise"): Promise<Tried> {
-	const outcome = await evaluate({ task, code, language, load: (text) => load(text, language), observer: NO_OBSERVER });
+export async function tryCode(
+	code: string,
+	language: Language,
+	task: Task = "exercise",
+	skips: Evaluation["skips"] = [],
+): Promise<Tried> {
+	const outcome = await evaluate({
+		task,
+		code,
+		language,
+		load: (text) => load(text, language),
+		observer: NO_OBSERVER,
+		skips,
+	});
 	const feedback = feedbackOn(outcome, { code, language });
 	const { title, rows = [], printed = [], advice = "", hints = [] } = feedback;
 	return {
@@ -50,6 +62,14 @@ export async function tryCode(code: string, language: Language, task: Task = "ex
 		feedback,
 		text: [title, ...rows.map((row) => `${row.label}: ${row.text}`), ...printed, advice, ...hints].join("\n"),
 	};
+}
+
+/**
+ * Like tryCode(), for a test of the rules and their hints. These do not depend on the simulated network, which in Python
+ * takes most of the time and so runs only in the full sweeps.
+ */
+export function tryRules(code: string, language: Language): Promise<Tried> {
+	return tryCode(code, language, "exercise", language === "py" && !isFullSweep ? ["simulation"] : []);
 }
 
 /** Replaces text that must be there. */
