@@ -1,11 +1,12 @@
 // A real node with --program, and a stand-in for PrMers.
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, it } from "vitest";
+import { afterAll, afterEach, expect, it } from "vitest";
 import { formatInvitation } from "../../../src/cli/club/invitation.ts";
 import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { processStat } from "../../../src/platform/process-stat.ts";
 import { StandIn } from "../../daemon/compute/cards/stand-in.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -18,22 +19,36 @@ const absentPeer = await freePorts();
 const bed = new TestBed();
 afterEach(() => bed.close());
 
+const sharedBed = new TestBed();
+afterAll(() => sharedBed.close());
+let selfTested: ReturnType<typeof passSelfTest> | undefined;
+
 /** Starts a node once with an exponent that is too small for the program, so that the self-test is done. */
-async function prepare() {
-	const standIn = new StandIn("PrMers", bed.folder());
-	const [dataDir, config] = [bed.folder(), join(bed.folder(), "config.json")];
+async function passSelfTest() {
+	const standIn = new StandIn("PrMers", sharedBed.folder());
+	const [template, config] = [sharedBed.folder(), join(sharedBed.folder(), "config.json")];
 	writeFileSync(config, JSON.stringify({ program: [`${standIn.path} -d 1`] }));
-	const options = ["--port", `${await freePorts()}`, "--data-dir", dataDir, "--config", config];
-	const first = await bed.node([...options, "--from", "3217", "--to", "3217"]);
+	const options = ["--port", `${await freePorts()}`, "--config", config];
+	const first = await bed.node([...options, "--data-dir", template, "--from", "3217", "--to", "3217"]);
 	await until("it has found the prime", async () => (await first.state()).biggest_prime === 3_217);
 	await first.end("SIGTERM");
 	expect(standIn.events).toEqual(["began 9689"]);
+	return { standIn, template, options };
+}
+
+/** Gives a test its own copy of the data folder in which the program has passed its self-test. */
+async function prepare() {
+	const { standIn, template, options } = await (selfTested ??= passSelfTest());
+	const dataDir = bed.folder();
+	cpSync(template, dataDir, { recursive: true });
+	standIn.reset();
 	const command = async (...args: string[]): Promise<string> => {
 		const started = bed.run([...args, "--data-dir", dataDir]);
 		expect((await started.ended).code, started.stderr).toBe(0);
 		return args[0] === "resume" ? started.stderr : started.stdout;
 	};
-	return { standIn, dataDir, command, start: (args = RANGE) => bed.node([...options, ...args]) };
+	const start = (args = RANGE) => bed.node([...options, "--data-dir", dataDir, ...args], { env: FAST_TIMERS });
+	return { standIn, dataDir, command, start };
 }
 
 it("a test survives a pause and two kills, and is exported in the program's name", async ({ skip }) => {

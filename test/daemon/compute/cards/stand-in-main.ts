@@ -1,9 +1,9 @@
 // Stands in for PRPLL, PrMers or mprime. It takes their arguments, and has their files, output, signals
-// and exit codes, but computes with our engine. Its first two arguments are the program to imitate and
+// and exit codes, but computes with BigInt. Its first two arguments are the program to imitate and
 // the folder through which a test controls it (stand-in.ts).
 import assert from "node:assert";
 import { appendFileSync, existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { Fault, Imitated } from "./stand-in.ts";
 
@@ -125,18 +125,17 @@ async function run(): Promise<void> {
 	}
 	while (fault() === "slow" || fault() === "hang") await sleep(50);
 
-	const library = new URL("../../../../dist/library/engine.js", import.meta.url).href;
-	const { createEngine }: typeof import("../../../../src/library/engine.ts") = await import(library);
-	await using engine = await createEngine({ workers: 1, nice: 0, dataDir: resolve("engine") });
-	const proof = { power, file: resolve("engine", "made") };
-	const result = await engine.test(exponent, { kind: "PRP", factorFirst: false, proof });
-	assert("res64" in result);
-	if (fault() !== "no proof") write(files.proof, spoil(readFileSync(proof.file)));
-	const status = result.prime || fault() === "false line" ? "P" : "C";
-	const line = { status, exponent, res64: result.res64.toLowerCase(), program: { name: kind } };
+	// The systemd container lacks this module, and never finishes a test.
+	const { provedTest } = await import("./proved-test.ts");
+	const { proof, residue } = provedTest(exponent, power);
+	const isPrime = residue === 1n;
+	if (fault() !== "no proof") write(files.proof, spoil(proof));
+	const status = isPrime || fault() === "false line" ? "P" : "C";
+	const res64 = BigInt.asUintN(64, residue).toString(16).padStart(16, "0");
+	const line = { status, exponent, res64, program: { name: kind } };
 	write(files.result, `${JSON.stringify({ ...line, ...(kind === "mprime" && { "shift-count": 77 }) })}\n`);
 	rmSync(files.save, { force: true });
-	if (kind === "PrMers" && !result.prime) process.exitCode = 1;
+	if (kind === "PrMers" && !isPrime) process.exitCode = 1;
 	if (fault() === "no exit") setInterval(() => {}, 1_000);
 }
 

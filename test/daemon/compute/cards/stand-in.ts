@@ -1,6 +1,6 @@
 // Installs the stand-in program (stand-in-main.ts) behind a wrapper script, and controls it. The path
 // has spaces and a comma, and does not tell which program it is.
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../../../src/common/attempt.ts";
 import { writeAtomicallySync } from "../../../../src/platform/atomic-file.ts";
@@ -25,12 +25,21 @@ export class StandIn {
 		this.path = join(this.home, "run it");
 		mkdirSync(this.home);
 		const words = [process.execPath, join(import.meta.dirname, "stand-in-main.ts"), kind, this.home];
-		writeFileSync(this.path, `#!/bin/sh\n"${words.join('" "')}" "$@"\nexit $?\n`, { mode: 0o755 });
+		// The stand-in may write to the compile cache, since stripping types would take most of each start.
+		writeFileSync(this.path, `#!/bin/sh\nunset NODE_COMPILE_CACHE_READONLY\n"${words.join('" "')}" "$@"\nexit $?\n`, {
+			mode: 0o755,
+		});
 		this.setFault("");
 	}
 
 	setFault(fault: Fault): void {
 		writeAtomicallySync(join(this.home, "fault"), fault);
+	}
+
+	/** Clears the fault and the events, for the next test. */
+	reset(): void {
+		this.setFault("");
+		rmSync(join(this.home, "events"), { force: true });
 	}
 
 	/** Writes the files that `prpll -tune` leaves: transforms from 75 million up, and rare progress lines. */
