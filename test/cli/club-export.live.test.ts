@@ -3,9 +3,11 @@ import { hash } from "node:crypto";
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
+import { createEngine } from "../../src/library/engine.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 import { openIdentity } from "../../src/storage/identity.ts";
 import { openNodeDatabase } from "../../src/storage/node-database.ts";
+import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { JournalMaker } from "../storage/journal-maker.ts";
 import { runGimpsNode } from "./gimps-node.ts";
@@ -15,6 +17,7 @@ type Line = Record<string, unknown>;
 const bed = new TestBed();
 afterEach(() => bed.close());
 
+const startNode = (args: readonly string[]) => bed.node(args, { env: FAST_TIMERS });
 const unexpected = (line: string): never => expect.unreachable(line);
 const proofsIn = (folder: string): string[] => readdirSync(folder).filter((name) => name.endsWith(".proof"));
 
@@ -32,8 +35,8 @@ async function exportTo(out: string, dataDir: string, ...args: readonly string[]
 test("a member without workers exports what a member who has gone would have exported", async () => {
 	const [annaDir, danDir, ofClub, ofDan] = [bed.folder(), bed.folder(), bed.folder(), bed.folder()];
 	const range = ["--from", "9680", "--to", "9800", "--prove-above", "0"];
-	const anna = await bed.node([...range, "--data-dir", annaDir]);
-	const dan = await bed.node([...range, "--data-dir", danDir, "--workers", "1", "--name=Dan", `--peers=${anna.port}`]);
+	const anna = await startNode([...range, "--data-dir", annaDir]);
+	const dan = await startNode([...range, "--data-dir", danDir, "--workers", "1", "--name=Dan", `--peers=${anna.port}`]);
 	await dan.logged("second run agrees");
 	await Promise.all([dan.logged("range settled"), anna.logged("range settled")]);
 	await exportTo(ofDan, danDir, "--user=club", "--computer=Dan");
@@ -53,9 +56,9 @@ test("a member without workers exports what a member who has gone would have exp
 test("an export has the running node fetch the proofs that it lacks", async () => {
 	const [annaDir, out] = [bed.folder(), bed.folder()];
 	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0", "--name=Dan"];
-	const dan = await bed.node([...range, "--workers", "1"]);
+	const dan = await startNode([...range, "--workers", "1"]);
 	await dan.logged("range settled");
-	const anna = await bed.node([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
+	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
 	await anna.logged("range settled");
 	const stored = join(annaDir, `node-${anna.port}`, "proofs");
 	await expect.poll(() => proofsIn(stored).length).toBe((await dan.state()).search.settled.tested);
@@ -71,9 +74,9 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 test("a proof that its node has deleted comes from a peer or another folder, also in a later export", async () => {
 	const [annaDir, danDir] = [bed.folder(), bed.folder()];
 	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0"];
-	const dan = await bed.node([...range, "--data-dir", danDir, "--workers", "1"]);
+	const dan = await startNode([...range, "--data-dir", danDir, "--workers", "1"]);
 	await dan.logged("range settled");
-	const anna = await bed.node([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
+	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
 	const [ofAnna, ofDan] = [join(annaDir, `node-${anna.port}`), join(danDir, `node-${dan.port}`)];
 	const names = proofsIn(join(ofDan, "proofs"));
 	await expect.poll(() => proofsIn(join(ofAnna, "proofs"))).toEqual(names);
@@ -115,11 +118,12 @@ test("only what is verified is exported, each result once, and never under a wro
 	const [dataDir, out] = [bed.folder(), bed.folder()];
 	const node = join(dataDir, "node-5001");
 	mkdirSync(join(node, "proofs"), { recursive: true });
+	await using engine = await createEngine({ workers: 1, nice: 0, dataDir: bed.folder() });
 	/** Runs a real test, stores its proof as a node without workers does, and returns its records. */
 	const tested = async (exponent: number, shift: number, { power = 3, isFlipped = false } = {}) => {
 		const file = join(bed.folder(), "made.proof");
-		const args = ["test", `${exponent}`, "--type=prp", `--proof-power=${power}`, `--proof=${file}`, "--json"];
-		const { res64 } = JSON.parse((await runGimpsNode(args, { dataDir: bed.folder() })).out) as { res64: string };
+		const result = await engine.test(exponent, { kind: "PRP", factorFirst: false, proof: { power, file } });
+		const { res64 } = result as { res64: string };
 		const proof = readFileSync(file);
 		if (isFlipped) proof[proof.length - 100]! ^= 1;
 		const name = hash("sha256", proof, "base64url");

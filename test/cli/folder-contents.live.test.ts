@@ -77,14 +77,15 @@ test("an export leaves out the folder of another member, and says whose results 
 });
 
 test("a folder that arrives late replaces a running test only if its save is further", async () => {
-	const exponent = 216_103;
+	// No factor ends this test, and its proof has 32 residues.
+	const exponent = 105_019;
 	const [sophie, ben] = [bed.folder(), bed.folder()];
 	const startNode = async (home: string, throttle: number): Promise<DaemonProcess> => {
 		const search = `--from ${exponent} --to ${exponent} --prove-above 0 --nice 0 --throttle ${throttle}`;
 		return start(home, `--port ${await freePorts()} --id 1 ${search}`);
 	};
 	const stopAt = async (home: string, residues: number): Promise<void> => {
-		const node = await startNode(home, 100);
+		const node = await startNode(home, 30);
 		await until("enough residues are stored", () => residuesIn(home) >= residues);
 		await node.end("SIGTERM");
 	};

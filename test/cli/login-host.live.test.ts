@@ -4,6 +4,7 @@ import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "n
 import { join } from "node:path";
 import { afterEach, expect, it } from "vitest";
 import type { DaemonProcess, ProcessOptions } from "../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { suspend } from "../helpers/process-tree.ts";
 import { SharedDisk, sharedDiskSkipReason } from "../helpers/shared-disk.ts";
 import { TestBed } from "../helpers/test-bed.ts";
@@ -26,7 +27,7 @@ async function openCluster() {
 	const [compute, login] = [await disk.host("n1", "+2h"), await disk.host("login")];
 	const job = (index: number, exponent: number, options = ""): DaemonProcess => {
 		const line = `--port ${5_000 + index} --data-dir ${dir} --from ${exponent} --to ${exponent} --generate-every 0`;
-		const env = { ...compute.env, SLURM_ARRAY_JOB_ID: "17", SLURM_ARRAY_TASK_ID: String(index) };
+		const env = { ...compute.env, ...FAST_TIMERS, SLURM_ARRAY_JOB_ID: "17", SLURM_ARRAY_TASK_ID: String(index) };
 		return bed.run(`${line} ${options}`.trim().split(" "), { ...compute, env });
 	};
 	const command = async (line: string, env: ProcessOptions["env"] = {}): Promise<string> => {
@@ -39,7 +40,7 @@ async function openCluster() {
 it("status names the tests of running, waiting and gone jobs", { ...skipFor(skipReason), ...LIMIT }, async () => {
 	const { dir, job, command } = await openCluster();
 	const begin = async (index: number, exponent: number): Promise<DaemonProcess> => {
-		const started = job(index, exponent, "--throttle 5 --prove-above 0");
+		const started = job(index, exponent, "--throttle 10 --prove-above 0");
 		const tests = join(dir, `node-${5_000 + index}`, "tests");
 		await until("the test has begun", () => readdirSync(tests).some((name) => name.endsWith("residues")));
 		return started;

@@ -1,18 +1,19 @@
 // A member that leaves is told which of its results and proofs no peer has.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterAll, test } from "vitest";
+import { FAST_TIMERS } from "../helpers/fast-timers.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { runGimpsNode } from "./gimps-node.ts";
 
 const bed = new TestBed();
-afterEach(() => bed.close());
+afterAll(() => bed.close());
 
 const proofCount = (dataDir: string, port: number): number =>
 	readdirSync(join(dataDir, `node-${port}`, "proofs")).filter((name) => name.endsWith(".proof")).length;
 
-test("leave warns until a peer has had everything, also after a restart", async () => {
+test.concurrent("leave warns until a peer has had everything, also after a restart", async ({ expect }) => {
 	const dataDir = bed.folder();
 	const [port, peerPort] = [await freePorts(), await freePorts()];
 	const range = ["--from", "9680", "--to", "9700", "--prove-above", "0"];
@@ -39,7 +40,9 @@ test("leave warns until a peer has had everything, also after a restart", async 
 	expect(await leave()).toContain("its peers have all results");
 });
 
-test("a member that stops before it has met a peer still lists and exports its new results, once", async () => {
+test.concurrent("a member that stops before it has met a peer still lists and exports its new results, once", async ({
+	expect,
+}) => {
 	const [dataDir, out, port] = [bed.folder(), bed.folder(), await freePorts()];
 	const peer = await bed.node([]);
 	const own = ["--workers", "1", "--from=9697", "--port", `${port}`, "--data-dir", dataDir];
@@ -66,11 +69,14 @@ test("a member that stops before it has met a peer still lists and exports its n
 	expect(await exported()).toContain("added 0 results");
 });
 
-test("the last member of a club is told that it keeps the results of one who has gone", async () => {
+test.concurrent("the last member of a club is told that it keeps the results of one who has gone", async ({
+	expect,
+}) => {
 	const [dataDir, invitation, port] = [bed.folder(), join(bed.folder(), "club.txt"), await freePorts()];
 	const run = async (...args: string[]): Promise<string> => (await runGimpsNode(args, { dataDir })).stderr;
 	await run("invite", invitation, "--from=9700", "--to=9750", `--peers=${port}`);
-	const startAnna = () => bed.node(["join", invitation, "--port", `${port}`, "--data-dir", dataDir]);
+	const startAnna = () =>
+		bed.node(["join", invitation, "--port", `${port}`, "--data-dir", dataDir], { env: FAST_TIMERS });
 	const anna = await startAnna();
 	const danDir = bed.folder();
 	const dan = await bed.node(["join", invitation, "--workers", "1", "--prove-above=0", "--data-dir", danDir]);

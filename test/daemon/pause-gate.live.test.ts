@@ -13,7 +13,7 @@ it("a paused test is saved, continues from there, and can be cancelled", { timeo
 	onTestFinished(() => engine.close());
 	const cancel = new AbortController();
 	let report = Promise.withResolvers<number>();
-	const result = engine.test(6_972_593, {
+	const result = engine.test(756_839, {
 		factorFirst: false,
 		signal: cancel.signal,
 		onProgress: ({ iteration }) => {
@@ -23,7 +23,7 @@ it("a paused test is saved, continues from there, and can be cancelled", { timeo
 	const before = await report.promise;
 	await gate.pause();
 	expect(gate.runningCount).toBe(0);
-	expect(await engine.savedTests()).toMatchObject([{ exponent: 6_972_593 }]);
+	expect(await engine.savedTests()).toMatchObject([{ exponent: 756_839 }]);
 	report = Promise.withResolvers();
 	gate.resume();
 	expect(await report.promise).toBeGreaterThanOrEqual(before);

@@ -232,7 +232,7 @@ describe("the command work", () => {
 		"saves when interrupted, locks its saves against other processes, and resumes from them",
 		{ tags: "long" },
 		async () => {
-			await put("PRP=1,2,1257787,-1\n");
+			await put("PRP=1,2,756839,-1\n");
 			const first = start([]);
 			await until("it makes progress", () => /iteration \d/.test(first.stderr()));
 			const [second, test] = [start([]), start(["61"], "test")];
@@ -256,7 +256,7 @@ describe("the command work", () => {
 			const again = start([]);
 			await until("it continues", () => /iteration \d/.test(again.stderr()));
 			expect(Number(/resumes from iteration (\d+)/.exec(again.stderr())?.[1])).toBeGreaterThanOrEqual(reached);
-			expect(await text()).toBe("PRP=1,2,1257787,-1\n");
+			expect(await text()).toBe("PRP=1,2,756839,-1\n");
 		},
 	);
 
@@ -277,12 +277,12 @@ describe("the command work", () => {
 		"pauses on SIGUSR1, and continues on the next one",
 		skipIf(process.platform === "win32", "needs Unix"),
 		async () => {
-			await put("PRP=1,2,1257787,-1\n");
+			await put("PRP=1,2,756839,-1\n");
 			const work = start([]);
 			await until("it makes progress", () => /iteration \d/.test(work.stderr()));
 			work.child.kill("SIGUSR1");
 			await until("it pauses", () => work.stderr().includes("paused and saved"));
-			await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M1257787-prp.save")));
+			await until("there is a save", () => existsSync(join(folder, "gimps-data", "tests", "M756839-prp.save")));
 			work.child.kill("SIGUSR1");
 			await until("it continues", () => work.stderr().includes("continuing"));
 			work.child.kill("SIGINT");
@@ -291,7 +291,7 @@ describe("the command work", () => {
 	);
 
 	it("does not claim to have paused work that is not running, or saved what it could not", async () => {
-		await put("PRP=1,2,1257787,-1\n");
+		await put("PRP=1,2,756839,-1\n");
 		for (const name of ["pause", "resume"]) {
 			const command = start([], name);
 			expect(await command.ended).toBe(0);
@@ -312,7 +312,7 @@ describe("the command work", () => {
 			await command.ended;
 			return command.out();
 		};
-		await until("status shows the save", async () => /A save failed.*M1257787: cannot save/.test(await status()));
+		await until("status shows the save", async () => /A save failed.*M756839: cannot save/.test(await status()));
 		await start([], "resume").ended;
 		await until("status shows the line", async () => /An assignment failed.*cannot read/.test(await status()));
 	});
@@ -328,7 +328,7 @@ describe("the command work", () => {
 		"pauses on the command pause, even across a restart, and shows that in its status file",
 		{ tags: "long" },
 		async () => {
-			await put("PRP=1,2,1257787,-1\n");
+			await put("PRP=1,2,756839,-1\n");
 			const status = async (): Promise<{ readonly running: boolean }> => JSON.parse(await text("status.json"));
 			const args = ["--status", join(folder, "status.json")];
 			const work = start(args);

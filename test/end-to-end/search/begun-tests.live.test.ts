@@ -1,9 +1,9 @@
 // Real daemons that are stopped in the middle of a test, or right after they have found a prime,
 // and one whose save is wrong. test/simulation/hunting has the same situations at the scale of
 // months.
-import { existsSync, readdirSync, rmSync } from "node:fs";
+import { cpSync, existsSync, readdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterAll, afterEach, expect, test } from "vitest";
 import { SaveStore } from "../../../src/engine/saves/saves.ts";
 import { openNodeDatabase } from "../../../src/storage/node-database.ts";
 import { STEADY_SEARCH } from "../../helpers/daemon-process.ts";
@@ -98,30 +98,42 @@ test("a proof survives a crash that loses the record of its result", async () =>
 	}
 });
 
-/** Starts three nodes, of which the first has a wrong result, and waits until that one finds out. */
-async function provokeMistake(earlierMistakes: number) {
-	const [port, folder] = [await freePorts(3), bed.folder()];
-	// No factor ends its test.
-	const exponent = 10_061;
-	const start = (index: number, from: number, to: number, more: readonly string[]) => {
-		const options = ["--port", port + index, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to];
-		return bed.node([...options.map(String), ...more]);
-	};
-	// Each node first works alone. They will agree on the first range, and so trust each other.
+/** The exponent that gets a wrong result. No factor ends its test. */
+const MISTAKEN = 10_061;
+const sharedBed = new TestBed();
+afterAll(() => sharedBed.close());
+let workedAlone: ReturnType<typeof workAlone> | undefined;
+
+function search(port: number, folder: string, from: number, to: number, ...more: readonly string[]) {
+	const options = ["--port", port, "--data-dir", folder, "--workers", 1, "--from", from, "--to", to];
+	return bed.node([...options.map(String), ...more]);
+}
+
+/** Three nodes each work alone. They will agree on their first range, and so trust each other. */
+async function workAlone() {
+	const [port, template] = [await freePorts(3), sharedBed.folder()];
 	for (const index of [0, 1, 2]) {
 		await (
-			await start(index, 10_100, 10_600, ["--exit-when-done"])
+			await search(port + index, template, 10_100, 10_600, "--exit-when-done")
 		).ended;
-		if (index === 0) await writeWrongSave(join(folder, `node-${port}`, "tests"), exponent);
+		if (index === 0) await writeWrongSave(join(template, `node-${port}`, "tests"), MISTAKEN);
 		await (
-			await start(index, exponent, exponent, ["--exit-when-done"])
+			await search(port + index, template, MISTAKEN, MISTAKEN, "--exit-when-done")
 		).ended;
 	}
+	return { port, template };
+}
+
+/** Starts three nodes, of which the first has a wrong result, and waits until that one finds out. */
+async function provokeMistake(earlierMistakes: number) {
+	const { port, template } = await (workedAlone ??= workAlone());
+	const folder = bed.folder();
+	cpSync(template, folder, { recursive: true });
 	if (earlierMistakes > 0) await addMistakes(join(folder, `node-${port}`), earlierMistakes);
-	const faulty = await start(0, 10_100, 10_600, []);
-	const others = await Promise.all([1, 2].map((index) => start(index, 10_100, 10_600, ["--peers", String(port)])));
+	const faulty = await search(port, folder, 10_100, 10_600);
+	const others = await Promise.all([1, 2].map((i) => search(port + i, folder, 10_100, 10_600, `--peers=${port}`)));
 	const { key } = await faulty.logged("listening");
-	const mistake = await faulty.logged("own mistake", { exponent });
+	const mistake = await faulty.logged("own mistake", { exponent: MISTAKEN });
 	expect(mistake).toMatchObject({ level: "error", key, hint: expect.stringContaining("torture") });
 	return { faulty, others, key };
 }

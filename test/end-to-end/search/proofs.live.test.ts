@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { runGimpsNode } from "../../cli/gimps-node.ts";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 
@@ -27,7 +28,7 @@ function start(folder: string, port: number, more: readonly string[]): DaemonPro
 		"--double-check",
 		"0",
 	];
-	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more]);
+	return bed.run(["--port", String(port), "--nice", "0", ...common, ...RANGE, ...more], { env: FAST_TIMERS });
 }
 
 test("a proof that another node has checked counts as a second test, and both nodes can send it to others", async () => {

@@ -7,6 +7,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { savedTests } from "../../../src/engine/saves/saved-tests.ts";
 import { CLI, type DaemonProcess, ROOT } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { until } from "../../helpers/until.ts";
@@ -50,6 +51,7 @@ function submit(args: readonly string[], variables: Readonly<Record<string, stri
 		SLURM_ARRAY_TASK_ID: "3",
 		SLURM_CPUS_ON_NODE: "1",
 		JOB_STATE: STATES.warned,
+		...FAST_TIMERS,
 		...variables,
 	};
 	return bed.run(args, { program: ["bash", SCRIPT], cwd: folder, env, tied: false });
@@ -205,10 +207,12 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 	});
 
 	test("another job takes over the test of a cancelled job, but not of a queued one", async () => {
-		invite(SHORT);
+		// The heir finishes this test, so the prime is a small one.
+		const exponent = 86_243;
+		invite(exponent);
 		const args = ["join", "club.txt", "--prove-above", "0", "--nice", "0"];
 		const first = submit([...args, "--throttle", "10"]);
-		const residues = join(folder, `gimps-data/node-3/tests/M${SHORT}-prp-residues`);
+		const residues = join(folder, `gimps-data/node-3/tests/M${exponent}-prp-residues`);
 		await until("a residue is stored", () => readdirSync(residues).length > 0);
 		await first.end("SIGUSR1");
 		setQueue(3, 4);
@@ -217,11 +221,11 @@ describe("the job script", skipIf(process.platform !== "linux", "needs Linux"), 
 		await until("it takes commands", () => existsSync(join(folder, "gimps-data/node-4/control")));
 		expect(await command("drop node-3 --take-over")).toMatch(/^1 .*job 3 is in the queue/);
 		setQueue(4);
-		expect(await command("drop node-3 --take-over")).toContain(`M${SHORT} resumes at`);
+		expect(await command("drop node-3 --take-over")).toContain(`M${exponent} resumes at`);
 		expect(await savedShare("gimps-data/node-4")).toBe(await savedShare("gimps-data/node-3"));
 		await command("resume");
 		await until("the prime has its proof", () =>
-			existsSync(join(folder, `gimps-data/node-4/proofs/primes/M${SHORT}.proof`)),
+			existsSync(join(folder, `gimps-data/node-4/proofs/primes/M${exponent}.proof`)),
 		);
 		expect(heir.stdout).not.toContain("from the beginning");
 	});

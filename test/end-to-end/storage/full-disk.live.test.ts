@@ -7,6 +7,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
 import { CLI, type DaemonProcess, STEADY_SEARCH } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { suspend } from "../../helpers/process-tree.ts";
@@ -44,6 +45,7 @@ describe("a disk", skipFor(skipReason), () => {
 				["--port", String(port + 1), "--peers", String(port), "--data-dir", disk.folder, ...COMMON, "--workers", "1"],
 				{
 					program: [...disk.program, process.execPath, CLI],
+					env: FAST_TIMERS,
 				},
 			)
 			.listening();

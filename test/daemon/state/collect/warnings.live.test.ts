@@ -95,7 +95,7 @@ it("says that another member still searches when its own range is done", async (
 
 it("shows a failed save, as does the answer to pause, whatever the engine reports afterwards", async ({ skip }) => {
 	skip(!HAS_PROC, "needs /proc");
-	const node = await bed.node(SLOW_TEST);
+	const node = await bed.node([...testOf(216_091), "--throttle", "20"]);
 	await untilSquaring(node);
 	expect(await warningsOf(node)).toBe("");
 	const tests = join(await folderOf(node), "tests");
