@@ -5,6 +5,8 @@ import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
 
 export const CHROMIUM = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
+/** Chromium without its user interface, if that build is installed. It starts and opens pages more cheaply. */
+export const HEADLESS_SHELL = existsSync(`${CHROMIUM}-headless-shell`) ? `${CHROMIUM}-headless-shell` : CHROMIUM;
 
 /** Generous, for busy machines. Only a failing test waits this long. */
 const TIMEOUT_MS = Number(process.env["PATIENCE"] ?? 100_000);
@@ -14,7 +16,10 @@ export const noBrowser = existsSync(CHROMIUM)
 	? undefined
 	: `${CHROMIUM} is not installed (set CHROMIUM to use another path)`;
 
-export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
+/** Turns off the optimizer for WebAssembly. Python runs too briefly in tests to repay the seconds that it takes. */
+export const QUICK_PYTHON_START = ["--js-flags=--no-wasm-tier-up --no-wasm-dynamic-tiering"];
+
+export function launch(executablePath: string = HEADLESS_SHELL, flags: readonly string[] = []): Promise<Browser> {
 	return chromium.launch({
 		executablePath,
 		timeout: TIMEOUT_MS,
@@ -27,6 +32,7 @@ export function launch(executablePath: string = CHROMIUM): Promise<Browser> {
 			"--disable-background-networking",
 			"--disable-component-update",
 			"--disable-sync",
+			...flags,
 		],
 	});
 }

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../teaching/grading/handed-in.ts";
-import { accessibilityViolations, launch, noBrowser } from "./browser.ts";
+import { accessibilityViolations, CHROMIUM, launch, noBrowser, QUICK_PYTHON_START } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 describe("grading in the page", skipFor(noBrowser), () => {
@@ -19,7 +19,8 @@ describe("grading in the page", skipFor(noBrowser), () => {
 	let browser: Browser;
 	beforeAll(async () => {
 		expect((await bed.run(["page", join(folder, "gossip.html")]).ended).code).toBe(0);
-		browser = await launch();
+		// Only the whole browser gives a sandboxed frame a process of its own.
+		browser = await launch(CHROMIUM, QUICK_PYTHON_START);
 	});
 	afterAll(async () => {
 		await browser.close();

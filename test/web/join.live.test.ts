@@ -38,9 +38,9 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		[http, visitors] = [await freePorts(), await freePorts()];
 		ports = [0, 1, 2].map((index) => first + index);
 		const addresses = ["--base-port", first, "--http", http, "--visitors", visitors, "--data-dir", folder];
-		// These nodes do not search, so the visitors find the primes of this range: 2^2203 - 1 to
-		// 2^4423 - 1.
-		const search = ["--workers", 0, "--from", 2_100, "--to", 4_500];
+		// These nodes do not search, so the visitors find the primes of this range: 2^4253 - 1 and 2^4423 - 1.
+		// The range is narrow, because each new visitor verifies the signatures of all earlier results.
+		const search = ["--workers", 0, "--from", 4_200, "--to", 4_430];
 		cluster = new DaemonProcess(["cluster", "--nodes", 3, ...search, ...addresses].map(String));
 		browser = await launch();
 		await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
@@ -86,7 +86,7 @@ describe("a browser as a node", skipFor(noBrowser), () => {
 		await until("each node knows a prime that a visitor found", async () => {
 			const states = await Promise.all(ports.map(stateOf));
 			return states.every(
-				({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 2_203 && ids.includes(finder),
+				({ biggest_prime: prime, biggest_prime_sender: finder }) => prime >= 4_253 && ids.includes(finder),
 			);
 		});
 		await until("each node has accepted a visitor's factor", async () =>

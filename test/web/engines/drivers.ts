@@ -3,12 +3,13 @@
 // BiDi, WebKitGTK by classic WebDriver. WebKitGTK has Safari's engine, but not its shell.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, writeFileSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import { WebSocket } from "ws";
+import { isFullSweep } from "../../helpers/long.ts";
 import { descendants } from "../../helpers/process-tree.ts";
 import { TIMEOUT_MS, until } from "../../helpers/until.ts";
-import { CHROMIUM, launch } from "../browser.ts";
+import { CHROMIUM, HEADLESS_SHELL, launch } from "../browser.ts";
 
 export interface Driver {
 	goto(url: string): Promise<unknown>;
@@ -44,11 +45,12 @@ export function missingProgram(engine: Engine): string | undefined {
 	return missing === undefined ? undefined : `there is no ${missing} (.ci/run names Debian's packages)`;
 }
 
-async function chromium({ prefix, home }: Place): Promise<Driver> {
+async function chromium({ prefix, home }: Place, isAnimated: boolean): Promise<Driver> {
 	const script = join(home, "chromium");
-	writeFileSync(script, `#!/bin/sh\nexec ${prefix.join(" ")} ${CHROMIUM} "$@"\n`, { mode: 0o755 });
+	const program = isFullSweep ? CHROMIUM : HEADLESS_SHELL;
+	writeFileSync(script, `#!/bin/sh\nexec ${prefix.join(" ")} ${program} "$@"\n`, { mode: 0o755 });
 	const browser = await launch(script);
-	const page = await browser.newPage();
+	const page = await browser.newPage({ reducedMotion: isAnimated ? "no-preference" : "reduce" });
 	page.setDefaultTimeout(TIMEOUT_MS);
 	const errors: string[] = [];
 	page.on("pageerror", (error) => errors.push(error.message));
@@ -71,13 +73,21 @@ const FIREFOX_PREFERENCES = {
 	"dom.ipc.processCount": 1,
 	"dom.ipc.processPrelaunch.enabled": false,
 	"fission.autostart": false,
+	// Firefox would optimize all of Python's WebAssembly code in the background.
+	"javascript.options.wasm_optimizingjit": isFullSweep,
+	"browser.newtabpage.enabled": false,
+	"browser.newtab.preload": false,
+	"extensions.webextensions.remote": false,
 };
 
 /** Firefox logs this as an error even if the page handles it. */
 const LOST_WEBSOCKET = /(connection to the server at|The connection to) wss?:/;
 
-async function firefox(place: Place): Promise<Driver> {
-	const preferences = Object.entries(FIREFOX_PREFERENCES).map(([name, value]) => `user_pref("${name}", ${value});\n`);
+async function firefox(place: Place, isAnimated: boolean): Promise<Driver> {
+	const motion = isAnimated ? {} : { "ui.prefersReducedMotion": 1, "layout.frame_rate": 10 };
+	const preferences = Object.entries({ ...FIREFOX_PREFERENCES, ...motion }).map(
+		([name, value]) => `user_pref("${name}", ${value});\n`,
+	);
 	writeFileSync(join(place.home, "user.js"), preferences.join(""));
 	const port = await place.port();
 	const program = start(place, [
@@ -153,12 +163,20 @@ const COLLECT_ERRORS = `if (window.testErrors === undefined) {
 	addEventListener("unhandledrejection", (event) => testErrors.push(String(event.reason)));
 }`;
 
-async function webkit(place: Place): Promise<Driver> {
+async function webkit(place: Place, isAnimated: boolean): Promise<Driver> {
 	const port = await place.port();
+	mkdirSync(join(place.home, "gtk-3.0"));
+	writeFileSync(join(place.home, "gtk-3.0", "settings.ini"), `[Settings]\ngtk-enable-animations=${isAnimated}\n`);
 	// The display listens on an abstract socket only, which belongs to the host's network namespace,
 	// so other rooms may use the same number.
 	const script = `Xvfb -displayfd 1 -nolisten unix -screen 0 1400x1100x24 | { read display; DISPLAY=:$display exec WebKitWebDriver --port=${port}; }`;
-	const program = start(place, ["sh", "-c", script], { WEBKIT_DISABLE_COMPOSITING_MODE: "1", NO_AT_BRIDGE: "1" });
+	const program = start(place, ["sh", "-c", script], {
+		WEBKIT_DISABLE_COMPOSITING_MODE: "1",
+		NO_AT_BRIDGE: "1",
+		XDG_CONFIG_HOME: place.home,
+		// Python runs too briefly to repay the optimizer for WebAssembly.
+		JSC_useOMGJIT: String(isFullSweep),
+	});
 	const request = async <T>(path: string, body?: object): Promise<T> => {
 		const options = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
 		// The driver closes idle connections without notice, so none is used twice.

@@ -5,7 +5,8 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { LANGUAGES } from "../../../src/teaching/exercise/languages.ts";
-import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { isFullSweep } from "../../helpers/long.ts";
+import { engineSkipReason, enginesOf, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
 const SCREENSHOTS = process.env["SCREENSHOTS"];
@@ -25,7 +26,8 @@ const MISTAKES = {
 	},
 };
 
-for (const engine of ENGINES) {
+// Each engine reports the line of an error in its own way. ../exercise.live.test.ts covers Chromium.
+for (const engine of enginesOf("firefox", "webkit")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -39,7 +41,8 @@ for (const engine of ENGINES) {
 				SCREENSHOTS !== undefined && tab.screenshot(join(SCREENSHOTS, `${engine}-${name}.png`));
 			await tab.goto(`${pathToFileURL(file).href}#exercise`);
 			await tab.click("button", "Skip");
-			for (const language of ["js", "py"] as const) {
+			// The gate runs Python in WebKit only in grading.live.test.ts.
+			for (const language of isFullSweep || engine === "firefox" ? (["js", "py"] as const) : (["js"] as const)) {
 				await (language === "js" ? tab.resize(1_366, 768) : tab.resize(390, 664));
 				await tab.click("a", "Exercise");
 				await tab.click("button", LANGUAGES[language]);

@@ -2,10 +2,10 @@
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
-for (const engine of ENGINES) {
+for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -14,7 +14,7 @@ for (const engine of ENGINES) {
 		test("gossip.html spreads a rumour, also in a network that the reader chooses", async () => {
 			const file = join(room.folder(), "gossip.html");
 			expect((await room.run(["page", file]).ended).code).toBe(0);
-			const tab = await room.browser(engine);
+			const tab = await room.browser(engine, "phone", { isAnimated: true });
 			await tab.resize(390, 664);
 			await tab.goto(pathToFileURL(file).href);
 			await tab.waitFor("h1", "Can you stop the rumour?");

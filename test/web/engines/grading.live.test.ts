@@ -4,7 +4,7 @@ import { pathToFileURL } from "node:url";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
-import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, Room } from "./room.ts";
 import { zipOf } from "../../teaching/grading/handed-in.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
@@ -21,7 +21,8 @@ const CHOOSE_FILES = `(() => {
 	Object.defineProperty(input, "files", { value: files }).dispatchEvent(new Event("change"));
 })()`;
 
-for (const engine of ENGINES) {
+// In WebKit, the worker of a page from the disk cannot read a Blob.
+for (const engine of enginesOf("webkit")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));

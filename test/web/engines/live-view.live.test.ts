@@ -1,15 +1,15 @@
 // The main path of a cluster's live view, in each browser engine.
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../helpers/until.ts";
-import { engineSkipReason, ENGINES, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
-for (const engine of ENGINES) {
-	describe(engine, skipFor(engineSkipReason(engine)), () => {
-		let room: Room;
-		beforeEach(async () => void (room = await Room.open()));
-		afterEach(() => room.close());
+let room: Room;
+beforeEach(async () => void (room = await Room.open()));
+afterEach(() => room.close());
 
+for (const engine of enginesOf("webkit")) {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		test("the live view shows a rumour, takes a command, and opens its other views", async () => {
 			const http = await room.port();
 			room.run(["cluster", "--nodes", 3, "--workers", 0, "--http", http, "--data-dir", room.folder()]);
@@ -26,7 +26,11 @@ for (const engine of ENGINES) {
 			await tab.waitFor("#search-title");
 			expect(await tab.errors()).toEqual([]);
 		});
+	});
+}
 
+for (const engine of enginesOf("firefox")) {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		test("the live view works with a password", async () => {
 			const http = await room.port();
 			const args = ["cluster", "--nodes", 3, "--workers", 0, "--http", http, "--data-dir", room.folder()];

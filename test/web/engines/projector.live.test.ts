@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
-import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
 const NAMES = "Ada,Maximilian,Zo\u00eb,Priyanka,Li,Oluwaseun,Jos\u00e9,Wilhelmina-Charlotte,Noor,Tom".split(",");
@@ -12,7 +12,7 @@ const NAMES = "Ada,Maximilian,Zo\u00eb,Priyanka,Li,Oluwaseun,Jos\u00e9,Wilhelmin
 const RULES_PASSED = [4, 9, 2, 4, 7, 0, 4, 5, 8];
 const screenshots = process.env["SCREENSHOTS"];
 
-for (const engine of ENGINES) {
+for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));

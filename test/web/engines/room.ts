@@ -7,17 +7,25 @@ import { once } from "node:events";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { CLI, type DaemonProcess, type ProcessOptions } from "../../helpers/daemon-process.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { labSkipReason, NetworkLab } from "../../helpers/network-lab.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { DRIVERS, type Engine, missingProgram } from "./drivers.ts";
 import { Tab } from "./tab.ts";
 
-export const ENGINES = Object.keys(DRIVERS) as Engine[];
 const HOSTS = ["laptop", "phone"] as const;
 type Host = (typeof HOSTS)[number];
 /** The laptop's address, as the phone sees it. */
 export const LAPTOP = "10.77.0.1";
+
+/**
+ * The engines in which a case runs: all in the full sweeps, and otherwise the given ones. In the gate, each engine must
+ * still open gossip.html, the dashboard and the page for phones, and a case keeps any engine in which it found a bug.
+ */
+export function enginesOf(...inGate: Engine[]): Engine[] {
+	return isFullSweep ? (Object.keys(DRIVERS) as Engine[]) : inGate;
+}
 
 /** Why this machine cannot test the engine; undefined if it can. */
 export function engineSkipReason(engine: Engine): string | undefined {
@@ -85,11 +93,14 @@ export class Room {
 
 	/**
 	 * Starts a browser with an empty profile. The live view is served on loopback only, so it needs a
-	 * browser on the laptop.
+	 * browser on the laptop. Animations keep a processor busy, so by default only the full sweeps show them.
 	 */
-	async browser(engine: Engine, host: Host = "phone"): Promise<Tab> {
+	async browser(engine: Engine, host: Host = "phone", { isAnimated = isFullSweep } = {}): Promise<Tab> {
 		const tab = new Tab(
-			await DRIVERS[engine]({ prefix: this.lab.on(host), home: this.folder(), port: () => this.port(host) }),
+			await DRIVERS[engine](
+				{ prefix: this.lab.on(host), home: this.folder(), port: () => this.port(host) },
+				isAnimated,
+			),
 		);
 		this.#tabs.push(tab);
 		return tab;

@@ -4,7 +4,7 @@ import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import type { Message } from "../../../src/protocol/respond.ts";
 import { until } from "../../helpers/until.ts";
 import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
-import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
 /** The node's own routines never send a PONG with ttl 3, so such a message comes from this one. */
@@ -14,7 +14,7 @@ const ROUTINE = `def send_pings_to_everyone():
         send_message_to(peer, {"msg_type": PONG, "ttl": 3, "data": None}, False)
 `;
 
-for (const engine of ENGINES) {
+for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));

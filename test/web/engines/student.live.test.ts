@@ -6,12 +6,12 @@ import type { ClusterState } from "../../../src/daemon/http/contract.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { until } from "../../helpers/until.ts";
 import { ScriptedStudent } from "../../teaching/classroom/scripted-student.ts";
-import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
 const screenshots = process.env["SCREENSHOTS"];
 
-for (const engine of ENGINES) {
+for (const engine of enginesOf("chromium")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		let room: Room;
 		beforeEach(async () => void (room = await Room.open()));
@@ -23,7 +23,7 @@ for (const engine of ENGINES) {
 			const students = async () =>
 				((await (await fetch(`http://127.0.0.1:${http}/cluster`)).json()) as ClusterState).lesson!.students;
 			const ada = async () => (await students()).find(({ name }) => name === "Ada")!;
-			const tab = await room.browser(engine);
+			const tab = await room.browser(engine, "phone", { isAnimated: true });
 			const save = async (name: string) =>
 				screenshots !== undefined && (await tab.screenshot(join(screenshots, `${name}-${engine}.png`)));
 			await until("the class is open", () => teacher.stderr.includes("students join"));

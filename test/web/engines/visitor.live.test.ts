@@ -3,43 +3,44 @@ import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import type { NodeState } from "../../../src/daemon/state/node-state.ts";
 import { until } from "../../helpers/until.ts";
 import { importScript, VISITOR_ID } from "../../old-data/browser-profile.ts";
-import { engineSkipReason, ENGINES, LAPTOP, Room } from "./room.ts";
+import { engineSkipReason, enginesOf, LAPTOP, Room } from "./room.ts";
 import { skipFor } from "../../helpers/skip.ts";
 
-for (const engine of ENGINES) {
+let room: Room;
+let [visitors, http, folder] = [0, 0, ""];
+beforeEach(async () => {
+	room = await Room.open();
+	[visitors, http, folder] = [await room.port(), await room.port(), room.folder()];
+});
+afterEach(() => room.close());
+
+/** The node runs no tests, so all results are the visitor's. */
+async function startNode(from: number, to: number) {
+	const node = room.run([
+		"--visitors",
+		visitors,
+		"--http",
+		http,
+		"--workers",
+		0,
+		"--from",
+		from,
+		"--to",
+		to,
+		"--data-dir",
+		folder,
+	]);
+	await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
+	return node;
+}
+const state = async (): Promise<NodeState> =>
+	(await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState;
+const visitorsLink = () =>
+	until("the visitor is connected", async () => (await state()).links.find(({ name }) => name === "Ada"));
+
+// In Firefox, a worker that starts another worker can hang.
+for (const engine of enginesOf("firefox")) {
 	describe(engine, skipFor(engineSkipReason(engine)), () => {
-		let room: Room;
-		let [visitors, http, folder] = [0, 0, ""];
-		beforeEach(async () => {
-			room = await Room.open();
-			[visitors, http, folder] = [await room.port(), await room.port(), room.folder()];
-		});
-		afterEach(() => room.close());
-
-		/** The node runs no tests, so all results are the visitor's. */
-		async function startNode(from: number, to: number) {
-			const node = room.run([
-				"--visitors",
-				visitors,
-				"--http",
-				http,
-				"--workers",
-				0,
-				"--from",
-				from,
-				"--to",
-				to,
-				"--data-dir",
-				folder,
-			]);
-			await until("visitors are served", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
-			return node;
-		}
-		const state = async (): Promise<NodeState> =>
-			(await (await fetch(`http://127.0.0.1:${http}/state`)).json()) as NodeState;
-		const visitorsLink = () =>
-			until("the visitor is connected", async () => (await state()).links.find(({ name }) => name === "Ada"));
-
 		test("a visitor joins, finds a prime, starts a rumour, outlasts the server, and comes back as the same node", async () => {
 			const [node, tab] = await Promise.all([startNode(4_100, 4_300), room.browser(engine)]);
 			await tab.resize(390, 664);
@@ -71,7 +72,12 @@ for (const engine of ENGINES) {
 			expect((await visitorsLink()).peer).toBe(id);
 			expect(await tab.errors()).toEqual([]);
 		});
+	});
+}
 
+// WebKit freezes the workers of a page that it keeps for the Back button.
+for (const engine of enginesOf("webkit")) {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		test("a page that is left does not keep the next one from starting, and works again after Back", async () => {
 			const [, tab] = await Promise.all([startNode(4_100, 100_000), room.browser(engine)]);
 			for (const name of ["Ada", "Sofia", "Sophie"]) {
@@ -82,7 +88,11 @@ for (const engine of ENGINES) {
 			await tab.evaluate("void setTimeout(() => history.go(-2), 100)");
 			await until("Sofia is back", async () => (await state()).links.some((link) => link.name === "Sofia"));
 		});
+	});
+}
 
+for (const engine of enginesOf("chromium")) {
+	describe(engine, skipFor(engineSkipReason(engine)), () => {
 		test("a visitor of release 0928ff9b keeps the key, delivers the old results, and resumes the saved test", async () => {
 			const [, tab] = await Promise.all([startNode(216_103, 216_103), room.browser(engine)]);
 			await tab.goto(`http://${LAPTOP}:${visitors}/`);
