@@ -49,7 +49,7 @@ test("a limit costs only one row or one bonus, and is named", { timeout: 300_000
 
 test("each student of a generated class has the grade of their own files alone", { timeout: 600_000 }, async () => {
 	const [together, alone] = [bed.folder(), bed.folder()];
-	const classes = seedsOf([2, 4, 8]).map((seed) => ({ seed, ...generateClass(seed) }));
+	const classes = seedsOf([8], [8], [2, 4, 8]).map((seed) => ({ seed, ...generateClass(seed) }));
 	const folders = classes.map(({ seed, files }) => writeFolder(join(together, `${seed}`), files));
 	const students = classes.flatMap(({ seed, students: all }) => all.map((student) => ({ seed, ...student })));
 	const mainFiles = students.map(({ seed, id, work }) => {

@@ -23,6 +23,9 @@ function countMarked(mark: string): number {
 	return commands.filter((args) => args.includes(mark) && !args.includes("judge")).length;
 }
 
+/** Blocks a node for ever, like an endless loop, but without using a processor. */
+const BLOCK = "Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0)";
+
 /**
  * Accepts connections, and never reads or sends anything. It and its child, which does nothing,
  * ignore SIGTERM.
@@ -32,7 +35,7 @@ const { spawn } = require("node:child_process");
 process.on("SIGTERM", () => {});
 if (process.argv[1] !== "child") {
 	spawn(process.execPath, ["-e", "process.on('SIGTERM', () => {}); setInterval(() => {}, 1000)", "child", process.argv[2]], { stdio: "inherit" });
-	require("node:net").createServer({ pauseOnConnect: true }, () => { for (;;); }).listen(Number(process.argv[1]), "127.0.0.1");
+	require("node:net").createServer({ pauseOnConnect: true }, () => ${BLOCK}).listen(Number(process.argv[1]), "127.0.0.1");
 }`;
 
 describe("a node that hangs", { tags: "long" }, () => {
@@ -132,7 +135,7 @@ let id = 0;
 require("node:net").createServer((link) => {
 	require("node:readline").createInterface({ input: link }).on("line", (line) => {
 		const { msg_type } = JSON.parse(line);
-		while (msg_type === "");
+		if (msg_type === "") ${BLOCK};
 		const pong = { msg_type: "PONG", msg_id: ++id, msg_forwarder: port, msg_originator: port, ttl: 0, data: null };
 		if (msg_type === "PING") link.write(JSON.stringify(pong) + "\\n");
 	});

@@ -1,15 +1,13 @@
 // Nodes in other languages: the judge passes the course's solutions, and reports each deliberate
 // mistake in nodes/ at the checks that cover it.
-import { spawnSync } from "node:child_process";
 import { afterAll, expect, test } from "vitest";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
 import { skipIf } from "../../helpers/skip.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
-import { failures, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
+import { failures, findPython, localPath, QUICK_PERIODS, runJudge } from "./run-judge.ts";
 
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
-
-const IN_PYTHON = skipIf(!hasPython, "python3 is not installed");
+const PYTHON = findPython();
+const IN_PYTHON = skipIf(PYTHON === "", "python3 is not installed");
 
 const bed = new TestBed();
 afterAll(() => bed.close());
@@ -24,23 +22,19 @@ test.concurrent("the solution in JavaScript passes all levels", async () => {
 });
 
 test.concurrent("the solution in Python passes all levels", IN_PYTHON, async () => {
-	const report = await runJudge(
-		bed,
-		["python3", localPath("solutions/node.py"), "{port}", "{peers}"],
-		["--level", "7"],
-	);
+	const report = await runJudge(bed, [PYTHON, localPath("solutions/node.py"), "{port}", "{peers}"], ["--level", "7"]);
 	expect({ ...failures(report), ...failures(report, "not reached") }).toEqual({});
 });
 
 test.concurrent("a prime that was announced before the second peer joined is not a mistake", IN_PYTHON, async () => {
-	const report = await runJudge(bed, ["python3", localPath("nodes/finds-early.py"), "{port}", "{peers}"]);
+	const report = await runJudge(bed, [PYTHON, localPath("nodes/finds-early.py"), "{port}", "{peers}"]);
 	expect(failures(report)).toEqual({});
 });
 
 test.concurrent("a copy to a new peer whose PING was read before the PRIME is not a mistake", IN_PYTHON, async () => {
 	const report = await runJudge(
 		bed,
-		["python3", localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"],
+		[PYTHON, localPath("nodes/reads-in-turn.py"), "{port}", "{peers}"],
 		["--level", "4"],
 	);
 	expect(failures(report)).toEqual({});
@@ -48,7 +42,7 @@ test.concurrent("a copy to a new peer whose PING was read before the PRIME is no
 
 test.concurrent("what a node prints is shown, although Python buffers its output", IN_PYTHON, async () => {
 	const program = "import runpy; print('my', 'node'); runpy.run_module('same-ttl', run_name='__main__')";
-	const judge = bed.run(["judge", "--check", "forward-ttl", "--", "python3", "-c", program, "{port}", "{peers}"], {
+	const judge = bed.run(["judge", "--check", "forward-ttl", "--", PYTHON, "-c", program, "{port}", "{peers}"], {
 		env: { ...QUICK_PERIODS, PYTHONUNBUFFERED: "", PYTHONPATH: localPath("nodes") },
 	});
 	await judge.ended;
@@ -71,7 +65,7 @@ const MISTAKES: readonly (readonly [name: string, level: number, breaks: readonl
 test.concurrent.each(MISTAKES)("the judge finds the mistake %s", IN_PYTHON, async (name, level, breaks) => {
 	const report = await runJudge(
 		bed,
-		["python3", localPath(`nodes/${name}.py`), "{port}", "{peers}"],
+		[PYTHON, localPath(`nodes/${name}.py`), "{port}", "{peers}"],
 		["--level", String(level)],
 	);
 	expect(new Set(Object.keys(failures(report)))).toEqual(new Set(breaks));

@@ -1,10 +1,8 @@
 // judge --network: copies of a node with few links and lazy push reach all targets, and copies that
 // flood do not.
-import { fileURLToPath } from "node:url";
 import { expect, test } from "vitest";
 import { DaemonProcess } from "../../helpers/daemon-process.ts";
-
-const localPath = (name: string): string => fileURLToPath(new URL(name, import.meta.url));
+import { findPython, localPath } from "./run-judge.ts";
 
 async function levelsOf(
 	command: readonly string[],
@@ -15,7 +13,7 @@ async function levelsOf(
 }
 
 test("a node with few links and lazy push reaches all targets", async () => {
-	const { code, levels } = await levelsOf(["python3", localPath("solutions/lazy-node.py"), "{port}", "{peers}"]);
+	const { code, levels } = await levelsOf([findPython(), localPath("solutions/lazy-node.py"), "{port}", "{peers}"]);
 	expect(levels.filter(({ passed }) => !passed)).toEqual([]);
 	expect(code).toBe(0);
 });

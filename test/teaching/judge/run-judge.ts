@@ -1,4 +1,5 @@
 // Runs the judge as a process, with shorter periods than the default ones, and returns its report.
+import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
@@ -32,6 +33,15 @@ export interface Report {
 
 export function localPath(name: string): string {
 	return fileURLToPath(new URL(name, import.meta.url));
+}
+
+/**
+ * The path of Python's interpreter, or "" if there is none. The judge starts dozens of nodes, and `python3` may be a
+ * version manager's script, which costs more than a node.
+ */
+export function findPython(): string {
+	const { status, stdout } = spawnSync("python3", ["-c", "import sys; print(sys.executable)"], { encoding: "utf8" });
+	return status === 0 ? stdout.trim() : "";
 }
 
 export async function runJudge(
