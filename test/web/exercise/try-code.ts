@@ -65,8 +65,8 @@ export async function tryCode(
 }
 
 /**
- * Like tryCode(), for a test of the rules and their hints. These do not depend on the simulated network, which in Python
- * takes most of the time and so runs only in the full sweeps.
+ * Like tryCode(), for a test of the rules and their hints. These do not depend on the simulated network, which in
+ * Python takes most of the time and so runs only in the full sweeps.
  */
 export function tryRules(code: string, language: Language): Promise<Tried> {
 	return tryCode(code, language, "exercise", language === "py" && !isFullSweep ? ["simulation"] : []);
