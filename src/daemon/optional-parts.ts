@@ -15,7 +15,7 @@ interface SwarmDependencies {
 	readonly identity: Identity;
 	readonly emit: Emit;
 	readonly feed: (input: Input) => void;
-	readonly onTwinFound: () => void;
+	readonly onDuplicateKey: () => void;
 }
 
 export type CreateSwarm = (dependencies: SwarmDependencies) => TransportOptions["swarm"];
@@ -36,7 +36,7 @@ function swarmOptions(
 	config: NodeConfig,
 	name: string,
 	dht: DhtPackage,
-	{ identity, emit, feed, onTwinFound }: SwarmDependencies,
+	{ identity, emit, feed, onDuplicateKey }: SwarmDependencies,
 ): SwarmOptions {
 	const { quiet } = config;
 	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
@@ -53,7 +53,7 @@ function swarmOptions(
 		onRelaying: isRelay ? () => emit("relaying", { hint: "pass --relay false to disable this" }) : null,
 		onFound: (addresses, isBack) => feed({ type: "addresses-found", addresses, isBack }),
 		onDhtReachable: (isReachable) => emit(isReachable ? "table-reached" : "table-missed", { join: name }),
-		onTwinFound,
+		onDuplicateKey,
 		onNobodyFound: () => emit("nobody-found", { join: name, hint }),
 	};
 }

@@ -47,7 +47,7 @@ export interface RendezvousOptions {
 	readonly admits: (host: string) => boolean;
 	readonly onAccepted: (stream: SecretStream, isRelayed: boolean) => void;
 	/** Called if another running node has the same key. */
-	readonly onTwinFound?: () => void;
+	readonly onDuplicateKey?: () => void;
 }
 
 /**
@@ -129,9 +129,9 @@ export class Rendezvous {
 	}
 
 	async #checkForDuplicateKey(dht: HyperDHT): Promise<void> {
-		const { onTwinFound } = this.#options;
-		if (onTwinFound === undefined) return;
-		if ((await this.#duplicateKeyDetector.hasDuplicateKey(dht)) && !this.#closing.signal.aborted) onTwinFound();
+		const { onDuplicateKey } = this.#options;
+		if (onDuplicateKey === undefined) return;
+		if ((await this.#duplicateKeyDetector.hasDuplicateKey(dht)) && !this.#closing.signal.aborted) onDuplicateKey();
 	}
 
 	get canRelay(): boolean {

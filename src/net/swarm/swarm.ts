@@ -36,7 +36,7 @@ const MAX_UNPUNCHABLE_KEYS = 256;
  */
 const REPLACE_INTERVAL_MS = 2_000;
 
-export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap" | "onTwinFound"> {
+export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed" | "bootstrap" | "onDuplicateKey"> {
 	/** The name of the network. */
 	readonly name: string;
 	/**

@@ -335,10 +335,10 @@ describe("a key proof", () => {
 	});
 
 	it.for([
-		{ id: 1, isGenuine: true, hasTwin: true },
-		{ id: 9_999, isGenuine: true, hasTwin: false },
-		{ id: 1, isGenuine: false, hasTwin: false },
-	])("leaves a duplicate key to the lower id: %o", ({ id, isGenuine, hasTwin }) => {
+		{ id: 1, isGenuine: true, hasDuplicateKey: true },
+		{ id: 9_999, isGenuine: true, hasDuplicateKey: false },
+		{ id: 1, isGenuine: false, hasDuplicateKey: false },
+	])("leaves a duplicate key to the lower id: %o", ({ id, isGenuine, hasDuplicateKey }) => {
 		const node = new ScriptedNode({ workers: 0 });
 		const peer = node.connect({ id, binding: "private" });
 		if (isGenuine) peer.proveKey(node.key, "private");
@@ -347,7 +347,7 @@ describe("a key proof", () => {
 			peer.send("KEY", { key: node.key, challenge: keyOf("challenge") });
 			peer.send("PROOF", peer.got("PROOF")[0]!.data);
 		}
-		expect(node.core.hasTwin).toBe(hasTwin);
+		expect(node.core.hasDuplicateKey).toBe(hasDuplicateKey);
 	});
 
 	it("is verified at most twice", () => {
