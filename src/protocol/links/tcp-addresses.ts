@@ -135,6 +135,7 @@ export class TcpAddresses {
 	readonly #random: () => number;
 	/** The target number of links, from the latest call of takeDue(). */
 	#wantedLinks = Infinity;
+	/** The times of the latest dials to unproven addresses, oldest first. */
 	#unprovenDials: readonly number[] = [];
 	/** The times at which this node has rotated a link (see ROTATION_PAUSES_MS). */
 	#rotations: number[] = [];
@@ -329,10 +330,12 @@ export class TcpAddresses {
 	take(now: number, address: string): boolean {
 		const entry = this.entries.get(address)!;
 		const isLearned = entry.kind === "learned";
+		const isRateLimited = isLearned && entry.isUnproven;
+		if (isRateLimited && !this.#mayDialUnproven(now)) return false;
 		const holdsUp = ({ isInUse, id, kind }: Entry): boolean =>
 			isInUse && id === entry.id && (isLearned || kind === "configured");
 		if (entry.id !== null && [...this.entries.values()].some(holdsUp)) return false;
-		if (isLearned && entry.isUnproven && !this.#allowUnprovenDial(now)) return false;
+		if (isRateLimited) this.#unprovenDials = [...this.#unprovenDials, now].slice(-MAX_UNPROVEN_DIALS_PER_MINUTE);
 		entry.state = entry.state === "lost" ? "redialling" : "dialling";
 		entry.dialledAt = now;
 		return true;
@@ -341,11 +344,8 @@ export class TcpAddresses {
 	/**
 	 * Enforces MAX_UNPROVEN_DIALS_PER_MINUTE with a sliding window. A token bucket would allow twice as many at first.
 	 */
-	#allowUnprovenDial(now: number): boolean {
-		const recent = this.#unprovenDials.filter((time) => now - time < 60_000);
-		const isAllowed = recent.length < MAX_UNPROVEN_DIALS_PER_MINUTE;
-		this.#unprovenDials = isAllowed ? [...recent, now] : recent;
-		return isAllowed;
+	#mayDialUnproven(now: number): boolean {
+		return this.#unprovenDials.length < MAX_UNPROVEN_DIALS_PER_MINUTE || now - this.#unprovenDials[0]! >= 60_000;
 	}
 
 	/** The lost learned addresses whose pause is over. Call this after takeDue(). */

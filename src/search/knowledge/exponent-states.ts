@@ -54,6 +54,8 @@ export class Chunk {
 	readonly states: Uint8Array;
 	/** How many exponents are in each state. */
 	readonly counts = new Uint16Array(STATE_NAMES.length);
+	/** An interval without UNCHECKED exponents. A node asks for the same interval after almost every input. */
+	#checked: Block | null = null;
 
 	constructor(start: number) {
 		this.start = start;
@@ -74,6 +76,7 @@ export class Chunk {
 		this.counts[this.states[index]!]!--;
 		this.counts[state]!++;
 		this.states[index] = state;
+		if (state === UNCHECKED) this.#checked = null;
 	}
 
 	/**
@@ -82,11 +85,12 @@ export class Chunk {
 	 */
 	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
-		if (count === 0) return 0;
+		if (count === 0 || (this.#checked?.start === start && this.#checked.end === end)) return 0;
 		let index = this.states.indexOf(UNCHECKED, Math.max(0, this.index(start)));
 		for (; index >= 0 && index < this.index(end); index = this.states.indexOf(UNCHECKED, index + 1)) {
 			this.set(index, hasSmallFactor(this.exponent(index)) ? SMALL_FACTOR : OPEN);
 		}
+		this.#checked = { start, end };
 		return count - this.counts[UNCHECKED]!;
 	}
 

@@ -30,7 +30,7 @@ export class Postponed {
 	readonly #countByKey = new Map<number, number>();
 	/** The postponed exponents of long tests, from the start of the range up. */
 	readonly #long = new Set<number>();
-	/** The cached lowest exponents in `#long`; null after a change. */
+	/** The cached lowest exponents in `#long`; null after a change that may affect them. */
 	#lowestLong: readonly number[] | null = null;
 	/** When the postponements of an earlier run end, by exponent. */
 	#restored = new Map<number, number>();
@@ -53,7 +53,7 @@ export class Postponed {
 		const isLong = this.#restored.delete(exponent) || isLongTest(exponent, seconds);
 		if (!isLong || exponent < this.#from) return;
 		this.#long.add(exponent);
-		this.#lowestLong = null;
+		if (exponent < (this.#lowestLong?.[MAX_STORED - 1] ?? Infinity)) this.#lowestLong = null;
 	}
 
 	/**
