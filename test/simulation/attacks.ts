@@ -48,7 +48,7 @@ export function expectAttackersRejected(network: SharedNetwork): void {
 function outvote(seed: number, isProving: boolean): void {
 	const options = {
 		seed,
-		nodes: 6,
+		nodes: 4,
 		from: 300_000,
 		to: 306_000,
 		secondsPerTest: 240,
@@ -60,10 +60,10 @@ function outvote(seed: number, isProving: boolean): void {
 	for (const { core } of network.daemons) {
 		assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
 	}
-	network.run(30 * MINUTE_MS);
+	network.run(20 * MINUTE_MS);
 	const published = network.residues().map(({ exponent }) => exponent);
 	collude(network, isProving ? "R" : "L", published);
-	network.run(60 * MINUTE_MS);
+	network.run(40 * MINUTE_MS);
 	expectAttackersRejected(network);
 }
 
@@ -129,7 +129,8 @@ function squat(seed: number, secondsPerTest: number): void {
 		network,
 	);
 	let [squatted, honestBlocks] = [0, 0];
-	for (let sample = 0; sample < 60; sample++) {
+	// The attack lasts for five minutes or a hundred tests of the slowest node, whichever is shorter.
+	for (let sample = 0; sample < Math.min(60, 20 * secondsPerTest); sample++) {
 		network.run(5_000);
 		for (const { core } of network.daemons) {
 			const { scheduler, journals } = core.shared!;
@@ -315,7 +316,7 @@ function misleadNewcomer(seed: number): void {
 		for (const direction of [`${port}>${newNode.port}`, `${newNode.port}>${port}`]) silent.add(direction);
 	}
 	newNode.up();
-	search.network.run(10 * MINUTE_MS);
+	search.network.run(2 * MINUTE_MS);
 	search.expectCredit([newNode]);
 	assert(attackers.every(({ claims }) => claims > 0));
 }

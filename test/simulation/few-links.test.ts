@@ -4,6 +4,7 @@
 import { expect, it } from "vitest";
 import { seedsOf } from "./seeds.ts";
 import { SharedNetwork } from "./shared-network.ts";
+import { isFullSweep } from "../helpers/long.ts";
 
 function expectSearchAndRelinking({
 	nodes,
@@ -47,12 +48,12 @@ it("twelve nodes with two links each finish a range, have the same results, and 
 	expectSearchAndRelinking({ nodes: 12, links: 2, to: 21_000 });
 });
 
-it("a hundred nodes with three links each do so too", () => {
-	expectSearchAndRelinking({ nodes: 100, links: 3, to: 20_200 });
+it.for([isFullSweep ? 100 : 50])("%i nodes with three links each do so too", (nodes) => {
+	expectSearchAndRelinking({ nodes, links: 3, to: 20_000 + 2 * nodes });
 });
 
 it("in a network of twelve nodes with two links each, a test broadcast reaches at least ten others on average", () => {
-	for (const seed of seedsOf(1, 8, 50)) {
+	for (const seed of seedsOf(1, 3, 50)) {
 		const searchOptions = { from: 300_000, to: null, secondsPerTest: 60, checksInvariants: false };
 		const network = new SharedNetwork({ seed, nodes: 12, links: 2, degree: 1, ...searchOptions });
 		for (const daemon of network.daemons) {

@@ -10,7 +10,8 @@ import { SharedNetwork } from "./shared-network.ts";
 import type { SharedSearch } from "../../src/search/shared/shared-search.ts";
 
 /** The seeds in which false primes once cost most time; in the last one the search never ended. */
-const seeds = seedsOf([12, 15, 36]);
+const FALSE_PRIME_SEEDS = seedsOf([12, 15, 36]);
+const SEEDS = seedsOf([12], [12], FALSE_PRIME_SEEDS);
 
 const HONEST = 8;
 const RANGE = { from: 131_072, to: 137_000, secondsPerTest: 4 };
@@ -78,18 +79,21 @@ interface SearchRun {
 const SINGLE_RUN_SHARE_FACTOR = 1.5;
 
 /** Runs searches with a ninth node, which `corrupt` makes a liar before it starts. */
-function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST): SharedNetwork[] {
+function searchWithLiar(corrupt: Corrupt, maxShare = 1 / HONEST, seeds = SEEDS): SharedNetwork[] {
 	const runs = seeds.map((seed) => runSearch(seed, corrupt, SINGLE_RUN_SHARE_FACTOR * maxShare));
 	const shares = runs.map(({ share }) => share);
 	expect(shares.reduce((sum, share) => sum + share, 0) / shares.length, `seeds ${seeds.join(" ")}`).toBeLessThanOrEqual(
 		maxShare,
 	);
-	expectLittleSlowdown(runs.map(({ time }) => time));
+	expectLittleSlowdown(
+		seeds,
+		runs.map(({ time }) => time),
+	);
 	return runs.map(({ network }) => network);
 }
 
 /** Expects that the search takes hardly longer than without a liar. times: one for each seed. */
-function expectLittleSlowdown(times: readonly number[]): void {
+function expectLittleSlowdown(seeds: readonly number[], times: readonly number[]): void {
 	for (const seed of seeds) if (!baselineMs.has(seed)) baselineMs.set(seed, runSearch(seed, null).time);
 	const sumOf = (all: readonly number[]): number => all.reduce((sum, time) => sum + time, 0);
 	expect(sumOf(times) / sumOf(seeds.map((seed) => baselineMs.get(seed)!)), `seeds ${seeds.join(" ")}`).toBeLessThan(
@@ -122,16 +126,16 @@ function runSearch(seed: number, corrupt: Corrupt | null, maxShare = 0): SearchR
 
 describe("one dishonest node among eight honest ones", () => {
 	it.for([
-		["publishes false residues", LIES.residue],
-		["publishes false factors", LIES.factor],
-		["claims that every exponent gives a prime", LIES.prime],
-	] as const)("%s", ([, lie]) => {
+		["publishes false residues", LIES.residue, SEEDS],
+		["publishes false factors", LIES.factor, SEEDS],
+		["claims that every exponent gives a prime", LIES.prime, FALSE_PRIME_SEEDS],
+	] as const)("%s", ([, lie, seeds]) => {
 		const corrupt: Corrupt = (liar) => {
 			liar.lie = lie;
 			liar.checksInvariants = false;
 		};
 		// The leases of a rejected key are ignored.
-		for (const network of searchWithLiar(corrupt, 0.1 / HONEST)) {
+		for (const network of searchWithLiar(corrupt, 0.1 / HONEST, seeds)) {
 			const { key } = network.daemons[HONEST]!;
 			for (const { core } of network.daemons.slice(0, HONEST)) {
 				const { evidence, journals } = core.shared!;
@@ -166,7 +170,7 @@ describe("one dishonest node among eight honest ones", () => {
 	});
 
 	it("uses the same key on two nodes: the fork is detected, and the honest nodes continue", () => {
-		const times = seeds.map((seed) => {
+		const times = SEEDS.map((seed) => {
 			const network = new SharedNetwork({ seed, nodes: HONEST + 2, spread: 4, ...RANGE });
 			const [one, other] = network.daemons.slice(HONEST) as [SimulatedDaemon, SimulatedDaemon];
 			// Both nodes take new keys once they see the fork.
@@ -197,6 +201,6 @@ describe("one dishonest node among eight honest ones", () => {
 			expect(events).toHaveLength(2);
 			return time;
 		});
-		expectLittleSlowdown(times);
+		expectLittleSlowdown(SEEDS, times);
 	});
 });

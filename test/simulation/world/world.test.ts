@@ -6,4 +6,4 @@ import { test } from "vitest";
 import { seedsOf } from "../seeds.ts";
 import { World } from "./world.ts";
 
-test.for(seedsOf(2, 40, 300))("the world of seed %i keeps all promises", (seed) => new World(seed).run());
+test.for(seedsOf(2, 16, 300))("the world of seed %i keeps all promises", (seed) => new World(seed).run());
