@@ -8,6 +8,7 @@ import vectors from "../engine/vectors/100-million-digits.json" with { type: "js
 import { diskSkipReason, SmallDisk } from "../helpers/small-disk.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { until } from "../helpers/until.ts";
+import { isFullSweep } from "../helpers/long.ts";
 
 const EXPONENT = 332_192_897;
 const skipReason = diskSkipReason();
@@ -15,7 +16,7 @@ const skipReason = diskSkipReason();
 const bed = new TestBed();
 afterEach(() => bed.close());
 
-test.for(vectors.cases)(
+test.for(vectors.cases.filter(({ exponent }) => isFullSweep || exponent === EXPONENT))(
 	"M$exponent has GMP's residue",
 	{ tags: "long", timeout: 900_000 },
 	async ({ exponent, iterations, res64 }) => {

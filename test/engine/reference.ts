@@ -1,6 +1,7 @@
 // Reference values for the engine's tests: known Mersenne exponents, and residues computed with the
 // simplest possible code.
 import { bigIntToBytes } from "../../src/engine/integers/residue-bytes.ts";
+import { reducerFor } from "./reducer.ts";
 
 /**
  * The exponents below 1,000,000 of Mersenne primes. `npm run verify` tests those from 3 to 756,839.
@@ -13,24 +14,27 @@ export const MERSENNE_EXPONENTS: readonly number[] = [
 /** s(iterations) mod 2^p - 1, from s(0) = 4. */
 export function lucasLehmerResidue(exponent: number, iterations: number): bigint {
 	const modulus = (1n << BigInt(exponent)) - 1n;
+	const reduce = reducerFor(modulus);
 	let s = 4n % modulus;
-	for (let i = 0; i < iterations; i++) s = (s * s + modulus - 2n) % modulus;
+	for (let i = 0; i < iterations; i++) s = reduce(s * s + modulus - 2n);
 	return s;
 }
 
 /** base^(2^squarings) mod 2^p - 1. */
 export function powerResidue(exponent: number, squarings: number, base = 3n): bigint {
 	const modulus = (1n << BigInt(exponent)) - 1n;
+	const reduce = reducerFor(modulus);
 	let power = base % modulus;
-	for (let i = 0; i < squarings; i++) power = (power * power) % modulus;
+	for (let i = 0; i < squarings; i++) power = reduce(power * power);
 	return power;
 }
 
 /** 3^(2^p - 2) mod 2^p - 1. */
 export function fermatResidue(exponent: number): bigint {
 	const modulus = (1n << BigInt(exponent)) - 1n;
+	const reduce = reducerFor(modulus);
 	let power = 1n;
-	for (let bit = 0; bit < exponent; bit++) power = (power * power * (bit < exponent - 1 ? 3n : 1n)) % modulus;
+	for (let bit = 0; bit < exponent; bit++) power = reduce(power * power * (bit < exponent - 1 ? 3n : 1n));
 	return power;
 }
 

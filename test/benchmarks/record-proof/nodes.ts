@@ -17,8 +17,8 @@ import { until } from "../../helpers/until.ts";
 import type { MadeUpProof } from "./build.ts";
 import { Meter } from "./meter.ts";
 
-/** More requests would take noticeable time from the check. */
-const POLL_MS = 2_000;
+/** The pause between requests grows by a tenth up to the maximum. More requests would slow down a long check. */
+const POLL_MS = { first: 100, max: 2_000 };
 /** Far more than any transfer takes. A node does not fetch the proof of a number with a tiny factor. */
 const TRANSFER_TIMEOUT_MS = 1_800_000;
 
@@ -101,9 +101,9 @@ async function measureCheck(
 /** Returns the node's squarings once they reach `count`. Throws if the check ends without a refusal. */
 async function waitForSquarings(node: DaemonProcess, count: number): Promise<number | "refused"> {
 	const isRefused = (): boolean => node.stdout.includes('"msg":"proof refused"');
-	for (;;) {
+	for (let pauseMs = POLL_MS.first; ; pauseMs = Math.min(1.1 * pauseMs, POLL_MS.max)) {
 		// The compute process ends soon after its verdict, and must be measured before that.
-		if (await until("the proof is refused", isRefused, POLL_MS).catch(() => false)) return "refused";
+		if (await until("the proof is refused", isRefused, pauseMs).catch(() => false)) return "refused";
 		const otherEnd = node.log.find(({ msg }) => msg === "proof failed" || msg === "proof verified");
 		if (otherEnd !== undefined) throw new Error(JSON.stringify(otherEnd));
 		const metrics = await (await fetch(`${node.url}/metrics`)).text();

@@ -10,7 +10,7 @@ afterEach(() => bed.close());
 test("a proof of made-up residues is built, sent and refused", { tags: "long" }, async ({ skip }) => {
 	skip(!HAS_PROC, "needs /proc");
 	const program = [process.execPath, join(import.meta.dirname, "main.ts")] as const;
-	const bench = bed.run(["--exponent", "2976221", "--power", "5", "--middles", "3", "--squarings", "100"], { program });
+	const bench = bed.run(["--exponent", "1257787", "--power", "5", "--middles", "3", "--squarings", "100"], { program });
 	expect((await bench.ended).code, bench.stderr).toBe(0);
 	expect(bench.stdout).toMatch(/^building .*^receiving: .*extrapolated.*^the proof is refused/ms);
 });

@@ -22,6 +22,7 @@ import { createSquarer } from "../squaring/create-squarer.ts";
 import { leastCommonMultiple, primePowers, residueBytes } from "../reference.ts";
 import { bigIntSquarers } from "../squaring/bigint-source.ts";
 import { candidateFor, stageTwoFactors } from "./known-factors.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 
 let dataDir = "";
 
@@ -354,7 +355,7 @@ describe("both stages of P-1", () => {
 		"can stop anywhere in the sweeps of the recurrence, and go on with other widths: %j",
 		async (...widths) => {
 			const [b1, b2] = [20, 1_200];
-			for (const order of sophieGermainPrimes(b1, b2)) {
+			for (const order of sophieGermainPrimes(b1, b2).filter((_, index) => isFullSweep || index % 4 === 0)) {
 				const exponent = 2 * order;
 				const options = { base: baseFor("recurrence", order), b1, b2 };
 				let state: Pick<SequenceState, "coveredUpTo" | "sweep"> = { coveredUpTo: b1 };

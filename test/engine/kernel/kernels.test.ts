@@ -21,6 +21,7 @@ import { LaneSquarer, TransformSquarer } from "../../../src/engine/squaring/tran
 import { LENGTHS, type Shape, shapesFor } from "../../../src/engine/transform/shape.ts";
 import { randomBelow, residueBytes, seeded } from "../reference.ts";
 import { SEED } from "../../helpers/seed.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 
 setFlagsFromString(REVECTORIZE_FLAG);
 
@@ -53,7 +54,8 @@ for (const { name, lanes } of VARIANTS.filter((variant) => canOpen(variant.name)
 		const seed = SEED;
 		const random = seeded(seed);
 		for (const oddRadix of [9, 15, 25, 33, 35, 63, 65, 75]) {
-			for (const powerOfTwo of [4, 8, 64]) {
+			// BigInt is slow at the longest of these lengths, so the gate samples them.
+			for (const powerOfTwo of isFullSweep || oddRadix === 15 ? [4, 8, 64] : [4, 8]) {
 				const length = 8 * lanes * powerOfTwo * oddRadix;
 				const shape = shapesFor(length, lanes).findLast((each) => each.oddRadix === oddRadix)!;
 				checkAgainstBigInt(name, shape, 1, random, seed);

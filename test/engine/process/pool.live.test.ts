@@ -413,7 +413,7 @@ describe("the pool", () => {
 			).rejects.toThrow("enough");
 			return shares[0] ?? 0;
 		};
-		const first = await firstReportedShare(3);
+		const first = await firstReportedShare(2);
 		expect(first).toBeGreaterThan(0);
 		expect(await readdir(join(dataDir, "tests"))).toEqual(["M1000003-factoring.json"]);
 		expect(await firstReportedShare(1)).toBeGreaterThan(first);

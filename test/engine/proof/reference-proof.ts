@@ -1,6 +1,7 @@
 // A reference prover and verifier for PRP proofs, written directly from the protocol without any
 // code of src/. The engine's are compared with them.
 import { createHash } from "node:crypto";
+import { reducerFor } from "../reducer.ts";
 
 export interface ReferenceProof {
 	readonly header: string;
@@ -23,10 +24,11 @@ export interface Statement {
 }
 
 export function modularPower(base: bigint, exponent: bigint, modulus: bigint): bigint {
+	const reduce = reducerFor(modulus);
 	let [power, square] = [1n, base];
 	for (let left = exponent; left > 0n; left >>= 1n) {
-		if (left & 1n) power = (power * square) % modulus;
-		square = (square * square) % modulus;
+		if (left & 1n) power = reduce(power * square);
+		square = reduce(square * square);
 	}
 	return power;
 }
@@ -86,7 +88,8 @@ export function referenceAccepts(file: Uint8Array, { number, modulus, squarings,
 }
 
 function squared(value: bigint, count: number, modulus: bigint): bigint {
-	for (let i = 0; i < count; i++) value = (value * value) % modulus;
+	const reduce = reducerFor(modulus);
+	for (let i = 0; i < count; i++) value = reduce(value * value);
 	return value;
 }
 

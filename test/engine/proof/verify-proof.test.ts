@@ -8,6 +8,7 @@ import { seeded } from "../reference.ts";
 import { referenceAccepts, encodeProof, type ReferenceProof, modularPower, referenceProof } from "./reference-proof.ts";
 import { verifyBytes, verifyFile } from "./verify-in-process.ts";
 import { SEED } from "../../helpers/seed.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 
 const F14 = fileURLToPath(new URL("../vectors/F14.proof", import.meta.url));
 let folder = "";
@@ -111,7 +112,7 @@ describe("a false proof", () => {
 				minOffset,
 				file.lastIndexOf("NUMBER=") + file.subarray(file.lastIndexOf("NUMBER=")).indexOf("\n") + 1,
 			);
-			for (let round = 0; round < 8; round++) {
+			for (let round = 0; round < (isFullSweep ? 8 : 3); round++) {
 				const offset = start + Math.floor(random() * (file.length - start));
 				const flipped = Buffer.from(file);
 				flipped[offset] = flipped[offset]! ^ (1 << Math.floor(random() * 8));

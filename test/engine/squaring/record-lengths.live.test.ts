@@ -11,6 +11,7 @@ import { PlanFile } from "../../../src/engine/squaring/plan.ts";
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts";
 import { LENGTHS } from "../../../src/engine/transform/shape.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 
 const K = 1024;
 const EXPONENT = 155_000_023;
@@ -49,9 +50,10 @@ test("a plan of 1.2.0 that chose 8400K words does no harm, and the residue is th
 	const shape = { points: 21, columnStages: 0, groupColumns: 4 };
 	const entry = { length: 8400 * K, replaces: 8320 * K, kernel, threads: 1, ...shape, msPerIteration: 1 };
 	writeFileSync(file, JSON.stringify({ [machine!]: [entry] }));
-	// The residue that version 1.1.0 computes, with 8960K words.
-	expect(await run(EXPONENT, { iterations: 300 })).toMatchObject({
-		res64: "3F801CD99D8965EF",
+	// Version 1.1.0 computed the first residue, with 8960K words, and GMP the second.
+	const [iterations, res64] = isFullSweep ? [300, "3F801CD99D8965EF"] : [30, "C797DDBC6C85A5C8"];
+	expect(await run(EXPONENT, { iterations })).toMatchObject({
+		res64,
 		transformLength: 8320 * K,
 		errors: 0,
 	});

@@ -11,6 +11,9 @@ import { TrustedKernels } from "../../../src/engine/squaring/trusted-kernels.ts"
 import { SquarerSource } from "../../../src/engine/squaring/squarer-source.ts";
 import { NO_SLOT, PRODUCTS_PER_COEFFICIENT } from "../../../src/engine/squaring/squarer.ts";
 import { layOut } from "../../../src/engine/transform/layout.ts";
+import { disableForcedCollections } from "../forced-collections.ts";
+
+disableForcedCollections();
 
 const GIB = 2 ** 30;
 const sourceOf = (options: Omit<ConstructorParameters<typeof SquarerSource>[0], "plans">) =>

@@ -17,6 +17,10 @@ import { LaneSquarer } from "../../../src/engine/squaring/transform-squarer.ts";
 import { Transform } from "../../../src/engine/transform/transform.ts";
 import { createSquarer } from "./create-squarer.ts";
 import { hex64 } from "../reference.ts";
+import { isFullSweep } from "../../helpers/long.ts";
+import { disableForcedCollections } from "../forced-collections.ts";
+
+disableForcedCollections();
 
 interface Row {
 	readonly type: "LL" | "PRP";
@@ -67,7 +71,8 @@ describe("the largest exponent of a length", () => {
 	});
 
 	// The shortest lengths with two stages of odd radix.
-	test.for([1120, 1344, 1440, 4032, 4800])("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
+	const withTwoOddStages = [1120, 1344, 1440, ...(isFullSweep ? [4032, 4800] : [])];
+	test.for(withTwoOddStages)("%iK words: agrees with the next length", { tags: "long" }, (kibiwords) => {
 		const length = 1024 * kibiwords;
 		const kernel = availableKernels()[0]!;
 		const exponent = largestExponent(length, kernel);

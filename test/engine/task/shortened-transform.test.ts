@@ -23,6 +23,9 @@ import { LENGTHS } from "../../../src/engine/transform/shape.ts";
 import { run } from "../sequence/run-sequence.ts";
 import { createSquarer } from "../squaring/create-squarer.ts";
 import { FaultySquarer } from "../squaring/faulty-squarer.ts";
+import { disableForcedCollections } from "../forced-collections.ts";
+
+disableForcedCollections();
 
 const K = 1024;
 /** It fits 512K words only under the Gerbicz check. */
