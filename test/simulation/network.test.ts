@@ -6,6 +6,7 @@ import { Network } from "./network.ts";
 import type { NetworkOptions } from "./network.ts";
 import { seedsOf } from "./seeds.ts";
 import { isKnownMersenne } from "../../src/search/exponents.ts";
+import { isFullSweep } from "../helpers/long.ts";
 
 const seeds = seedsOf(10, 15, 50);
 
@@ -18,16 +19,20 @@ function simulate(options: NetworkOptions, scenario: (network: Network) => void)
 }
 
 describe("a network", () => {
-	it("of thirty nodes agrees on the largest prime after many failures", { tags: "long" }, () => {
-		for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
-			simulate({ seed, nodes: 30, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
-				for (const daemon of network.daemons) daemon.up();
-				network.injectFaults(40_000);
-				network.recover(400_000);
-				network.expectAgreement();
-			});
-		}
-	});
+	it.for([isFullSweep ? 30 : 15])(
+		"of %i nodes agrees on the largest prime after failures",
+		{ tags: "long" },
+		(nodes) => {
+			for (const seed of seeds.slice(0, Math.ceil(seeds.length / 25))) {
+				simulate({ seed, nodes, liars: 3, isChain: false, largestTestable: 4_999 }, (network) => {
+					for (const daemon of network.daemons) daemon.up();
+					network.injectFaults(40_000);
+					network.recover(400_000);
+					network.expectAgreement();
+				});
+			}
+		},
+	);
 
 	it("of four nodes that each know only the previous one is fully connected within 30 s, and agrees on the largest prime", () => {
 		for (const seed of seeds) {
