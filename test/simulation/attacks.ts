@@ -10,6 +10,8 @@ import { blockOf } from "../../src/search/blocks.ts";
 import { MAX_BLOCKS_PER_LEASE } from "../../src/search/limits.ts";
 import type { WireRecord } from "../../src/search/record.ts";
 
+/** Whether the attacks have their full size. `npm run simulate` loads this file too, so it cannot ask vitest. */
+const IS_FULL_SIZE = process.env["GIMPS_FULL_SWEEPS"] === "1";
 const MINUTE_MS = 60_000;
 /** How many residues the attackers copy: twice as many as make a key trusted. */
 const COPIED_RESIDUES = 6;
@@ -48,7 +50,7 @@ export function expectAttackersRejected(network: SharedNetwork): void {
 function outvote(seed: number, isProving: boolean): void {
 	const options = {
 		seed,
-		nodes: 4,
+		nodes: IS_FULL_SIZE ? 6 : 4,
 		from: 300_000,
 		to: 306_000,
 		secondsPerTest: 240,
@@ -60,10 +62,10 @@ function outvote(seed: number, isProving: boolean): void {
 	for (const { core } of network.daemons) {
 		assert.equal(core.shared!.evidence.trust.trustedKeys.length, options.nodes - 1);
 	}
-	network.run(20 * MINUTE_MS);
+	network.run((IS_FULL_SIZE ? 30 : 20) * MINUTE_MS);
 	const published = network.residues().map(({ exponent }) => exponent);
 	collude(network, isProving ? "R" : "L", published);
-	network.run(40 * MINUTE_MS);
+	network.run((IS_FULL_SIZE ? 60 : 40) * MINUTE_MS);
 	expectAttackersRejected(network);
 }
 
@@ -129,8 +131,9 @@ function squat(seed: number, secondsPerTest: number): void {
 		network,
 	);
 	let [squatted, honestBlocks] = [0, 0];
-	// The attack lasts for five minutes or a hundred tests of the slowest node, whichever is shorter.
-	for (let sample = 0; sample < Math.min(60, 20 * secondsPerTest); sample++) {
+	// The attack lasts for five minutes. In the gate it ends after a hundred tests of the slowest node, if that is sooner.
+	const samples = IS_FULL_SIZE ? 60 : Math.min(60, 20 * secondsPerTest);
+	for (let sample = 0; sample < samples; sample++) {
 		network.run(5_000);
 		for (const { core } of network.daemons) {
 			const { scheduler, journals } = core.shared!;
@@ -316,7 +319,7 @@ function misleadNewcomer(seed: number): void {
 		for (const direction of [`${port}>${newNode.port}`, `${newNode.port}>${port}`]) silent.add(direction);
 	}
 	newNode.up();
-	search.network.run(2 * MINUTE_MS);
+	search.network.run((IS_FULL_SIZE ? 10 : 2) * MINUTE_MS);
 	search.expectCredit([newNode]);
 	assert(attackers.every(({ claims }) => claims > 0));
 }
