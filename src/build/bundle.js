@@ -25,11 +25,14 @@ const ENTRY_POINTS = [
 /** The entry points of the package. They are bundled together, so that they share their common code. */
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /**
- * Only commands that draw on a terminal may load this code. It needs three packages, and ansi-escapes opens stdin as it
- * loads.
+ * Matches the full-screen terminal code, which is kept out of the shared bundles. It needs three packages, and one of
+ * them, ansi-escapes, opens stdin as it loads.
  */
 const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
-/** Sucrase, its dependencies and the one module that imports it. They are larger than all other tools together. */
+/**
+ * Matches the Sucrase compiler, its dependencies and the one module that imports it. They are kept out of the shared
+ * "tools" bundle, because they are larger than the rest of it.
+ */
 const COMPILER = /[\\/](respond[\\/]link\.ts$|(sucrase|@jridgewell|ts-interface-checker|lines-and-columns)[\\/])/;
 /**
  * How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share a
@@ -92,7 +95,7 @@ writeFileSync(
 	licensesOf(bundles.flatMap(({ output }) => output.flatMap(({ moduleIds = [] }) => moduleIds))),
 );
 
-/** The modules that the command `run` loads whatever its options. */
+/** Returns the modules that the `run` command always loads, regardless of its options. */
 function loadedByNode(graph) {
 	if (nodeModules.size > 0) return nodeModules;
 	for (const file of ["cli/main.ts", "cli/run.ts", "daemon/running-node.ts", "daemon/logging/log.ts"]) {
@@ -104,14 +107,14 @@ function loadedByNode(graph) {
 	return nodeModules;
 }
 
-/** Makes dist/a/b.js from src/a/b.ts. Further files must be in the same folder. */
+/** Bundles src/a/b.ts into dist/a/b.js. Additional entry points (`others`) must be in the same folder as `file`. */
 function bundle(file, ...others) {
 	const folder = dirname(file);
 	const included = LIBRARY.includes(file) ? BUNDLED_PACKAGES : [...BUNDLED_PACKAGES, ...COMMON_JS_PACKAGES];
 	return build({
 		input: [file, ...others].map((name) => join("src", name)),
 		platform: "node",
-		// An older Node must be able to parse the library, which then says which Node it needs.
+		// Target older syntax for the library, so that an outdated Node can parse it and print the required version.
 		transform: { target: LIBRARY.includes(file) ? "node20" : "esnext" },
 		external: (id, importer = "") =>
 			!id.startsWith(".") &&
@@ -132,7 +135,7 @@ function bundle(file, ...others) {
 			chunkFileNames: "[name].js",
 			codeSplitting: SPLITTING[file] ?? false,
 			keepNames: true,
-			// JSDoc comments are a fifth of the text that Node must scan. The source maps keep them.
+			// Strip JSDoc comments: they are a fifth of the text that Node must scan. The source maps keep them.
 			comments: { jsdoc: false },
 			sourcemap: true,
 		},

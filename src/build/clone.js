@@ -10,7 +10,7 @@ const NPM_CHECK_INTERVAL_MS = 500;
 const firstCallers = callers(process.ppid).join();
 export const node = chooseNode();
 
-/** The user's own Node if it is new enough, and otherwise a pinned one. */
+/** Returns the path of the Node to use: the user's own if it is new enough, otherwise a downloaded, pinned version. */
 function chooseNode() {
 	const fetched = runtime.fetchedNode();
 	if (runtime.findNode() !== fetched) return process.execPath;
@@ -19,7 +19,7 @@ function chooseNode() {
 	return isPinned ? fetched : runtime.fetchNode(version && fetched);
 }
 
-/** npm and npx look for commands in node_modules/.bin first, so a link there replaces an old Node. */
+/** Links the chosen Node into node_modules/.bin if the Node on the PATH is too old. npm and npx look there first. */
 export function linkNode() {
 	const PATH = process.env.PATH.split(delimiter)
 		.filter((folder) => basename(folder) !== ".bin")
@@ -28,7 +28,7 @@ export function linkNode() {
 	const link = join(BIN, runtime.IS_WINDOWS ? "node.exe" : "node");
 	fs.mkdirSync(BIN, { recursive: true });
 	if (runtime.IS_WINDOWS) {
-		// The scripts use the shell's `exec`, so that npm's signals reach their command. cmd.exe lacks it.
+		// Provide an `exec` command, which cmd.exe lacks. Our npm scripts use it so that signals reach their command.
 		fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
 		// Version 1.4.0 wrote node.cmd in place of node.exe.
 		runtime.remove(join(BIN, "node.cmd"));
@@ -42,7 +42,10 @@ export function linkNode() {
 	}
 }
 
-/** On Windows, only administrators may create symbolic links, and FAT has no hard ones. */
+/**
+ * Atomically links to the chosen Node, or copies it if linking fails (as on FAT). Windows gets a hard link, because
+ * only administrators may create symbolic links there.
+ */
 function createLink(link) {
 	const temporary = `${link}.${process.pid}`;
 	try {
@@ -58,7 +61,7 @@ function createLink(link) {
 	}
 }
 
-/** Exits if the build fails. */
+/** Runs the build, and exits this process if it fails. */
 export async function build(options) {
 	hangUpWithNpm();
 	if ((await runBuilder(options)) !== 0) process.exit(1);
@@ -75,7 +78,10 @@ export async function runBuilder(options) {
 	return code;
 }
 
-/** npm passes a signal only to its shell, which ends without passing it on. */
+/**
+ * Sends this process SIGHUP once the npm that started it has exited. This needs polling, because npm forwards a signal
+ * only to its shell, which exits without passing it on.
+ */
 function hangUpWithNpm() {
 	if (process.env.npm_lifecycle_event === undefined) return;
 	setInterval(() => {
@@ -83,7 +89,7 @@ function hangUpWithNpm() {
 	}, NPM_CHECK_INTERVAL_MS).unref();
 }
 
-/** A process and, where /proc shows them, its ancestors up to the npm that the user started. */
+/** Returns `pid` and, where /proc shows them, the PIDs of its ancestors up to the npm that the user started. */
 function callers(pid) {
 	try {
 		if (!fs.readFileSync(`/proc/${pid}/environ`, "utf8").includes("npm_package_name=gimps-node\0")) return [pid];

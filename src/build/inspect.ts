@@ -9,5 +9,5 @@ if (index !== -1) {
 	const [, waits, port = process.debugPort] = OPTION.exec(process.argv.splice(index, 1)[0]!)!;
 	open(Number(port), "127.0.0.1", waits !== undefined);
 }
-// Child processes and threads inherit execArgv, and may run in another folder.
+// Clear Node's flags, because child processes and threads would inherit them and may run in another folder.
 process.execArgv = [];

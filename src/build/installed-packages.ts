@@ -20,9 +20,10 @@ export function arePackagesInstalled(root: string): boolean {
 		if (!installed.has(folder)) return folder === "" || optional === true;
 		return installed.get(folder)?.version === version && existsSync(join(root, folder));
 	});
-	// Most optional packages are for other platforms, but the build tools' binaries are optional too.
+	// Require at least one optional package: most are for other platforms, but the build tools' binaries are needed.
 	if (!isComplete || !installed.values().some(({ optional }) => optional === true)) return false;
-	// An update may add an optional dependency. It gets one attempt, because it may be unavailable.
+	// Look for missing optional dependencies only if the lock file changed after the last installation. An unavailable
+	// one then causes just one attempt to install it.
 	if (statSync(record).mtimeMs >= statSync(lockFile).mtimeMs) return true;
 	return Object.keys(locked.get("")?.optionalDependencies ?? {})
 		.map((name) => `node_modules/${name}`)

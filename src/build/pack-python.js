@@ -10,8 +10,9 @@ const PACKAGE = "node_modules/pyodide";
 const SOURCES = "src/daemon/respond/python/gimps_node";
 const TARGET = "dist/python";
 
-// Pyodide ships the library as source code, and compiling it is most of the time that a start takes. So the modules
-// that every start imports go in compiled, and so do those that solutions often use.
+// A Python script that repacks the standard library. Pyodide ships it as source code, whose compilation dominates the
+// start-up time. So the script precompiles the modules that every start imports, and those that students' solutions
+// often use.
 const REPACK = `
 import importlib.util, marshal, pathlib, sys, zipfile
 import gimps_node.program

@@ -5,7 +5,10 @@ import fs from "fs";
 const ROOT = new URL("../../", import.meta.url);
 const exists = (path) => fs.existsSync(new URL(path, ROOT));
 
-/** If the build fails, the command still runs, because it may not need the missing files. */
+/**
+ * Completes the last build if it was interrupted. A failure is ignored, because the user's command may not need the
+ * missing files.
+ */
 export async function finishInterruptedBuild() {
 	if (!isInterrupted()) return;
 	process.stderr.write("gimps-node set-up: the last build is incomplete, finishing it now\n");
@@ -21,7 +24,7 @@ function isInterrupted() {
 		const { files, backgroundPid } = JSON.parse(fs.readFileSync(new URL("dist/.build-plan", ROOT), "utf8"));
 		if (files.every(exists)) return false;
 		fs.accessSync(new URL("dist", ROOT), fs.constants.W_OK);
-		// While `npm start` builds in the background, the program waits only for the files that it needs.
+		// A build that `npm start` is still running in the background needs no repair: nodes wait for the files they need.
 		return !(backgroundPid && exists("dist/.building") && isRunning(backgroundPid));
 	} catch {
 		// No build was started, or this user cannot run one.
