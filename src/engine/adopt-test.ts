@@ -1,6 +1,7 @@
-// Takes over an unfinished PRP test from another node's folder by copying its save and its proof residues. The source
-// is only read, so an interruption loses nothing and its owner can still resume. The marker file
-// (saves/adopted-mark.ts) is written first and the save last, so a copied save is never mistaken for a trusted one.
+// Takes over an unfinished probable-prime (PRP) test from another node's folder by copying its save (checkpoint file)
+// and the intermediate residues stored for its proof. The source is only read, so an interruption loses nothing and its
+// owner can still resume. A file that marks the test as adopted (saves/adopted-mark.ts) is written first and the save
+// last, so a copied save is never mistaken for a trusted one.
 import { existsSync } from "node:fs";
 import { link, realpath } from "node:fs/promises";
 import { join } from "node:path";
@@ -26,14 +27,19 @@ interface AdoptionRequest {
 	readonly to: string;
 	/** The disk space that the proof may use in `to`. */
 	readonly maxBytes: number;
-	/** The completed share of the test in `to`. Only a more advanced save replaces it. Default: 0. */
+	/**
+	 * How much of the test the destination node has completed, 0 to 1. Only a more advanced save is adopted. Default: 0.
+	 */
 	readonly ownShare?: number;
 }
 
 /** The completed share of the test, or why it cannot be continued. */
 export type Adoption = { readonly done: number } | { readonly obstacle: string };
 
-/** Copies the test, which must not be running in `to`. May reject with a system error, and is safe to retry. */
+/**
+ * Copies an unfinished test between data folders. The test must not be running in `to`. May reject with a system error,
+ * and is safe to retry.
+ */
 export async function adoptTest({ exponent, from, to, maxBytes, ownShare = 0 }: AdoptionRequest): Promise<Adoption> {
 	const [source, target] = [residueFolder(from, exponent), residueFolder(to, exponent)];
 	const save = await readSave(from, exponent);
@@ -78,8 +84,8 @@ async function readSave(dataDir: string, exponent: number): Promise<Save | undef
 }
 
 /**
- * Whether the test can resume from this save. It can't from a residue of 0, which would fail every error check, or from
- * a save made during an audit, which lags behind its stored residues.
+ * Whether the test can resume from this save. Two kinds are unusable: a save with a residue of 0, which would fail
+ * every error check, and a save made while the proof's stored residues were being audited, which lags behind them.
  */
 function canContinue({ iterations, state }: Save, exponent: number): boolean {
 	const isThisTest = state.kind === "PRP" && state.exponent === exponent && iterations === exponent;
@@ -93,7 +99,8 @@ function explainNoSave(dataDir: string, exponent: number): string {
 }
 
 /**
- * The residue files up to `iteration`, for the highest proof power with none missing, or undefined if there is none.
+ * Returns the names of the residue files up to `iteration`, for the highest proof power (at most `wanted`) whose files
+ * all exist. Returns undefined if no power qualifies.
  */
 function residuesForProof(folder: string, exponent: number, iteration: number, wanted: number): string[] | undefined {
 	for (let power = wanted; power > 0; power--) {

@@ -24,7 +24,7 @@ export type ToEngine =
 	| { readonly type: "rest"; readonly isResting: boolean };
 
 export type FromEngine =
-	/** done: completed share of the test, 0 to 1. */
+	/** Reports a test's progress. `done` is the completed fraction, 0 to 1. */
 	| { readonly type: "progress"; readonly exponent: number; readonly done: number; readonly secondsToGo: number }
 	/** A state from which the test can be resumed later. */
 	| { readonly type: "state"; readonly exponent: number; readonly state: SequenceState }

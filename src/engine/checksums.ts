@@ -15,7 +15,7 @@ export interface Point {
 	readonly shift: number;
 	/** ceil(exponent / 8) bytes, little-endian. */
 	readonly residue: Uint8Array;
-	/** Covers the other three fields. Points from earlier versions have none. */
+	/** The checksum of the other three fields. It is missing in data saved by earlier versions. */
 	readonly checksum?: number | undefined;
 }
 

@@ -21,7 +21,10 @@ export interface Division {
 	readonly threads: number;
 }
 
-/** A division of the cores and why it was chosen. `reason` is a clause to print after the division. */
+/**
+ * A split of the cores into workers and threads, and why it was chosen. `reason` is a clause to print after the
+ * division.
+ */
 export type CoreChoice = Division & { readonly reason: string };
 
 /** Below this exponent a test ends within about a day on one core. */
@@ -36,7 +39,7 @@ const DEFAULT_THREADS = 4;
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 4 } as const;
 const SHARE_OF_MEMORY = 0.5;
 
-/** An entry of cores.json. */
+/** An entry of cores.json: the split into workers and threads that a benchmark chose. */
 interface Measured extends Division {
 	/** The most workers that were tried. Earlier versions did not store this. */
 	readonly maxWorkers?: number;
@@ -50,9 +53,9 @@ interface Request extends Pick<EngineOptions, "kernel"> {
 	readonly dataDir: string;
 	/** The requested proof power (0: no proof; null: the default), and the disk space that each proof may use. */
 	readonly proof: { readonly power: number | null; readonly diskGib: number };
-	/** Called before a measurement, which takes about ten seconds for each division. */
+	/** Called before the benchmark, which takes about ten seconds for each candidate split of the cores. */
 	readonly onMeasure: () => void;
-	/** Ends a measurement early. The choice is then a guess. */
+	/** Aborts the benchmark. The split of the cores is then a guess. */
 	readonly signal?: AbortSignal | undefined;
 }
 
@@ -139,7 +142,7 @@ export function preferFewerTests(
 const WINDOW_SECONDS = 3;
 /** On an idle machine, each single-threaded test gets more than this share of a core. */
 const MIN_CPU_SHARE = 0.85;
-/** Enough squarings to fill the measurement window, but too few to trigger tuning. */
+/** The length of a benchmark test: long enough to last WINDOW_SECONDS, but too short to trigger FFT tuning. */
 const MAX_SQUARINGS = 50_000;
 
 /**

@@ -3,7 +3,7 @@
 // transform, for which it cuts a number into "words".
 import { powerOfTwo } from "./integers/primes.ts";
 
-/** Exponents of tests must be prime. */
+/** Re-exported so that commands can check that a test's exponent is prime. */
 export { isPrime } from "./integers/primes.ts";
 
 /**
@@ -44,7 +44,7 @@ export const MAX_FACTORED_EXPONENT = 2 ** 31 - 1;
  * results.
  */
 export const MAX_FACTOR_BITS = 85;
-/** k is counted in doubles, which are exact up to 2^53. */
+/** The size limit for the k of a candidate factor 2kp + 1. It is held in a double, which is exact up to 2^53. */
 export const MAX_K_BITS = 53;
 
 /**
@@ -87,7 +87,10 @@ export function problemWithBounds({ b1, b2 }: { readonly b1: number; readonly b2
 	return b1 < MIN_B1_WITH_B2 ? `B1 must be at least ${MIN_B1_WITH_B2} when B2 is set` : undefined;
 }
 
-/** The longest name of a number in the header of a proof. It keeps the work with known factors cheap. */
+/**
+ * The maximum length of a number's name, such as M29/233, in a proof header. It bounds the cost of handling known
+ * factors.
+ */
 export const MAX_NUMBER_NAME_LENGTH = 2_047;
 
 /** GIMPS's name for 2^exponent - 1 or its cofactor, as in M127 and M29/233/1103. */

@@ -16,7 +16,7 @@ export const BENCH_EXPONENTS = [
 	11_213, 44_497, 86_243, 216_091, 1_257_787, 6_972_593, 20_996_011, 57_885_161, 136_279_841,
 ] as const;
 
-/** The flags of a compute process after 0 crashes, which enable all features. */
+/** The Node flags for benchmarks: those of a compute process with all features enabled. */
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
 /**

@@ -63,7 +63,7 @@ export function unfinishedTests(folder: string): number[] {
 	return savesIn(folder).flatMap(({ name, file }) => (name.startsWith("p") ? exponentOfPrime95(file)! : []));
 }
 
-/** The progress in each usable save that Prime95 has of a test of these exponents, including its backups. */
+/** Returns the progress recorded in each of Prime95's usable saves (including backups) for tests of these exponents. */
 export function prime95Runs(folder: string, exponents: ReadonlySet<number>): (SavedRun & { finalShift: number })[] {
 	return savesIn(folder).flatMap(({ name, file }) => {
 		if (!name.startsWith("p") || !exponents.has(exponentOfPrime95(file)!)) return [];
@@ -156,7 +156,10 @@ async function copyResidues({ folder, dataDir, log }: ImportOptions, name: strin
 	return count;
 }
 
-/** The intact residues so far. Prime95 stores them in order in one file, each preceded by its MD5. */
+/**
+ * Yields the undamaged proof residues up to the save's iteration. Prime95 stores them in order in one file, each
+ * preceded by its MD5.
+ */
 async function* storedResidues(
 	folder: string,
 	name: string,

@@ -4,14 +4,14 @@
 import { join } from "node:path";
 
 /**
- * GIMPS accepts no proof of a lower power. This program still makes one for small exponents, which `gimps-node verify`
- * can check.
+ * The lowest proof power that GIMPS accepts. Small exponents still get proofs of lower powers, which
+ * `gimps-node verify` can check.
  */
 export const MIN_ACCEPTED_POWER = 5;
 
 /** Prime95 uses power 5 above this exponent, and makes no proof below it. */
 const POWER_5_EXPONENT = 105_000;
-/** Above each of these exponents, the power goes up by one more. */
+/** The default proof power increases by one above each of these exponents. */
 const POWER_THRESHOLDS = [420_000, 1_700_000, 6_700_000, 26_600_000, 106_500_000, 414_200_000] as const;
 /**
  * The highest power that a user may request. Each step up doubles the disk space and the work of building the proof.
@@ -27,11 +27,14 @@ const PROOF_BYTES_PER_DAY = { own: 1.8e9, max: 4.3e9 };
 /** Saves keep at least this share of their write budget, even with a very high proof power. */
 const MIN_SHARE_FOR_SAVES = 1 / 20;
 /**
- * The daily write limits count a test as at least this long. Shorter tests have a proof only on request, which the
- * limits should not overrule.
+ * When daily disk writes are estimated, a test counts as lasting at least this long. Shorter tests get a proof only at
+ * the user's request, which the write budget should not overrule.
  */
 const MIN_COUNTED_SECONDS = 60;
-/** Other nodes ignore a proof below this power if its check takes them over a minute. */
+/**
+ * Other nodes always verify a proof of at least this power. They ignore a lower one if verifying it would take over a
+ * minute.
+ */
 const ALWAYS_CHECKED_POWER = 5;
 /** The target duration of a proof check. It is well below the minute that other nodes allow, as they may be slower. */
 const QUICK_CHECK_SECONDS = 20;

@@ -1,6 +1,6 @@
 // Divides the disk among the proofs of tests that run at the same time, so that together they never reserve more space
-// than exists. It looks only at the disk, so a restart leads to the same plan. What other jobs on the same disk need is
-// set aside first (shared-disk.ts).
+// than exists. It looks only at the disk, so a restart leads to the same plan. What other gimps-node processes ("jobs")
+// on the same disk need is set aside first (shared-disk.ts).
 //
 // A test of 2^p - 1 stores "residues", intermediate values of p bits: a few in the saves from which it can resume, and
 // 2^power for its proof, with which others can verify the result quickly.
@@ -15,7 +15,10 @@ import { otherJobs, type Plan, readPlans, storePlan } from "./shared-disk.ts";
 
 /** The share of the disk space that proofs may reserve. The rest is left to other programs. */
 const MAX_SHARE_OF_SPACE = 0.9;
-/** A test has two saves and writes a third, each with three residues. */
+/**
+ * The peak disk use of a test's checkpoints, in residues: two files are kept while a third is written, and each holds
+ * three residues.
+ */
 const RESIDUES_IN_SAVES = 9;
 const FULL_DISK_POLL_MS = 1_000;
 
@@ -68,7 +71,8 @@ async function planNow(request: PlanRequest, freeBytesOf: typeof freeDiskBytes):
 	const { dataDir, exponent, workers, wanted, maxBytes } = request;
 	const { unplanned, ownPart, isShared } = await freeSpace(dataDir, freeBytesOf);
 	const share = await proofSpace(request, () => Promise.resolve(ownPart));
-	// Jobs that came later do not lower the power of a test, as long as all plans fit.
+	// Keep a test's earlier reservation while it still fits on the disk, so that jobs started later don't lower its proof
+	// power.
 	const earlier = readPlans(dataDir).find((plan) => plan.exponent === exponent);
 	const isKept = isShared && earlier !== undefined && (await bytesToCome(dataDir, earlier)) <= unplanned;
 	const diskBytes = Math.min(maxBytes, Math.max(share, isKept ? earlier.bytes : 0));
@@ -94,8 +98,8 @@ async function freeSpace(dataDir: string, freeBytesOf: typeof freeDiskBytes) {
 }
 
 /**
- * The bytes that a plan has yet to write. Residue files are counted rather than sized, since a thousand jobs can have
- * half a million of them.
+ * Returns how many bytes a test has yet to write, given its disk reservation. Residue files are counted rather than
+ * sized, since a thousand jobs can have half a million of them.
  */
 async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<number> {
 	const residues = (await namesIn(residueFolder(dataDir, exponent))).length;
@@ -114,7 +118,8 @@ export async function proofSpace(
 ): Promise<number> {
 	const ownFolder = residueFolder(dataDir, exponent);
 	const own = (await measure(ownFolder)).bytes;
-	// A test that has stored residues has made its saves as well.
+	// Reserve space for checkpoints only for a new test. One that has stored residues has already written its
+	// checkpoints.
 	const reservedForSaves = own === 0 ? workers * bytesOfSaves(exponent) : 0;
 	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - reservedForSaves;
 	const folders = await residueFolders(dataDir);

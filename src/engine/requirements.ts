@@ -4,10 +4,15 @@
 import { freeDiskBytes, memoryBytes } from "../platform/resources.ts";
 import { CostModel } from "./host/cost-model.ts";
 
-/** Work on smaller exponents fits every machine that can run this program. */
+/**
+ * Smaller exponents are not checked for memory or disk shortages: they fit on any machine that can run this program.
+ */
 const MIN_CHECKED_EXPONENT = 20_000_000;
 const PROCESS_BYTES = { fixed: 100 * 2 ** 20, perBit: 3.5 } as const;
-/** Two saves are kept while a third is written, and each has three residues. */
+/**
+ * The peak disk use of a test's checkpoints, in residues: two files are kept while a third is written, and each holds
+ * three residues.
+ */
 const RESIDUES_IN_SAVES = 9;
 const DAY_SECONDS = 86_400;
 

@@ -26,7 +26,7 @@ export interface SavedRun {
 	readonly kind: RunKind;
 	/** The completed share, from 0 to 1. */
 	readonly done: number;
-	/** The length of the whole run. */
+	/** The total number of iterations in the run. */
 	readonly iterations: number;
 }
 

@@ -1,7 +1,8 @@
-// Lets the jobs of a search share one disk. Their folders are siblings, named node-1, node-2, ... or work-1, work-2,
-// ... A test takes weeks to write what it has planned, so the free space says little about what is left. Each folder
-// therefore lists its plans in a file, and the others subtract what is still to be written. Jobs that have not planned
-// yet are left an equal part. This needs no lock, and counts jobs that wait in a queue like those that run.
+// Lets several gimps-node processes ("jobs"), such as those of a Slurm array, share one disk. Their folders are
+// siblings, named node-1, node-2, ... or work-1, work-2, ... A test takes weeks to write the data for its proof, so the
+// current free space says little about what is available. Each job therefore lists its reservations ("plans") in
+// disk-plans.json, and proof-space.ts subtracts what the other jobs have yet to write. An equal share is set aside for
+// each job that has no plan yet. This needs no lock, and treats queued jobs like running ones.
 import { stat } from "node:fs/promises";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -12,10 +13,10 @@ import { namesIn } from "./saves/saved-tests.ts";
 import { testsFolder } from "./saves/saves.ts";
 
 const PLANS_FILE = "disk-plans.json";
-/** The time allowed for a new folder to get a plan, and for a planned test to write its first save. */
+/** How long disk space is set aside for a new job that has no reservation yet, or for a test that has no save yet. */
 const START_MS = 3_600_000;
 
-/** The disk space that the proof of a test needs in the end. */
+/** A disk reservation: the total space that a test's proof will need. */
 export interface Plan {
 	readonly exponent: number;
 	readonly bytes: number;
@@ -24,7 +25,7 @@ export interface Plan {
 export interface OtherJobs {
 	/** The plans of the other jobs' unfinished tests. */
 	readonly plans: readonly (Plan & { readonly dataDir: string })[];
-	/** How many jobs are expected to plan their first tests. */
+	/** How many other jobs are new or still queued, and have yet to reserve disk space. */
 	readonly newcomers: number;
 }
 
@@ -51,7 +52,7 @@ export async function otherJobs(dataDir: string): Promise<OtherJobs> {
 	return { plans, newcomers: Math.max(justStarted, stillQueued) };
 }
 
-/** Returns no plans if the file is missing or damaged. */
+/** Reads a folder's disk reservations. Returns an empty list if the file is missing or damaged. */
 export function readPlans(dataDir: string): Plan[] {
 	const stored: unknown = attempt(() => JSON.parse(readTextSync(join(dataDir, PLANS_FILE))), []);
 	const isPlan = (plan: Partial<Plan> | null): plan is Plan =>
@@ -59,7 +60,10 @@ export function readPlans(dataDir: string): Plan[] {
 	return Array.isArray(stored) ? stored.filter(isPlan) : [];
 }
 
-/** Stores the latest plan of each worker. If the write fails, other jobs merely overestimate the free space. */
+/**
+ * Adds a disk reservation to the folder's file, keeping only the latest `workers` entries. If the write fails, other
+ * jobs merely overestimate the free space.
+ */
 export function storePlan(dataDir: string, plan: Plan, workers: number): void {
 	if (numberedFolder(dataDir) === undefined) return;
 	const plans = [...readPlans(dataDir).filter(({ exponent }) => exponent !== plan.exponent), plan];

@@ -9,7 +9,7 @@ const CLASSES = 4 * 3 * 5 * 7 * 11;
 /** A test's time grows roughly as p^2, so the search ends at k = p^2 / DEPTH_DIVISOR. */
 const DEPTH_DIVISOR = 2_000;
 
-/** The search tries the factors 2kp + 1 up to this k. */
+/** Returns the largest k for which findEasyFactor() tries the candidate factor 2kp + 1. */
 export function maxEasyK(exponent: number): number {
 	return Math.floor(Math.min(exponent ** 2 / DEPTH_DIVISOR, (MAX_MODULUS - 1) / (2 * exponent)));
 }

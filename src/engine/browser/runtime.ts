@@ -3,8 +3,8 @@
 // on cross-origin isolated pages (HTTPS or localhost).
 
 /**
- * The end of the import of "memory" in WebAssembly's binary format: its name and kind. The next byte has the flags of
- * its limits.
+ * The bytes that locate the memory import in a WebAssembly binary: its name and its kind. The byte after them says
+ * whether the memory is shared.
  */
 const MEMORY_IMPORT = [...new TextEncoder().encode("memory"), 0x02];
 const SHARED = 0x03;
@@ -68,7 +68,7 @@ export function setPaused(isPaused: boolean): void {
 }
 
 export async function yieldToEventLoop(): Promise<void> {
-	// A message arrives immediately, whereas browsers delay repeated timers by 4 ms each.
+	// Yield by posting a message, which arrives immediately, whereas browsers delay repeated timers by 4 ms each.
 	const { port1, port2 } = (channel ??= new MessageChannel());
 	await new Promise((resolve) => {
 		port1.addEventListener("message", resolve, { once: true });

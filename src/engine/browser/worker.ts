@@ -52,21 +52,21 @@ addEventListener("message", ({ data }) => {
 
 async function test(request: Extract<ToEngine, { type: "test" }>, signal: AbortSignal): Promise<void> {
 	const { exponent, resume, factorFirst } = request;
-	// A paused tab must not factor either.
+	// This waits while the engine is paused, so that a paused tab doesn't start factoring.
 	await yieldToEventLoop();
 	signal.throwIfAborted();
 	const factor = factorFirst ? findEasyFactor(exponent) : undefined;
 	if (factor !== undefined) return postMessage({ type: "factored", exponent, factor: String(factor) });
 	let latest = resume;
 	const write = ({ state }: Save): Promise<void> => {
-		// A copy, so that a test whose state gets damaged can restart from it.
+		// Keep a copy, so that a test whose state gets damaged can restart from it.
 		latest = structuredClone(state);
 		return Promise.resolve(postMessage({ type: "state", exponent, state }));
 	};
 	const result = await restartAfterDamage(exponent, { signal }, (isRestart) => {
 		const state =
 			latest !== null && [latest.current, latest.verified].every(isIntact) ? structuredClone(latest) : undefined;
-		// If this state fails too, the next attempt starts from the beginning.
+		// Use a saved state for only one restart. If it fails again, the next attempt starts from the beginning.
 		if (isRestart) latest = null;
 		return run(exponent, state, write, signal);
 	});
@@ -85,7 +85,7 @@ async function run(
 		signal,
 		saveIntervalMs: SAVE_INTERVAL_MS,
 		store: { write },
-		// After an error, the work is repeated with fresh tables.
+		// After an error, the work is repeated with a new squarer, whose FFT tables are computed afresh.
 		squarers: { safer: () => squarerFor(exponent) },
 		onProgress: ({ iteration, msPerIteration }) => {
 			const secondsToGo = ((iterations - iteration) * msPerIteration) / 1_000;

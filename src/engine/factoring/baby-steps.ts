@@ -2,7 +2,9 @@
 // is written as m - d or m + d. The giant step m is a multiple of a fixed `step`, and the baby step d is coprime to
 // `step`. For example, step 30 has the baby steps 1, 7, 11 and 13, and the primes 113 and 127 are 120 - 7 and 120 + 7.
 
-/** The steps to choose from. The more STEP_PRIMES divide a step, the fewer baby steps it has. */
+/**
+ * The candidate distances between giant steps. The more STEP_PRIMES divide a distance, the fewer baby steps it needs.
+ */
 export const STEPS = [
 	6, 12, 18, 30, 60, 90, 120, 150, 180, 210, 270, 330, 420, 630, 660, 840, 1050, 1260, 1470, 1680, 1890, 2310, 2940,
 	3780, 4620, 6930, 9240,
@@ -10,8 +12,8 @@ export const STEPS = [
 const STEP_PRIMES = [2, 3, 5, 7, 11];
 
 /**
- * The smallest prime that divides no step. The stage may treat 13 r instead of a prime r, because h^r - 1 divides
- * h^(13 r) - 1. So it can skip the first thirteenth of its range, as mprime does.
+ * The smallest prime that divides none of STEPS. Stage 2 of P-1 may process 13 r instead of a prime r, because h^r - 1
+ * divides h^(13 r) - 1 (h is the result of stage 1). So it can skip the first thirteenth of its range, as mprime does.
  */
 export const RELOCATION_FACTOR = 13;
 

@@ -4,8 +4,8 @@
 // implement this interface for the different tests.
 
 /**
- * The candidates first + distance * j, up to `last`. The sieve lists those that remain by their j, each as the double
- * 2^52 + j.
+ * A run of candidate factors: first + distance * j, up to `last`. The sieve lists each surviving candidate as the
+ * double 2^52 + j.
  */
 export interface Candidates {
 	readonly first: bigint;
@@ -14,8 +14,8 @@ export interface Candidates {
 }
 
 /**
- * The driver of one test: it passes the parameters to the kernel and calls it. All testers share the memory of the
- * sieve.
+ * Drives one of a kernel's divisibility tests: writes its parameters and calls it. All testers share the sieve's
+ * memory.
  */
 export interface CandidateTester {
 	/** Requires 0 < exponent < 2^31. */
@@ -36,5 +36,5 @@ export interface CandidateTester {
  */
 export type CreateTester = (test: TestFunction, words: 1 | 2, memory: Float64Array) => CandidateTester;
 
-/** Calls a test. The addresses are offsets in the memory of the sieve. */
+/** Calls a kernel's divisibility test. `parameters` and `list` are byte offsets in the sieve's memory. */
 export type TestFunction = (parameters: number, list: number, count: number) => void;

@@ -13,10 +13,10 @@ import type { SlotArithmetic, Work } from "./slot-arithmetic.ts";
 import { COST } from "./stage-two-costs.ts";
 
 interface ChirpOptions {
-	/** c is the number in the slot `base`, raised to `power`. */
+	/** The chirp's constant c is the number in the slot `base`, raised to `power`. */
 	readonly base: Slot;
 	readonly power: number;
-	/** Slots for the chirp's own use. There is one ratio for each chain. */
+	/** Working slots for the constant `growth` and for each chain's ratio (see the file header). */
 	readonly growth: Slot;
 	readonly ratios: readonly Slot[];
 }
@@ -25,7 +25,7 @@ export class Chirp {
 	readonly #arithmetic: SlotArithmetic;
 	readonly #options: ChirpOptions;
 	readonly #chains: number;
-	/** The ratios that lead to the next K values, in their order. */
+	/** The slots of the ratios by which the next chirp values are computed, one per chain, in order of use. */
 	#ratios: readonly Slot[];
 
 	constructor(arithmetic: SlotArithmetic, options: ChirpOptions) {
@@ -46,7 +46,7 @@ export class Chirp {
 		yield* this.#startChains(slots.slice(negativeCount), firstK + negativeCount);
 	}
 
-	/** The first `knownCount` slots hold the latest values. Fills the others with those that follow. */
+	/** Continues the chirp: given its latest values in the first `knownCount` slots, fills the remaining slots. */
 	*extend(slots: readonly Slot[], knownCount: number): Work {
 		for (let next = knownCount; next < slots.length; next += this.#chains) {
 			const ratios = this.#ratios.slice(0, slots.length - next);

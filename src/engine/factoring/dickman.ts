@@ -4,9 +4,9 @@
 // 4.5.4.
 
 const STEPS_PER_UNIT = 1024;
-/** The end of the table. rho(10) is below 10^-10, which is less than the table's error. */
+/** The largest u for which rho(u) is tabulated. rho(10) is below 10^-10, which is less than the table's error. */
 const MAX_U = 10;
-/** Computed on first use, so that processes that do not need it start sooner. */
+/** The tabulated values of rho. They are computed on first use, to keep process start-up fast. */
 let rhoTable: Float64Array | undefined;
 
 /**

@@ -19,11 +19,11 @@ import { ParameterRecord } from "./parameter-record.ts";
 
 type DoubleParameters = ParameterRecord<keyof typeof DOUBLE_PARAMETERS>;
 
-/** The upper part of a split number has this many bits. */
+/** When a long number is split into two doubles, the upper one gets this many bits. */
 const UPPER_BITS = 50;
-/** The upper part of a quotient is made too small by this many W or V, to get a positive remainder. */
+/** The upper part of a quotient is lowered by this many of its units (W or V), so that the remainder is positive. */
 const QUOTIENT_BIAS = 5;
-/** By how many bits the start value may exceed the smallest candidate, with 1 and with 2 doubles. */
+/** By how many bits the start value may exceed the smallest candidate, keyed by the number of doubles per candidate. */
 const START_EXTRA_BITS = { 1: 47, 2: 87 } as const;
 
 /** Creates the driver for a floating-point SIMD function, `test`, which reads its parameters from `memory`. */
@@ -65,7 +65,7 @@ function writeCandidates(parameters: DoubleParameters, { first, distance }: Cand
 	parameters.setDouble("roundBelowW", (ROUNDING - QUOTIENT_BIAS) * 2 ** log2W);
 }
 
-/** Chooses the largest start value that is allowed, and returns its binary logarithm. */
+/** Writes the parameters for computing 2^p from the largest allowed start value, and returns log2 of that value. */
 function writeStart(parameters: DoubleParameters, p: number, maxLog2Start: number): number {
 	let steps = 0;
 	while (p >>> steps > maxLog2Start) steps++;

@@ -9,9 +9,9 @@ import { StageSave } from "../saves/stage-save.ts";
 import type { WorkContext } from "../sequence/sequence-run.ts";
 import { reportingPause } from "../task/step-progress.ts";
 
-/** Up to this exponent, the whole algorithm takes a fraction of a second, and needs no thread or save. */
+/** Up to this exponent, a gcd or an inverse takes a fraction of a second, and needs no thread or save. */
 export const MAX_QUICK_EXPONENT = 1_200_000;
-/** The number of leading bits that one step of the algorithm reduces. A step takes about 20 s. */
+/** The number of leading bits that one step of Euclid's algorithm reduces. A step takes about 20 s. */
 const STEP_BITS = 2 ** 24;
 
 type Context = Pick<WorkContext, "dataDir" | "saveIntervalMs" | "saveBytesPerDay" | "signal" | "onStep" | "onWarning">;
@@ -44,7 +44,7 @@ export class Euclid {
 		return inverseFrom(await this.#run("inverse", [value, this.modulus, 1n, 0n]), this.modulus);
 	}
 
-	/** Deletes the saves from which a later process could otherwise reuse the results. */
+	/** Deletes the checkpoint files of this object's gcd and inverse computations. */
 	async removeSaves(): Promise<void> {
 		for (const save of this.#saves) await save.remove();
 	}
@@ -61,7 +61,7 @@ export class Euclid {
 			state = await runInThread(HALF_GCD_MODULE, euclidStep, [state, this.#stepBits], pause);
 			return !isFinished();
 		});
-		// The second stage needs the inverse again whenever it is resumed.
+		// Save a finished inverse, because stage 2 of P-1 needs it again whenever it resumes.
 		if (name === "inverse") await save.write(saved());
 		return state;
 	}

@@ -16,7 +16,7 @@ import { openNativeLibrary } from "../native/native-library.ts";
 import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { KERNEL_TESTS, type TestProperties } from "./factor-tests.ts";
 
-/** A test that is ready to be called. */
+/** One of a kernel's divisibility tests, together with the driver that calls it. */
 export interface FactorTest extends TestProperties {
 	readonly tester: CandidateTester;
 }
@@ -28,7 +28,7 @@ export interface FactorTest extends TestProperties {
 const SIEVE_PRIMES = { beforeFastTest: 9_000, all: 16_384 } as const;
 const MAX_FAST_SQUARING_NS = 0.015;
 
-/** The tests, and the exports of the sieve (kernels/assembly/factor-sieve.ts). */
+/** A factoring kernel's exports: its divisibility tests and its sieve (kernels/assembly/factor-sieve.ts). */
 interface KernelExports extends Record<FactorTest["name"], TestFunction> {
 	readonly memory: WebAssembly.Memory & { grow(pages: number): number };
 	readonly LIST: WebAssembly.Global;
@@ -61,7 +61,7 @@ export class FactorKernel {
 	/** Throws EngineError if the kernel was not built or does not work on this machine. */
 	constructor(name: FactorKernelName) {
 		this.name = name;
-		// The machine code contains only the tests. Its candidates come from the sieve of a WebAssembly kernel.
+		// A native kernel has no sieve, so it borrows the sieve of a WebAssembly kernel.
 		this.#wasm = instantiate(isNative(name) ? "factor-fma-256" : name);
 		const { memory } = this.#wasm;
 		// Growing the memory invalidates existing views, so it is grown before they are created.
@@ -126,7 +126,10 @@ export class FactorKernel {
 		};
 	}
 
-	/** After a hit, tests the list again in small groups, and yields the j of those with a hit. */
+	/**
+	 * Locates a possible factor: retests the sieved candidates in small groups, and yields the index j of every candidate
+	 * in a group that tests positive.
+	 */
 	*#narrowDown(tester: CandidateTester, count: number): Generator<number> {
 		for (let start = 0; start < count; start += GROUP_SIZE) {
 			const group = this.#list.subarray(start, start + GROUP_SIZE);
@@ -136,8 +139,8 @@ export class FactorKernel {
 	}
 
 	/**
-	 * For self-tests: whether the test reports a hit in a group that has the known factor at this index, which may also
-	 * lie outside the group.
+	 * For self-tests: runs a divisibility test on a group of candidates with a known factor at `index`, and returns
+	 * whether it reports a factor. An index outside the group gives a negative control.
 	 */
 	detects({ factor, exponent }: KnownFactor, { tester }: FactorTest, index: number, distance = 2n): boolean {
 		for (let j = 0; j < GROUP_SIZE; j++) this.#list[j] = LIST_OFFSET + j;

@@ -69,7 +69,7 @@ async function runTrialFactoring(
 	const toK = kForBits(Math.min(bits, exponent / 2), exponent);
 	if (toK > 2 ** MAX_K_BITS) throw new EngineError(`M${exponent} has too many candidates below 2^${bits}`);
 	let lastReportAt = now();
-	/** The speed is measured from the end of the first segment, because a resumed search does not begin at fromK. */
+	/** The first progress report. The speed is measured from there, because a resumed search does not begin at fromK. */
 	let first: { readonly k: number; readonly at: number } | undefined;
 	const onTried = (k: number): void => {
 		first ??= { k, at: now() };
@@ -102,8 +102,8 @@ async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: 
 
 /**
  * Chooses the bounds for a resumed P-1 search. The best bounds depend on the memory, and may have changed since the
- * search began. Its saved work is kept unless it is still in stage 1 with a B1 that is far too small.
- * `slots` is the memory, in numbers of p bits.
+ * search began. Its saved work is kept unless it is still in stage 1 with a B1 that is far too small. `slots` is the
+ * memory, in numbers of p bits.
  */
 function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bounds, slots: number): Bounds {
 	const { b1, b2 } = begun.b2 !== undefined || begun.b1 >= best.b1 / 2 ? { ...best, ...begun } : best;
@@ -113,7 +113,7 @@ function boundsForResuming(begun: Pick<Bounds, "b1"> & Partial<Bounds>, best: Bo
 
 function boundsFor(exponent: number, search: PMinusOneSearch, slots: number): Bounds {
 	if (search.b1 === "auto") {
-		// All factors are larger than 2p.
+		// All factors are larger than 2p, so smaller sizes count as already searched.
 		const factoredBits = Math.max(search.factoredBits, bitsForK(1, exponent));
 		return bestBounds({ exponent, factoredBits, testsSaved: search.testsSaved, slots });
 	}

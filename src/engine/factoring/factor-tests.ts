@@ -11,7 +11,7 @@ import { createDekkerTester, createIntegerTester } from "./montgomery-powers.ts"
 export interface TestProperties {
 	/** The name under which the kernel exports the function. */
 	readonly name: "testOneWord" | "testTwoWords" | "testOneDouble" | "testTwoDoubles" | "testLongDoubles";
-	/** The number of integers or doubles for a candidate. */
+	/** How many integers or doubles hold one candidate factor. */
 	readonly words: 1 | 2;
 	/** The test accepts only q < 2^bits. */
 	readonly bits: number;
@@ -34,7 +34,7 @@ export const KERNEL_TESTS: Readonly<Record<FactorKernelName, KernelTests>> = {
 	"native-factor-512": {
 		createTester: createIntegerTester,
 		tests: [
-			// A number below q is doubled, and must still fit into a word.
+			// The limit is one bit below the word size, because a remainder must still fit into a word after it is doubled.
 			{ name: "testOneWord", words: 1, bits: MONTGOMERY_WORD_BITS.integers - 1, squaringNs: 0.007 },
 			{ name: "testTwoWords", words: 2, bits: MAX_FACTOR_BITS, squaringNs: 0.015 },
 		],
@@ -45,7 +45,8 @@ export const KERNEL_TESTS: Readonly<Record<FactorKernelName, KernelTests>> = {
 	"factor-128": {
 		createTester: createDekkerTester,
 		tests: [
-			// With the word size W, a squaring turns |x| into at most 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
+			// The limit is three bits below the word size. With the word size W, a squaring turns |x| into at most
+			// 2 (x^2 / W + q / 2). That stays below 2q if q < W / 8.
 			{ name: "testOneWord", words: 1, bits: MONTGOMERY_WORD_BITS.oneDouble - 3, squaringNs: 0.12 },
 			{ name: "testTwoWords", words: 2, bits: MAX_FACTOR_BITS, squaringNs: 0.6 },
 		],

@@ -24,7 +24,7 @@ export function lucasAdd(arithmetic: SlotArithmetic, to: Slot, a: Slot, b: Slot,
 	return arithmetic.sum({ to, minus: [difference], products: [[a, b, NO_SLOT]] });
 }
 
-/** Computes the neighbours for k with Montgomery's ladder: each bit turns j into 2 j or 2 j + 1. */
+/** Computes V[k u] and V[(k + 1) u] with Montgomery's ladder: each bit of k turns the index j into 2 j or 2 j + 1. */
 export function* lucasLadder(arithmetic: SlotArithmetic, k: number, unit: Slot, [lower, upper]: Neighbours): Work {
 	yield* arithmetic.sum({ to: lower, plus: TWO });
 	yield* arithmetic.sum({ to: upper, plus: [unit] });
@@ -37,7 +37,10 @@ export function* lucasLadder(arithmetic: SlotArithmetic, k: number, unit: Slot, 
 	}
 }
 
-/** Advances the neighbours from k to k + 1, for k >= 1. The new value replaces the lower one. */
+/**
+ * Advances a pair of consecutive Lucas values from index k to k + 1, for k >= 1. The new value overwrites the lower
+ * one.
+ */
 export function* lucasNext(arithmetic: SlotArithmetic, unit: Slot, [lower, upper]: Neighbours): Work<Neighbours> {
 	yield* lucasAdd(arithmetic, lower, upper, unit, lower);
 	return [upper, lower];

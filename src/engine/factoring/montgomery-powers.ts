@@ -11,9 +11,9 @@ import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";
 
 /**
- * The largest quotient (x - 1) / q, modulo the word size, that counts as a hit. The kernels don't reduce x fully, so a
- * factor gives a quotient of up to 2 instead of 0, and 4 leaves a margin. Each lane reports its smallest quotient. At
- * most about 1 in 2^45 non-factors is a false hit.
+ * The largest quotient (x - 1) / q, modulo the word size, at which the candidate q counts as a possible factor (x is
+ * the computed power of 2). The kernels don't reduce x fully, so a factor gives a quotient of up to 2 instead of 0, and
+ * 4 leaves a margin. Each lane reports its smallest quotient. At most about 1 in 2^45 non-factors is a false hit.
  */
 const MAX_QUOTIENT = 4;
 /** All bits set: the mask for all lanes, and the largest unsigned integer. */
@@ -55,7 +55,7 @@ export function createDekkerTester(test: TestFunction, words: 1 | 2, memory: Flo
 			const { start, doublings } = planSquarings(exponent, scaleBits);
 			parameters.setDouble("start", start);
 			parameters.setInteger("steps", doublings.length);
-			// Each doubling is passed as a factor, which includes Montgomery's division.
+			// Pass a multiplier for each squaring: 2 or 1, divided by Montgomery's constant 2^scaleBits.
 			doublings.forEach((isDoubled, i) => parameters.setDouble("doublings", (isDoubled ? 2 : 1) / 2 ** scaleBits, i));
 		},
 		setCandidates({ first, distance }) {
@@ -74,9 +74,9 @@ export function createDekkerTester(test: TestFunction, words: 1 | 2, memory: Flo
 }
 
 /**
- * Returns an integer from which x reaches 2^-p, and for each squaring whether a doubling follows. A squaring turns 2^e
- * into 2^(2 e - scaleBits), so this works backwards from e = -p until e >= 0. For p = 11 and scaleBits = 4, x goes 2^0,
- * 2^-4, and with a doubling 2^-11.
+ * Plans the computation of x = 2^-p: returns the start value, and for each squaring whether a doubling follows. A
+ * squaring turns 2^e into 2^(2 e - scaleBits), so this works backwards from e = -p until e >= 0. For p = 11 and
+ * scaleBits = 4, x goes 2^0, 2^-4, and with a doubling 2^-11.
  */
 function planSquarings(p: number, scaleBits: number): { start: number; doublings: boolean[] } {
 	const doublings: boolean[] = [];

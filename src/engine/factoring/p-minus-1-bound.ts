@@ -9,7 +9,7 @@ import { kForBits } from "./trial-factoring.ts";
 
 export interface Bounds {
 	readonly b1: number;
-	/** If this is at most b1, there is no second stage. */
+	/** The bound of P-1's second stage. If it is at most b1, there is no second stage. */
 	readonly b2: number;
 }
 
@@ -31,17 +31,19 @@ const SQUARINGS_PER_B1 = 1.02 / Math.LN2;
  */
 const FIXED_SQUARINGS = 7_000;
 /**
- * The k of a factor is more likely to be smooth than a random number: as likely as one that is this many bits shorter.
- * An odd prime r cannot divide q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That adds
- * log2(r) / (r - 1)^2 bits of small factors, about 0.75 over all r. And because q is 1 or 7 modulo 8, k is odd or a
- * multiple of 4, which adds 0.5.
+ * The k of a factor q = 2kp + 1 is more likely to be smooth than a random number: as likely as one that is this many
+ * bits shorter. An odd prime r cannot divide q, so it divides k with probability 1 / (r - 1) instead of 1 / r. That
+ * adds log2(r) / (r - 1)^2 bits of small factors, about 0.75 over all r. And because q is 1 or 7 modulo 8, k is odd or
+ * a multiple of 4, which adds 0.5.
  */
 const SMOOTHER_BITS = 1.25;
 const MIN_B1 = 100;
 const MIN_B2_RATIO = 4;
-/** The density of the grid, in bounds per doubling. The gain hardly changes near its maximum. */
+/**
+ * How many values of B1 or B2 are tried per doubling. Few suffice, because the expected gain is flat near its maximum.
+ */
 const BOUNDS_PER_OCTAVE = 2;
-/** The search ends at a B1 that is this many times the best one so far. */
+/** The search for the best bounds stops once B1 is this many times the best B1 so far. */
 const MAX_B1_OVERSHOOT = 4;
 /** B1 is searched only up to this share of the exponent. */
 const MAX_B1_SHARE = 1 / 8;
@@ -50,7 +52,10 @@ const MAX_B1_SHARE = 1 / 8;
  */
 const MAX_PROBABILITY = 0.06;
 const INTEGRATION_STEP_BITS = 0.5;
-/** Factors this many bits above the lower limit hardly ever have a smooth k. */
+/**
+ * The range of factor sizes, in bits, over which the success probability is integrated. P-1 hardly ever finds larger
+ * factors.
+ */
 const INTEGRATED_BITS = 60;
 /** Steps of the numerical integration over the largest prime of k, between B1 and B2. */
 const INTEGRATION_STEPS = 8;

@@ -53,7 +53,7 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	const product =
 		b2 > b1 ? await runStageTwo(exponent, bounds, h, { ...context, store: secondStore, euclid }) : valueOf(h) - 1n;
 	let divisor = await euclid.gcd(product);
-	// A gcd equal to N is useless: it contains all factors. The first stage alone may have found only some.
+	// A gcd equal to 2^p - 1 contains all factors and is useless. Fall back on stage 1, which may have found only some.
 	if (divisor === modulus) divisor = await euclid.gcd(valueOf(h) - 1n);
 	await euclid.removeSaves();
 	if (modulus % divisor !== 0n) {
@@ -96,7 +96,7 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 	return { last: run.last, transformLength: run.transformLength };
 }
 
-/** Returns h - 1 multiplied by the terms of the second stage. */
+/** Runs stage 2 on h, the result of stage 1. Returns h - 1 times the stage's terms, ready for the final gcd. */
 async function runStageTwo(
 	exponent: number,
 	{ b1, b2 }: Bounds,
@@ -107,7 +107,7 @@ async function runStageTwo(
 	const toBytes = (value: bigint): Uint8Array => bigIntToBytes(value, Math.ceil(exponent / 8));
 	const saved = await store?.read({ exponent, kind: "P-1 stage 2" });
 	const covered = saved === undefined ? b1 : coveredUpTo(saved, b1, b2);
-	// The start may skip the smallest primes, because each is covered by one of its multiples below B2.
+	// Stage 2 may skip the smallest primes, because each is covered by one of its multiples below B2.
 	const from = stageTwoStart(covered, b2);
 	const productSoFar = saved?.state.current.residue ?? toBytes(valueOf(h) - 1n);
 	if (from >= b2) return bytesToBigInt(productSoFar);

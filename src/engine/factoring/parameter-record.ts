@@ -10,7 +10,7 @@ export class ParameterRecord<Field extends string> {
 	readonly #doubles: Float64Array;
 	readonly #integers: BigInt64Array;
 
-	/** `memory` begins at the record. */
+	/** `memory` must start at the record's first byte. `offsets` gives each field's position in bytes. */
 	constructor(memory: Float64Array, offsets: Readonly<Record<Field, number>>) {
 		this.address = memory.byteOffset;
 		this.#offsets = offsets;
@@ -18,7 +18,7 @@ export class ParameterRecord<Field extends string> {
 		this.#integers = new BigInt64Array(memory.buffer, memory.byteOffset);
 	}
 
-	/** `index` selects an element if the field is an array. */
+	/** Writes a double to a field. `index` selects an element if the field is an array. */
 	setDouble(field: Field, value: number | bigint, index = 0): void {
 		this.#doubles[this.#indexOf(field) + index] = Number(value);
 	}
@@ -27,7 +27,7 @@ export class ParameterRecord<Field extends string> {
 		this.#integers[this.#indexOf(field) + index] = BigInt(value);
 	}
 
-	/** Returns a view, not a copy. */
+	/** Returns a view (not a copy) of a vector field. */
 	vectorOfDoubles(field: Field): Float64Array {
 		return this.#doubles.subarray(this.#indexOf(field), this.#indexOf(field) + MAX_LANES);
 	}

@@ -18,7 +18,7 @@ export interface PairingOptions {
 }
 
 export interface GiantStepTerms {
-	/** The indices of the baby steps. */
+	/** The terms to multiply in at this giant step, each given as an index into `babySteps`. */
 	readonly terms: readonly number[];
 	/** This giant step's terms and all earlier ones cover the wanted numbers up to this bound. */
 	readonly coveredUpTo: number;
@@ -34,7 +34,7 @@ export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions)
 	/** The wanted numbers up to `listedUpTo` that have no term yet, ascending. */
 	const free = new Set<number>();
 	let listedUpTo = Math.floor(from);
-	/** The terms of the current giant step and of the following ones. */
+	/** The terms collected so far for each giant step, starting with the current one. */
 	const pending: number[][] = [];
 
 	const lastGiant = step * Math.round(to / step);
@@ -49,7 +49,7 @@ export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions)
 			pending[stepsAhead] ??= [];
 			pending[stepsAhead].push(indexOfBabyStep.get(Math.abs(centre - number))!);
 		}
-		// From here on, numbers may still wait for a term of a later giant step.
+		// The smallest number whose term may belong to a later giant step, and which therefore may not be covered yet.
 		const firstWaiting = giant + step - maxBabyStep;
 		const coveredUpTo = giant === lastGiant ? to : Math.min(halfwayToNext, firstWaiting - 1);
 		yield { terms: pending.shift() ?? [], coveredUpTo };
@@ -62,7 +62,10 @@ export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions)
 		}
 	}
 
-	/** Removes the smallest free partner, if any, and returns the giant step between the two. */
+	/**
+	 * Pairs `number` with the smallest unpaired number that mirrors it around a giant step. Removes that partner from
+	 * `free` and returns the giant step, or undefined if there is no partner.
+	 */
 	function takePartner(number: number): number | undefined {
 		const nextGiant = number - (number % step) + step;
 		for (let centre = nextGiant; centre - number <= maxBabyStep; centre += step) {

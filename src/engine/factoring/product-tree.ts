@@ -12,8 +12,8 @@ import { INPUT_SLOTS } from "./stage-two-method.ts";
 type Polynomial = readonly Slot[];
 
 /**
- * Stores the coefficients of X^n to X^(2 n) in the n + 1 slots of `result`. F is symmetric, so the lower ones are the
- * same in reverse order. Up to n `scratch` slots are overwritten.
+ * Builds the polynomial F for n baby steps, and stores the coefficients of X^n to X^(2 n) in the n + 1 slots of
+ * `result`. F is symmetric, so the lower ones are the same in reverse order. Up to n `scratch` slots are overwritten.
  */
 export function* buildPolynomial(
 	arithmetic: SlotArithmetic,

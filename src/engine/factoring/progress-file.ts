@@ -38,7 +38,10 @@ export function progressFile({ dataDir, exponent, fromK, onWarning }: ProgressFi
 			}
 			return progress ?? { tried: 1 };
 		},
-		/** File system errors, such as a full disk, only cause a warning. At worst, some work is repeated. */
+		/**
+		 * Stores the progress. File system errors, such as a full disk, only cause a warning. At worst, some work is
+		 * repeated.
+		 */
 		async write(progress: FactoringProgress): Promise<void> {
 			if (path === undefined) return;
 			const refusal = await explainIfRefused(writeAtomically(path, [encode({ exponent, ...progress })]));

@@ -47,8 +47,8 @@ export class SlotArithmetic {
 	*sum(...sums: readonly Sum[]): Work {
 		this.#squarer.sumProducts(sums);
 		const productsPerSum = sums[0]!.products?.length ?? 0;
-		// The cost assumes the typical calls. The products of a single sum have no c. Several sums have equally many
-		// products, and read nearly the same slots, so those count once.
+		// Estimate the cost from the two typical calls. In a single sum, each product is a * b and reads two slots. Several
+		// sums have equally many products a * (b + c) over nearly the same slots, so their reads are counted once.
 		const slotsPerProduct = sums.length > 1 ? 3 : 2;
 		const slotsRead = slotsPerProduct * productsPerSum + sums.length;
 		const productCount = productsPerSum * sums.length;
@@ -70,7 +70,7 @@ export class SlotArithmetic {
 		squarer.keep(to);
 	}
 
-	/** Square-and-multiply, from the highest bit down. */
+	/** Sets the squarer's current value to base^power, by square-and-multiply from the highest bit down. */
 	#loadPower(base: Slot, power: bigint): void {
 		this.#squarer.load(1n);
 		for (const bit of power.toString(2)) {

@@ -5,9 +5,7 @@
 import type { Save } from "../saves/save-file.ts";
 import type { Squarer } from "../squaring/squarer.ts";
 
-/**
- * The number of bits in the longest window. The constants are those of the earlier versions, and must stay as they are.
- */
+/** Returns the sliding-window size, in bits, that earlier versions used. The constants must stay as they are. */
 function windowFor(exponent: number): number {
 	if (exponent < 29) return 1;
 	return Math.max(4, Math.min(16, Math.floor(Math.log2(exponent / 100))));

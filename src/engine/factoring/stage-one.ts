@@ -13,18 +13,18 @@ import type { Digits, Squarer } from "../squaring/squarer.ts";
 
 interface StageOneOptions {
 	readonly squarer: Squarer;
-	/** The result of stageOneExponent(). */
+	/** The exponent E of 3^E in binary, as returned by stageOneExponent(). */
 	readonly exponentBits: string;
 	readonly resume?: SequenceState | undefined;
 }
 
 /**
- * Square-and-multiply, from the highest bit of E downwards. The base 3 is small, so the squarer can multiply by it at
- * almost no cost.
+ * Computes 3^E for stage 1 of P-1, by square-and-multiply from the highest bit of E down. The base 3 is small, so the
+ * squarer can multiply by it at almost no cost.
  */
 export class StageOne extends GerbiczSequence {
 	readonly kind = "P-1";
-	/** The bits of E after the first one, each as 0 or 1. */
+	/** The bits of the exponent E after its leading 1, one per array element. */
 	readonly #bits: Uint8Array;
 	readonly #checksumOfBits: number;
 
@@ -46,7 +46,10 @@ export class StageOne extends GerbiczSequence {
 		this.squarer.raise(this.#bitsFrom(this.iteration, count));
 	}
 
-	/** Starts the check with product * 3^(S >> L). The low L bits of S are applied during the check's L squarings. */
+	/**
+	 * Starts the Gerbicz check with product * 3^(S >> L), where L is the block length and S is #sumOfBlocks(). The low L
+	 * bits of S are applied during the check's L squarings.
+	 */
 	protected override beginCheck(product: Digits): void {
 		this.squarer.load(1n);
 		this.squarer.raise(this.#sumOfBlocks().subarray(0, -this.blockLength));
@@ -58,7 +61,10 @@ export class StageOne extends GerbiczSequence {
 		return (done, count) => this.squarer.raise(bits.subarray(done, done + count));
 	}
 
-	/** The bits of S (see the file header), padded to at least the block length L. */
+	/**
+	 * Cuts the bits of E since the last check into blocks, and returns their sum S in binary, padded to at least one
+	 * block.
+	 */
 	#sumOfBlocks(): Uint8Array {
 		let sum = 0n;
 		for (let start = this.verified.iteration; start < this.iteration; start += this.blockLength) {
@@ -88,7 +94,7 @@ function withErrorCheck(state: SequenceState): SequenceState {
 	return { ...state, current, verified: current };
 }
 
-/** Returns E in binary. `exponent` is p. */
+/** Returns, in binary, the power E to which stage 1 raises 3. `exponent` is the p of 2^p - 1. */
 export function stageOneExponent(exponent: number, b1: number): string {
 	return (2n * BigInt(exponent) * productUpTo(b1)).toString(2);
 }

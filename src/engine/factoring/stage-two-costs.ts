@@ -30,7 +30,10 @@ export function sumCost(slotsRead: number, products: number): number {
 	return COST.sum + COST.read * slotsRead + COST.summand * products;
 }
 
-/** The cost of a product of polynomials with this many coefficients, without the carries. The factor is fitted. */
+/**
+ * The cost of a product of polynomials with this many coefficients, without the carries. The factor 0.17 is fitted to
+ * measurements.
+ */
 export function convolutionCost(length: number): number {
 	return 0.17 * length * (Math.log2(length) - 1);
 }

@@ -15,7 +15,7 @@ import type { StageTwoPlan } from "./stage-two-plan.ts";
 export interface StageTwoMethod {
 	/** Computes the method's tables from the INPUT_SLOTS. It may overwrite the current value. */
 	prepare(): Work;
-	/** Multiplies the current value, the product so far, until it covers the whole range. Sets `position`. */
+	/** Multiplies terms into the running product until it covers all primes up to B2, updating the state's `position`. */
 	multiplyAll(): Work;
 }
 
@@ -23,7 +23,7 @@ export interface StageTwoMethod {
 export const INPUT_SLOTS = {
 	/** Holds the number 1. */
 	one: 0,
-	/** Holds h, or h + 1/h for the recurrence. */
+	/** Holds h, the result of stage 1, or h + 1/h for the recurrence method. */
 	base: 1,
 } as const satisfies Record<string, Slot>;
 
@@ -31,7 +31,7 @@ export const INPUT_SLOTS = {
 export interface Position {
 	/** The product covers all primes up to this number. */
 	readonly coveredUpTo: number;
-	/** Progress beyond coveredUpTo, for the method that goes through the range several times. */
+	/** Progress beyond coveredUpTo, for the recurrence method, which goes through the range several times. */
 	readonly sweep?: Sweep | undefined;
 }
 
@@ -46,13 +46,13 @@ export interface StageTwoFields {
 	/** The stage as a whole covers the primes r with b1 < r <= b2. */
 	readonly b1: number;
 	readonly b2: number;
-	/** The position of the current product, where a newly created method starts. */
+	/** How far the running product has got through the primes. A newly created method starts here. */
 	readonly position: Position;
 	/** The position at the last check, to which a rollback returns. */
 	readonly verifiedPosition: Position;
 	/** The position and time at which this process started working on the stage. */
 	readonly start: { readonly position: Position; readonly at: number };
-	/** During the preparation, the squarer holds intermediate values instead of the product. */
+	/** True while the method builds its tables. The squarer then holds intermediate values, not the running product. */
 	readonly isPreparing: boolean;
 	/** The work done so far, in squarings. */
 	readonly costSoFar: number;

@@ -16,11 +16,11 @@ import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
 /** The slots that advance from one giant step to the next, with two multiplications. */
 const SLOT = {
-	/** h^(m^2) */
+	/** Holds h^(m^2) for the current giant step m. */
 	giant: 2,
-	/** h^((m + step)^2 - m^2), by which `giant` is multiplied */
+	/** Holds h^((m + step)^2 - m^2), which advances `giant` to the next giant step. */
 	ratio: 3,
-	/** h^(2 step^2), by which `ratio` is multiplied */
+	/** Holds h^(2 step^2), which advances `ratio` to the next giant step. */
 	growth: 4,
 } as const;
 

@@ -21,7 +21,7 @@ export interface StageTwoPlan {
 	readonly step: number;
 	/** The number of coefficients of the polynomials or of the recurrence, or 1 for pairs. */
 	readonly length: number;
-	/** The total memory, and the total cost. */
+	/** The plan's memory use, in numbers of p bits. `squarings` is its estimated total cost. */
 	readonly slots: number;
 	readonly squarings: number;
 }
@@ -29,7 +29,7 @@ export interface StageTwoPlan {
 /** Each method has this many slots for constants and intermediate results. Its tables follow. */
 export const FIXED_SLOTS = { pairs: 5, recurrence: 5, polynomials: 3 } as const;
 
-/** The work to plan for, with one choice of the step. */
+/** The input for planning stage 2 with one candidate distance (`step`) between giant steps. */
 interface Task {
 	readonly step: number;
 	/** How many giant steps the range has. */
@@ -69,7 +69,7 @@ function estimatePrimeCount(x: number): number {
 	return x / Math.max(1, Math.log(x) - 1);
 }
 
-// Pairs (stage-two-pairs.ts)
+// Plans for the prime-pairing method (stage-two-pairs.ts).
 
 /**
  * With k times the necessary baby steps, each prime has k numbers to form a pair with. These values of k are tried;
@@ -89,7 +89,7 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 	const primeShare = Math.min(MAX_PRIME_SHARE, primes / (2 * minBabySteps * giantSteps));
 	return PARTNER_COUNTS.map((partners) => {
 		const babySteps = Math.min(partners * minBabySteps, maxBabySteps);
-		// This estimate is exact for one and two possible partners.
+		// The estimated fraction of primes that find no partner. The formula is exact for one or two possible partners.
 		const unpairedShare = (1 - primeShare) / (1 - primeShare + (primeShare * babySteps) / minBabySteps);
 		const setupCost = COST.power * (babySteps + GIANT_SETUP_POWERS);
 		// Each giant step updates its power of h, and the ratio to the next one.
@@ -106,7 +106,9 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 
 /** The maximum sweep width. With memory for wider sweeps, the polynomial method is faster. */
 const MAX_SWEEP_WIDTH = 64;
-/** These shares of the largest width are tried, because narrow sweeps need less setup. */
+/**
+ * The sweep widths to try, as fractions of the widest that fits. Narrower sweeps can win because they need less setup.
+ */
 const WIDTH_SHARES = [1, 0.75, 0.5] as const;
 
 function recurrencePlans(task: Task, begun?: Sweep): StageTwoPlan[] {
@@ -157,18 +159,19 @@ const LENGTHS = [
 	48, 64, 80, 96, 112, 128, 144, 160, 192, 256, 320, 384, 448, 512, 576, 640, 768, 1024, 1280, 1536, 1792, 2048, 2304,
 	2560, 3072, 4096,
 ] as const;
-/** The window is filled by independent chains of products, which threads can share. */
+/** How many independent chains of products compute the chirp (chirp.ts), so that threads can share that work. */
 const CHAINS = { onePerSlots: 50, min: 2, max: 16 } as const;
 
 function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 	const babySteps = babyStepCount(step);
 	const degree = 2 * babySteps;
 	const maxWindow = polynomialSlots(babySteps, maxSlots).window;
-	// Two products extend the window (chirp.ts). The resulting value is carried and multiplied in.
+	// Each giant step takes two products for its chirp value (chirp.ts), one carry, and one multiplication into the
+	// running product.
 	const costPerGiantStep = 2 * COST.product + COST.carry + COST.term;
 	return LENGTHS.flatMap((length) => {
 		if (length > maxCoefficients(maxSlots) || degree >= PRODUCTS_PER_COEFFICIENT * length) return [];
-		// Gives up slots until the window is no longer than the product.
+		// Use fewer slots until the window of chirp values fits into a polynomial product of this length.
 		let slots = maxSlots - Math.max(0, maxWindow - length);
 		while (polynomialSlots(babySteps, slots).window > length) slots--;
 		const { chains, window } = polynomialSlots(babySteps, slots);
@@ -181,7 +184,10 @@ function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 	});
 }
 
-/** Divides the slots: one for each chain and each coefficient, and the rest for the window. */
+/**
+ * Allocates the polynomial method's slots: one per chain and per coefficient, and the rest for the window of chirp
+ * values.
+ */
 export function polynomialSlots(babySteps: number, slots: number): { chains: number; window: number } {
 	const chains = Math.min(babySteps, CHAINS.max, Math.max(CHAINS.min, Math.floor(slots / CHAINS.onePerSlots)));
 	const coefficients = babySteps + 1;

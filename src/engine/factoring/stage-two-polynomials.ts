@@ -42,7 +42,7 @@ export class PolynomialMethod implements StageTwoMethod {
 	readonly #arithmetic: SlotArithmetic;
 	readonly #state: StageTwoState;
 	readonly #chirp: Chirp;
-	/** F[0] to F[n], and later A[0] to A[n]. */
+	/** The slots of the polynomial's coefficients: F[0] to F[n] at first, and A[0] to A[n] after scaling. */
 	readonly #coefficients: readonly Slot[];
 	/** The chirp values G[k], in ascending order of k. Between multiplications, only the first 2 n are filled. */
 	#window: readonly Slot[];
@@ -90,14 +90,17 @@ export class PolynomialMethod implements StageTwoMethod {
 		}
 	}
 
-	/** Returns the values for as many further giant steps as the window allows, up to `maxCount`. */
+	/**
+	 * Evaluates the polynomial at the next giant steps, as many as the window allows up to `maxCount`, and returns the
+	 * results' slots.
+	 */
 	*#evaluateNext(maxCount: number): Work<readonly Slot[]> {
-		// A[n] ... A[1], A[0], A[1] ... A[n]
+		// Expand the symmetric polynomial to all its coefficients: A[n] ... A[1], A[0], A[1] ... A[n].
 		const polynomial = [...this.#coefficients.slice(1).toReversed(), ...this.#coefficients];
 		const degree = polynomial.length - 1;
 		const window = this.#window.slice(0, degree + maxCount);
 		yield* this.#chirp.extend(window, degree);
-		// The end of this window is the start of the next. The values overwrite the rest.
+		// The end of this window is kept as the start of the next. The results overwrite the window's other slots.
 		const overlap = window.slice(-degree);
 		const values = window.slice(0, -degree);
 		yield* this.#arithmetic.multiplyPolynomials(polynomial, window, resultFrom(degree, values));
@@ -105,7 +108,7 @@ export class PolynomialMethod implements StageTwoMethod {
 		return values;
 	}
 
-	/** Changes F[t] to A[t]. `scales` are n scratch slots. */
+	/** Scales each coefficient F[t] in place to A[t] = F[t] (-c)^(n^2 - t^2). `scales` are n scratch slots. */
 	*#scaleCoefficients(scales: readonly Slot[]): Work {
 		const arithmetic = this.#arithmetic;
 		const { step } = this.#state.get("plan");

@@ -38,14 +38,16 @@ import { COST } from "./stage-two-costs.ts";
 import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { blockLength, FIXED_SLOTS } from "./stage-two-plan.ts";
 
-/** The slots of 1, V[1] and V[step]. */
+/** The slots that hold the number 1 and the Lucas sequence values V[1] and V[step]. */
 const SLOT = { one: INPUT_SLOTS.one, v1: INPUT_SLOTS.base, vStep: 2 } as const;
 const SCRATCH: Neighbours = [3, 4];
 
 interface Recurrence {
-	/** e[1] to e[n]. */
+	/** The slots of the recurrence's coefficients, e[1] to e[n]. */
 	readonly coefficients: readonly Slot[];
-	/** A ring buffer: y[i] is at the index i modulo N, where i counts from the start of the sweep. */
+	/**
+	 * A ring buffer of the last N values: y[i] is at the index i modulo N, where i counts from the start of the sweep.
+	 */
 	readonly values: readonly Slot[];
 }
 
@@ -71,7 +73,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 		const { coveredUpTo, sweep: resumed } = this.#state.get("position");
 		let start = 0;
 		if (resumed?.step === step) {
-			// With less memory than before, some baby steps of a resumed sweep must start again later.
+			// If there is less memory than before, narrow the resumed sweep. The dropped baby steps start over in a later
+			// sweep.
 			start = Math.min(resumed.end, resumed.start + maxBabiesPerSweep);
 			yield* this.#runSweep({ ...resumed, end: start }, coveredUpTo);
 		}
@@ -84,8 +87,8 @@ export class RecurrenceMethod implements StageTwoMethod {
 	}
 
 	/**
-	 * Multiplies the product by y for the baby steps from `start` to before `end`, at all giant steps from `upTo` on.
-	 * Only the last sweep covers more primes than those up to `coveredUpTo`.
+	 * Runs one sweep: multiplies the running product by the value y of every giant step from `sweep.upTo` on, using the
+	 * baby steps with start <= index < end. Only the last sweep advances `coveredUpTo`.
 	 */
 	*#runSweep(sweep: Sweep, coveredUpTo: number): Work {
 		this.#state.set("position", { coveredUpTo, sweep });
@@ -99,7 +102,7 @@ export class RecurrenceMethod implements StageTwoMethod {
 		const coefficients = slotRange(FIXED_SLOTS.recurrence, n);
 		const values = slotRange(FIXED_SLOTS.recurrence + n, 2 * n + 1);
 
-		// The first N values come from the definition of y. The coefficients' slots are still free.
+		// Compute the first N values directly from the definition of y, borrowing the coefficients' slots for -V[d].
 		const negatedBabies = coefficients;
 		yield* storeNegatedBabies(arithmetic, babySteps, negatedBabies);
 		yield* storeGiants(arithmetic, firstGiant, values);
@@ -162,7 +165,7 @@ function* storeNegatedBabies(arithmetic: SlotArithmetic, babySteps: readonly num
 
 /** Stores V[i step] for i = first, first + 1 and so on. */
 function* storeGiants(arithmetic: SlotArithmetic, first: number, slots: readonly Slot[]): Work {
-	// The first one is computed backwards, because it may be V[0], from which lucasAdd() cannot start.
+	// Compute slots[0] backwards from the next two values, because it may be V[0], from which lucasAdd() cannot start.
 	yield* lucasLadder(arithmetic, first + 1, SLOT.vStep, [slots[1]!, slots[2]!]);
 	yield* lucasAdd(arithmetic, slots[0]!, slots[1]!, SLOT.vStep, slots[2]!);
 	for (let i = 3; i < slots.length; i++) {
@@ -170,7 +173,9 @@ function* storeGiants(arithmetic: SlotArithmetic, first: number, slots: readonly
 	}
 }
 
-/** Replaces each V[m] by the product of all V[m] - V[d], with alternating signs. */
+/**
+ * Replaces each giant step's V[m] by the product of V[m] - V[d] over all baby steps d, negating every second result.
+ */
 function* turnGiantsIntoValues(
 	arithmetic: SlotArithmetic,
 	giants: readonly Slot[],
@@ -186,7 +191,10 @@ function* turnGiantsIntoValues(
 	}
 }
 
-/** Computes e[1] to e[n], by multiplying -z - 1 by z^2 + V[t step] z + 1 for t from 1 to n. */
+/**
+ * Computes the recurrence's coefficients e[1] to e[n], by multiplying -z - 1 by z^2 + V[t step] z + 1 for t from 1 to
+ * n.
+ */
 function* storeCoefficients(arithmetic: SlotArithmetic, slots: readonly Slot[]): Work {
 	const e = (j: number): Slot => slots[j - 1]!;
 	let neighbours = SCRATCH;

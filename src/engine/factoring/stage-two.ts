@@ -42,7 +42,9 @@ const MIN_HALVED_SLOTS = 16;
 interface StageTwoOptions {
 	readonly b1: number;
 	readonly b2: number;
-	/** The stage begins after this number. If it is resumed, `sweep` is its progress beyond that. */
+	/**
+	 * The primes up to this number are already covered. In a resumed stage, `sweep` is the partial progress beyond it.
+	 */
 	readonly from: number;
 	readonly sweep?: Sweep | undefined;
 	readonly squarer: Squarer;
@@ -116,7 +118,7 @@ export class StageTwo extends Sequence {
 		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic (no transform),
 		// it means that all factors were found at once.
 		if (isZero(point.residue) && this.squarer.transformLength !== 0) return Promise.resolve(false);
-		// Continues from exactly the bytes that are checked.
+		// Reload the product, so that the work continues from exactly the bytes that were checked.
 		this.load(point);
 		this.verified = point;
 		this.#state.set("verifiedPosition", this.#state.get("position"));
@@ -148,7 +150,7 @@ export class StageTwo extends Sequence {
 		this.#state.assertIntact();
 	}
 
-	/** The product and the iteration, for a check or a save. */
+	/** Returns a snapshot of the running product and the iteration, for an error check or a save. */
 	protected override point(): Point {
 		this.assertCountersAgree();
 		if (!this.#state.get("isPreparing")) return super.point();
@@ -178,7 +180,7 @@ function progressOf({ coveredUpTo: covered, sweep }: Position): string {
 	return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
 }
 
-/** Returns the position of a saved stage with the bounds b1 and b2. */
+/** Returns the number up to which a saved second stage has covered all primes. */
 export function coveredUpTo({ iterations, state }: Save, b1: number, b2: number): number {
 	const { current, pairing, doneUpTo } = state;
 	if (current.iteration >= iterations) return b2;
@@ -188,8 +190,9 @@ export function coveredUpTo({ iterations, state }: Save, b1: number, b2: number)
 }
 
 /**
- * Returns a safe position for a save that only counted its multiplications. Each covered one prime or a pair. The
- * primes ascended from `pairing.from`, except that those of a pair were up to 2 * reach apart.
+ * Returns a number up to which all primes are certainly covered, for an old save that recorded only its count of
+ * multiplications. Each multiplication covered one prime or a pair. The primes ascended from `pairing.from`, except
+ * that those of a pair were up to 2 * reach apart.
  */
 function coveredByOldPairing(pairing: { from: number; reach: number }, multiplications: number, b2: number): number {
 	let primesLeft = multiplications;

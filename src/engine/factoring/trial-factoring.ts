@@ -16,14 +16,14 @@ export function bitsForK(k: number, exponent: number): number {
 	return Math.log2(2 * k * exponent);
 }
 
-/** The k of a factor of this size. */
+/** Returns the k for which the candidate factor 2kp + 1 has this many bits. */
 export function kForBits(bits: number, exponent: number): number {
 	return 2 ** (bits - 1) / exponent;
 }
 
 /**
- * The moduli for the classes. 4620 rules out the most k in advance. Short ranges use a smaller one, so that each class
- * still has enough k.
+ * The moduli by which the k of the candidates 2kp + 1 are sorted into residue classes. 4620 rules out the most k in
+ * advance. Short ranges use a smaller one, so that each class still has enough k.
  */
 const MODULI = [4620, 420, 60] as const;
 /** A call of the kernel should cover at least this many k. */
@@ -36,7 +36,7 @@ interface TrialFactoring {
 	readonly fromK: number;
 	readonly toK: number;
 	readonly kernel: FactorKernel;
-	/** Called after each segment with a k below which all were tried. */
+	/** Reports progress after each segment: all candidates below this k have been tried. */
 	readonly onTried: (k: number) => void;
 	readonly pause: Pause;
 }
@@ -67,7 +67,9 @@ export async function findFactor(search: TrialFactoring): Promise<bigint | undef
 	return undefined;
 }
 
-/** The k from first * modulus up to (first + length) * modulus, and the kernel's function for them. */
+/**
+ * A range of k, from first * modulus up to (first + length) * modulus, and the divisibility test for its candidates.
+ */
 interface Segment {
 	readonly first: number;
 	readonly length: number;
@@ -163,7 +165,7 @@ export function secondsToTry(kernel: FactorKernel, exponent: number, toK: number
 
 /** Fixed cost of starting a search. */
 const START_SECONDS = 1.5e-4;
-/** The step in bits by which the depth increases while that is worthwhile. */
+/** The increment, in bits of factor size, with which worthwhileK() searches for the best factoring depth. */
 const STEP_BITS = 1 / 16;
 
 /**

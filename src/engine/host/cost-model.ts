@@ -28,7 +28,10 @@ export class CostModel {
 		this.#measure = measure;
 	}
 
-	/** Learns from a progress report. The steps of trial factoring and of the second stage of P-1 are not squarings. */
+	/**
+	 * Learns from a progress report. Trial factoring and stage 2 of P-1 are ignored, because their steps are not
+	 * squarings.
+	 */
 	recordProgress(progress: FactorProgress): void {
 		if (progress.kind !== "TF" && progress.kind !== "P-1 stage 2") {
 			this.#learn(progress.exponent, progress.msPerIteration);
@@ -74,7 +77,7 @@ export class CostModel {
 	}
 }
 
-/** The time of a test on one core of a typical machine, whatever this one has measured. */
+/** Estimates a test's duration on one core of a typical machine, ignoring all local measurements. */
 export function typicalTestSeconds(exponent: number): number {
 	return (exponent * DEFAULT_MS_AT_A_MILLION * squaringCost(exponent)) / squaringCost(1_000_000) / 1_000;
 }

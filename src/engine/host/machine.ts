@@ -8,7 +8,7 @@ import { memoryBytes } from "../../platform/resources.ts";
  */
 const MIN_SUSPENSION_MS = 3_000;
 const UNUSUAL_FACTOR = 10;
-/** The longest recent gap decays by this factor with each call. */
+/** Each call of now() multiplies `longestGapMs`, the longest recent time between two calls, by this factor. */
 const GAP_DECAY = 0.99;
 let lastCallMs = 0;
 let suspendedMs = 0;

@@ -18,7 +18,7 @@ import { bytesToBigInt } from "./residue-bytes.ts";
 /** The URL of this module, for runInThread(). */
 export const HALF_GCD_MODULE: string = import.meta.url;
 
-/** Numbers of at most this many bits are reduced in doubles. */
+/** Euclid's algorithm uses doubles instead of BigInts for numbers of at most this many bits. */
 const DOUBLE_BITS = 50;
 /**
  * For numbers of at most this many bits, the upper DOUBLE_BITS bits are reduced repeatedly. Longer numbers are split

@@ -13,7 +13,7 @@ export const B = 1;
 type Position = typeof A | typeof B;
 
 export class JacobiSign {
-	/** The original symbol is this times the symbol of the current numbers. */
+	/** The accumulated sign: the Jacobi symbol of the original pair is `sign` times the symbol of the current pair. */
 	sign = 1;
 	readonly #modulo8: [a: number, b: number];
 	#denominator: Position = B;

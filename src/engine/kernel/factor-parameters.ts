@@ -11,9 +11,9 @@
 // The power begins as `start`. It is then squared `steps` times, and doubled after some of the squarings: 2^5, 2^11,
 // 2^23. Each of the two methods of reducing it modulo q has its own record.
 
-/** The list holds the doubles LIST_OFFSET + j. Read as integers, their lower 52 bits are j. */
+/** The sieve lists candidate number j as the double LIST_OFFSET + j, whose lower 52 bits are the integer j. */
 export const LIST_OFFSET = 2 ** 52;
-/** The list is read in groups of up to this size, so it must be padded. */
+/** Kernels read the list of candidates in groups of up to this size, so it must be padded. */
 export const GROUP_SIZE = 64;
 
 /** Adding 2^i times this number to a much smaller double rounds that to a multiple of 2^i. */
@@ -21,11 +21,14 @@ export const ROUNDING = 1.5 * 2 ** 52;
 
 /** The parameter offsets for Montgomery reduction. Machine code takes integers, and WebAssembly takes doubles. */
 export const MONTGOMERY_PARAMETERS = {
-	/** first = low + 2^52 high in integers, and low + high in doubles. `low` is one word (see below). */
+	/**
+	 * The first candidate, in two parts: low + 2^52 high as integers, or low + high as doubles. `low` is one word of
+	 * MONTGOMERY_WORD_BITS.
+	 */
 	low: 0,
 	high: 8,
 	distance: 16,
-	/** The power of 2 to begin with. */
+	/** The power of 2 from which the repeated squaring starts. */
 	start: 24,
 	/** The number of squarings, always an integer. */
 	steps: 32,
@@ -38,7 +41,7 @@ export const MONTGOMERY_PARAMETERS = {
 	doublings: 128,
 } as const;
 
-/** Bits in a word of a candidate, by the way in which Montgomery's method stores it. */
+/** The word size in bits for each way in which the Montgomery kernels store a candidate factor. */
 export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 48 } as const;
 
 /**
@@ -48,7 +51,7 @@ export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 4
 export const DOUBLE_PARAMETERS = {
 	/** A vector that contains 0 if there is a factor. */
 	result: 0,
-	/** first = low + high, where high is a multiple of W. */
+	/** The first candidate is low + high, where high is a multiple of the splitting unit W. */
 	low: 64,
 	high: 72,
 	distance: 80,
@@ -63,6 +66,6 @@ export const DOUBLE_PARAMETERS = {
 	/** Like roundToW, but for the first quotient, start / q, which can be longer, and needs a power of 2, V >= W. */
 	roundToV: 128,
 	roundBelowV: 136,
-	/** The rest is working memory. */
+	/** The kernel's working memory starts at this offset. */
 	state: 192,
 } as const;

@@ -57,8 +57,8 @@ export function hasOddTwiddles(firstRadix: number, oddRadix: number): boolean {
 }
 
 /**
- * The order in which one stage leaves its bins. For the radices 4 and 8 it is bit-reversed. Otherwise each bin q is
- * next to its conjugate, radix - q: for 6, the order is 0, 3, 1, 5, 2, 4.
+ * The order in which one FFT stage leaves its outputs (bins). For the radices 4 and 8 it is bit-reversed. Otherwise
+ * each bin q is next to its conjugate, radix - q: for 6, the order is 0, 3, 1, 5, 2, 4.
  */
 export function binOrder(radix: number): number[] {
 	if (radix === 4) return [0, 2, 1, 3];
@@ -85,8 +85,8 @@ export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
 			binOrder(oddRadix).map((child) => (oddRoot(bin, firstRadix, oddRadix) + firstRadix * child) % chunks),
 		);
 	}
-	// Each stage sorts the final bins k by k mod radix. In the example, the first makes the groups 0 4 8, 2 6 10, 1 5 9
-	// and 3 7 11, and the second sorts each group by k mod 3.
+	// Each stage sorts the final bins k by k mod radix. With the radices 4 and 3, the first stage makes the groups 0 4 8,
+	// 2 6 10, 1 5 9 and 3 7 11, and the second sorts each group by k mod 3.
 	let groups = [Array.from({ length: chunks }, (_, k) => k)];
 	for (const radix of coprimeRadices(firstRadix, oddRadix)) {
 		groups = groups.flatMap((group) => binOrder(radix).map((bin) => group.filter((k) => k % radix === bin)));
@@ -102,7 +102,7 @@ export function chunkOrder(firstRadix: number, oddRadix: number): number[] {
 export function chunkPositions(firstRadix: number, oddRadix: number): number[] {
 	const chunks = firstRadix * oddRadix;
 	if (hasOddTwiddles(firstRadix, oddRadix)) return Array.from({ length: chunks }, (_, i) => i);
-	// In the example, the first stage gives 0 3 6 9, and the second adds 0, 4 and 8 to each, modulo 12.
+	// With the radices 4 and 3, the first stage gives 0 3 6 9, and the second adds 0, 4 and 8 to each, modulo 12.
 	let positions = [0];
 	for (const radix of coprimeRadices(firstRadix, oddRadix)) {
 		positions = positions.flatMap((first) =>

@@ -18,7 +18,10 @@ import type { ComputeSettings } from "./messages.ts";
 
 export type Capabilities = Awaited<ReturnType<typeof findCapabilities>>;
 
-/** Rejects with EngineError if the user chose a kernel that cannot be used here. */
+/**
+ * Selects the kernels and creates the objects that a compute process works with. Rejects with EngineError if the user
+ * chose a kernel that cannot be used here.
+ */
 export async function findCapabilities(settings: ComputeSettings, onLog: OnWarning) {
 	const { threads, workers, dataDir, kernel: choice, crashCount, memoryBytes, maxMemoryBytes, slotShare } = settings;
 	const allowsNative = crashCount < CRASH_LIMITS.machineCode;

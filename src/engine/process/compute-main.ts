@@ -25,8 +25,8 @@ let isClosing = false;
 suspendWithParent();
 process.on("message", onOrder);
 process.on("disconnect", close);
-// A terminal sends these signals to the whole process group. The parent decides how to react; if it ends, the channel
-// closes.
+// Ignore these signals, which a terminal sends to the whole process group. The parent decides how to react, and this
+// process stops when the IPC channel closes.
 process.on("SIGINT", () => {});
 process.on("SIGHUP", () => {});
 // Without a listener, Node starts its debugger on this signal.
@@ -122,7 +122,7 @@ function send(report: Report): void {
  */
 function close(): void {
 	isClosing = true;
-	// The parent normally restores the priority for the save, but it may have been killed.
+	// Restore normal priority so that saving is quick. The parent usually does this, but it may have been killed.
 	trySetPriority(NORMAL_PRIORITY);
 	tasks.close();
 	if (running === undefined) disconnect();

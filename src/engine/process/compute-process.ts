@@ -59,7 +59,8 @@ export class ComputeProcess {
 			return;
 		}
 		const child = this.#child;
-		// A child ends by itself when its channel closes, but at a low priority that can take a while.
+		// When the parent exits, kill a child that has nothing to save. It would exit by itself, but slowly at a low
+		// priority.
 		const cancelKill = atExit(() => {
 			const hasWorkToSave = !this.#isIdle && settings.dataDir !== null;
 			if (!hasWorkToSave) this.kill();
@@ -95,7 +96,7 @@ export class ComputeProcess {
 		if (this.#child?.connected) this.#child.send(order, () => {});
 	}
 
-	/** An idle child does not keep this process alive. */
+	/** Marks the child as idle or busy. An idle child does not keep the parent process alive. */
 	setIdle(isIdle: boolean): void {
 		if (isIdle === this.#isIdle) return;
 		this.#isIdle = isIdle;

@@ -1,4 +1,4 @@
-// The environment of the engine's child processes.
+// The environment variables with which the engine starts its compute and benchmark processes.
 
 /**
  * Returns this process's environment, without the variable that `node --watch` sets. With it, Node would report each

@@ -25,7 +25,7 @@ export function fitsLanes(task: Task): task is TestTask {
 	);
 }
 
-/** A group is worthwhile only if at least this share of its work is useful. */
+/** Tests run side by side only if at least this fraction of the SIMD work is useful, rather than spent on padding. */
 const MIN_UTILIZATION = 0.85;
 
 /**
@@ -39,8 +39,8 @@ export function chooseGroup(tests: readonly TestTask[], lanes: number, moreAreCo
 	/** 0 if the test has the same transform length as the first one, 1 if its length is half or double. */
 	const distance = ({ transformLength }: TestTask): number =>
 		Math.abs(Math.log2(transformLength / first.transformLength));
-	// In a transform that is much too long for an exponent, the words are too short to hold a carry. A factor of 2 is
-	// harmless.
+	// Group only tests whose transform lengths are within a factor of 2 of the first one's. In a much longer transform,
+	// an exponent's words would be too short to hold a carry.
 	const similar = tests.filter((test) => kindOf(test) === kindOf(first) && distance(test) <= 1);
 	const group = similar.toSorted((one, other) => distance(one) - distance(other)).slice(0, lanes);
 	const lengths = group.map(({ transformLength }) => transformLength);

@@ -70,8 +70,8 @@ const MAX_LENGTH = 7.5 * 2 ** 20;
 const ROW_NS = 1e9;
 const NS_PER_WORD = 3;
 /**
- * The exponent is slightly below the maximum for the length. With this margin, a large rounding error points to a
- * hardware error.
+ * torture() uses this fraction of the largest exponent that a transform length supports. With this margin, a large
+ * rounding error points to a hardware error.
  */
 const EXPONENT_SHARE = 0.995;
 /**

@@ -44,7 +44,10 @@ export function createOrderRunner(
 		}
 	}
 
-	/** Searches for a factor. If there is none, the test waits for a group, unless it has a save from which to resume. */
+	/**
+	 * Searches for a factor. If there is none, the test waits to run side by side with other small tests, unless it has a
+	 * save from which to resume.
+	 */
 	async function prepareSmallTest(task: TestTask): Promise<void> {
 		const isFinished = await runStep(task, (context) => new ExponentTest(task.order, context).findFactor());
 		if (isFinished) return;
@@ -144,7 +147,7 @@ export function createOrderRunner(
 				? { ...report, result: { checksum: checksumOfResult(report.result), ...report.result } }
 				: report,
 		);
-		// If the task was aborted, the priority was raised for its save.
+		// Return to the configured priority, which may have been raised so that an aborted task could save quickly.
 		trySetPriority(nice);
 	}
 

@@ -1,4 +1,5 @@
-// The orders that a compute process has received from its parent and not finished yet. Each can be aborted separately.
+// The queue of work orders (tests, factor searches and proof checks) that a compute process has received from its
+// parent and not finished yet. Each can be aborted separately.
 import type { WorkOrder } from "./messages.ts";
 
 export interface Task<Order extends WorkOrder = WorkOrder> {
@@ -32,8 +33,8 @@ export class Tasks {
 	}
 
 	/**
-	 * Returns "dropped" if the task was not running, "aborting" if it will end soon, and undefined if it has already
-	 * ended.
+	 * Aborts a task. Returns "dropped" if the task was not running, "aborting" if it will end soon, and undefined if it
+	 * has already ended.
 	 */
 	abort(id: number): "dropped" | "aborting" | undefined {
 		const task = this.#tasks.get(id);

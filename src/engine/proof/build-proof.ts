@@ -31,7 +31,9 @@ interface ProofSource {
 	readonly residue: (point: number) => Promise<Uint8Array>;
 	/** The squarer must have POWER_SLOTS slots. */
 	readonly squarer: Squarer;
-	/** Called with the share of the residues that have been used. Each costs about the same time. */
+	/**
+	 * Called with the fraction of the stored residues processed so far, which is roughly proportional to the time spent.
+	 */
 	readonly onProgress?: (done: number) => void;
 }
 
@@ -130,8 +132,8 @@ async function writeAt(file: FileHandle, offset: number, bytes: Uint8Array): Pro
 }
 
 /**
- * Returns the stored points that make up M(level). With power 3, M(0) uses the point 4, M(1) uses 2 and 6, and M(2)
- * uses 1, 3, 5 and 7.
+ * Returns the numbers of the stored residues ("points") from which the proof's middle value M(level) is computed. With
+ * power 3, M(0) uses the point 4, M(1) uses 2 and 6, and M(2) uses 1, 3, 5 and 7.
  */
 function pointsOfMiddle(level: number, power: number): number[] {
 	const spacing = 2 ** (power - level);

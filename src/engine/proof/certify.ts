@@ -23,7 +23,8 @@ export async function certify(
 	context: WorkContext,
 ): Promise<Certificate> {
 	const start = (): Promise<Unshifted> => readStart(file, exponent);
-	// The name contains a hash of the start value, because another start value is different work.
+	// The save's name includes a hash of the start value, so that a request with another start value never resumes from
+	// it.
 	const name = `M${exponent}-cert-${squarings}-${hash("sha256", (await start()).residue).slice(0, 16)}`;
 	const store = saveStoreFor(context.dataDir, name, context.onWarning);
 	return restartAfterDamage(exponent, context, async () => {
@@ -38,7 +39,7 @@ export async function certify(
 	});
 }
 
-/** GIMPS's programs print the hash as a number, so its last byte comes first. */
+/** Returns the residue's SHA3-256 in hex with the bytes reversed, which is how GIMPS's programs print it. */
 function sha3Of(residue: Uint8Array): string {
 	return Buffer.from(hash("sha3-256", residue, "buffer").toReversed())
 		.toString("hex")

@@ -23,7 +23,7 @@ export type Outcome = Pick<ProofVerdict, "prime" | "res64" | "residueType" | "re
 export const RESIDUE_TYPE = { fermat: 1, final: 3, cofactor: 5 } as const;
 
 interface VerdictOptions {
-	/** Does the arithmetic modulo N. */
+	/** Does the arithmetic modulo the tested number. */
 	readonly squarer: Squarer;
 	readonly pause: Pause;
 	/** Whether this process built the proof. If so, the check for the attack described at rootsExponent() is skipped. */
@@ -39,7 +39,8 @@ export async function fermatVerdict(
 		await loadPower(squarer, value, exponent, pause);
 		return squarer.readBytes();
 	};
-	// Both sides of the equation are divided by the smaller power of the base, so that no exponent is negative.
+	// Check final * base^c = base^f, where f is the product of the known factors. Both sides are divided by the smaller
+	// power of the base, so that no exponent is negative.
 	const c = BigInt(number.c);
 	const smaller = c < number.factors ? c : number.factors;
 	const right = await powerOf(BigInt(base), number.factors - smaller);
@@ -106,8 +107,8 @@ function modularInverse(value: bigint, modulus: bigint): bigint {
 }
 
 /**
- * The largest prime that rootsExponent() considers. With a larger one, the attack takes more than this many attempts on
- * average. smallPowerOfTwo() requires a limit below 2^26.
+ * The largest prime that rootsExponent() considers. Forging a proof with a root of unity of a larger prime order takes
+ * more than this many attempts on average. smallPowerOfTwo() requires a limit below 2^26.
  */
 const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
@@ -120,7 +121,9 @@ const MAX_PRIME_POWER = 2n ** 64n;
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;
-	/** d divides N' - 1 exactly if N = f modulo d f. */
+	/**
+	 * Whether d divides N / f - 1, where f is the product of the known factors. That holds exactly if N = f modulo d f.
+	 */
 	const dividesOneLess = (d: bigint): boolean => number.modulo(d * factors) === factors;
 	let product = 1n;
 	for (const prime of primesUpTo(MAX_ROOT_PRIME)) {

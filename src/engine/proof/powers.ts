@@ -11,7 +11,8 @@ const STEP_BITS = 2e8;
 /** Sets the squarer's current value to base^exponent. This overwrites its slot 0. */
 export async function loadPower(squarer: Squarer, base: Residue, exponent: bigint, pause: Pause): Promise<void> {
 	const step = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
-	// Unlike load(), this reduces a base that exceeds a tiny modulus.
+	// Use restore() rather than load(), because it reduces a base that is larger than the modulus, as can happen for tiny
+	// numbers.
 	squarer.restore(squarer.digitsOf(exponent === 0n ? 1n : base));
 	squarer.keep(0);
 	const bits = exponent.toString(2).slice(1);
@@ -23,8 +24,8 @@ export async function loadPower(squarer: Squarer, base: Residue, exponent: bigin
 }
 
 /**
- * Multiplies the current value by `factor`. This overwrites slot 0, whereas Squarer.multiply() would take as much
- * memory again.
+ * Multiplies the current value by `factor`. It uses (and overwrites) slot 0, to avoid the extra memory that
+ * Squarer.multiply() needs.
  */
 export function multiplyBy(squarer: Squarer, factor: Residue): void {
 	squarer.keep(0);

@@ -83,13 +83,13 @@ export async function openProof(path: string) {
 		if (stats.size !== expected) {
 			throw new InvalidProofError(`it has ${stats.size} bytes, not the ${expected} of its header`);
 		}
-		/** Returns a residue of one of the proofs in the file: B at index 0, then the middle residues. */
+		/** Returns a residue of one of the proofs in the file: its final residue at index 0, then the middle residues. */
 		const residue = async (proof: number, index: number): Promise<Buffer> => {
 			const content = await read(bytes, start + (proof * (power + 1) + index) * bytes);
 			if (content.length !== bytes) throw new InvalidProofError("it was truncated while it was being read");
 			// Mersenne residues are checked as bytes, because a record-size BigInt would take several times the memory.
 			const isReduced = number.isMersenne ? isResidue(content, number.n) : bytesToBigInt(content) < number.modulus;
-			// A residue of zero would satisfy every equation.
+			// Reject zero too, because it would satisfy every equation of the verification.
 			if (isZero(content) || !isReduced) {
 				throw new InvalidProofError("it contains a value that is not a residue of its number");
 			}

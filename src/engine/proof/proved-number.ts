@@ -9,10 +9,10 @@ export class InvalidProofError extends Error {
 	override readonly name = "InvalidProofError";
 }
 
-/** Numbers other than 2^n - 1 are squared with BigInt, which is slow for long ones. */
+/** The size limit for numbers not of the form 2^n - 1. They are squared with BigInt, which is slow for long numbers. */
 const MAX_BIGINT_BITS = 100_000;
 const MAX_COEFFICIENT = 2 ** 31;
-/** k * 2^n + c, and the known factors. */
+/** Matches k*2^n+c followed by any known factors, each after a slash. */
 const FORMULA = /^\(?(?:(\d+)\*)?2\^(\d+)([+-]\d+)\)?((?:\/\d+)*)$/;
 
 export class ProvedNumber {
@@ -61,12 +61,12 @@ export class ProvedNumber {
 		return Math.ceil((this.n + Math.ceil(Math.log2(this.k))) / 8);
 	}
 
-	/** N itself. */
+	/** The number k * 2^n + c, without dividing out its known factors. */
 	get modulus(): bigint {
 		return (BigInt(this.k) << BigInt(this.n)) + BigInt(this.c);
 	}
 
-	/** N modulo a small number. */
+	/** Returns k * 2^n + c modulo a small divisor. */
 	modulo(divisor: bigint): bigint {
 		const remainder = (BigInt(this.k) * powerOfTwo(this.n, divisor) + BigInt(this.c)) % divisor;
 		return remainder < 0n ? remainder + divisor : remainder;

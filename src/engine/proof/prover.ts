@@ -40,12 +40,15 @@ import { verifyProof } from "./verify-proof.ts";
 const DISK_POLL_INTERVAL_MS = 1_000;
 /**
  * After a disk error, the retry delays double up to a limit that grows with the test: 8 s for small ones, 2 hours at
- * 160 million.
+ * p = 160 million.
  */
 const FIRST_RETRY_MS = 1_000;
 const longestRetryMs = (exponent: number): number => Math.max(8_000, exponent / 20);
 
-/** The largest share of the residues worth recomputing. Beyond it, lowering the proof power is cheaper. */
+/**
+ * The largest fraction of the stored residues that is recomputed when damaged. Beyond it, lowering the proof power is
+ * cheaper.
+ */
 const MAX_RECOMPUTED_SHARE = 1 / 64;
 
 /** Thrown if a test's proof is invalid, or proves a different result. */
@@ -212,7 +215,7 @@ export class Prover {
 		const { squarers, signal } = this.#context;
 		const { power } = store;
 		const iterations = proofPoints(exponent, power);
-		/** The points of a proof are counted from 1 (see build-proof.ts). */
+		/** Returns the residue with this 1-based number, as buildProof() requests it. */
 		const residue = async (point: number): Promise<Uint8Array> => {
 			const iteration = iterations[point - 1]!;
 			if (iteration === exponent) return last.residue;
@@ -223,7 +226,7 @@ export class Prover {
 		};
 		// Create the target folder first, to fail before the long work on the proof.
 		ensureFolder(dirname(this.#pathFor(power)));
-		// After errors, the proof is built with a longer Fourier transform where possible.
+		// If the test had errors, the proof is built with a longer Fourier transform where possible.
 		const squarer =
 			result.errors > 0
 				? squarers.different(exponent, result.transformLength, POWER_SLOTS)
@@ -236,7 +239,8 @@ export class Prover {
 	async #repair(store: ResidueStore, iteration: number, isLastTry: boolean): Promise<void> {
 		const exponent = this.#exponent;
 		const isAffordable = this.#recomputedCount < MAX_RECOMPUTED_SHARE * store.points.length;
-		// In a very short test, rounding can put a point beyond the end.
+		// In a very short test, rounding can put a proof residue beyond the last iteration. Such a residue is not
+		// recomputed.
 		if (isAffordable && !isLastTry && iteration < exponent) {
 			const audit = new ResidueAudit(exponent, store, exponent, this.#context);
 			if (await audit.recompute(iteration)) return void this.#recomputedCount++;
@@ -298,7 +302,7 @@ export class Prover {
 		return file.endsWith(suffix) ? `${file.slice(0, -suffix.length)}-${power}.proof` : file;
 	}
 
-	/** Resolves when the disk seems to have space for the file. A quota shows only when the file is written. */
+	/** Resolves when the disk seems to have space for the proof file. Writing may still fail because of a quota. */
 	async #waitForDiskSpace(): Promise<void> {
 		const neededBytes = proofFileBytes(this.#exponent, this.#store?.power ?? 0);
 		do {

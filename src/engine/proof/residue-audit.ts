@@ -28,7 +28,7 @@ import type { ResidueStore } from "./residue-store.ts";
 
 const NO_HISTORY: History = { seconds: 0, errors: 0, roundOff: 0 };
 
-/** The save with which the audit of a test begins. */
+/** Returns a save at iteration 0 that makes the test audit its stored proof residues before it continues. */
 export function saveBeforeAudit(exponent: number, history = NO_HISTORY): Save {
 	return saveAt(exponent, 0, smallResidue(3, exponent), history, {});
 }
@@ -114,7 +114,10 @@ export class ResidueAudit {
 		return holds;
 	}
 
-	/** Returns the two products of the equation, or undefined if a residue is missing or damaged. */
+	/**
+	 * Returns the two products that #holds() compares (all residues but the last, and all but the first), or undefined if
+	 * a residue is missing or damaged.
+	 */
 	async #multiply(points: readonly number[], span: number, squarer: Squarer, save: StageSave<Digits>) {
 		const saved = await save.read();
 		let [done = 0] = saved?.position ?? [];
@@ -130,7 +133,7 @@ export class ResidueAudit {
 			const residue = done < points.length ? await this.#read(points[done]!) : undefined;
 			if (residue === undefined) return false;
 			if (done < points.length - 1) left = times(left, residue, 0);
-			// Rounding makes some distances a little shorter than s. The missing squarings are added.
+			// Some stored residues are slightly fewer than `span` squarings apart, so the missing squarings are done here.
 			if (done > 0) right = times(right, residue, span - (points[done]! - points[done - 1]!));
 			done++;
 			return true;

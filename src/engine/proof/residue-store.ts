@@ -14,11 +14,11 @@ import { explainFileError, explainIfRefused, isDiskFull, isSystemError } from ".
 import { ensureFolder, open, renameSync, rmSync, writeFileSync } from "../../platform/retrying-files.ts";
 import { checkFences, isOutage } from "../../platform/write-fence.ts";
 
-/** How many residues may wait in memory. Each has up to 35 MB. */
+/** How many residues may be held in memory while they cannot be written to disk. Each takes up to 35 MB. */
 const MAX_PENDING = 8;
 /**
- * The memory limit for pending residues while the disk is absent. Lowering the power would not help then, so more than
- * MAX_PENDING small residues may wait.
+ * The memory limit for pending residues while the disk is unreachable. Lowering the power would not help then, so more
+ * than MAX_PENDING small residues may wait.
  */
 const MAX_PENDING_BYTES = MAX_PENDING * 35e6;
 
@@ -82,7 +82,7 @@ export class ResidueStore {
 		this.#writePending();
 		const fitsInMemory = this.#pending.size * bytes.length <= MAX_PENDING_BYTES;
 		if (this.#writeError !== undefined && isOutage(this.#writeError, this.folder) && fitsInMemory) return;
-		// The loop ends at power 3 at the latest, all of whose residues fit into memory.
+		// This loop ends by proof power 3 at the latest, which needs only 8 (MAX_PENDING) residues in total.
 		while (this.#pending.size > MAX_PENDING) {
 			this.#lowerPower("residues cannot be written");
 			this.#writePending();
@@ -92,7 +92,8 @@ export class ResidueStore {
 	/** Makes the residues received so far survive a power failure, except for those that still cannot be written. */
 	async flush(): Promise<void> {
 		this.#writePending();
-		// A residue that is only in memory is lost at the next stop, which may cost the whole proof.
+		// On a full disk, lower the proof power to make room. A residue held only in memory would be lost at the next stop,
+		// which may cost the whole proof.
 		while (isDiskFull(this.#writeError) && this.makeRoom()) this.#writePending();
 		const { exponent, signal, onWarning } = this.#options;
 		if (signal?.aborted === true && this.#writeError !== undefined) {
@@ -129,7 +130,7 @@ export class ResidueStore {
 		return content.subarray(bytes.length).equals(hash("sha256", bytes, "buffer")) ? bytes : undefined;
 	}
 
-	/** Lowers the power by at least one, until this residue is not needed. */
+	/** Lowers the proof power, by at least one, until the proof no longer needs the residue of this iteration. */
 	giveUp(iteration: number): void {
 		do this.#setPower(this.#power - 1);
 		while (this.#points.includes(iteration));
@@ -180,7 +181,7 @@ export class ResidueStore {
 			const path = this.#path(iteration);
 			try {
 				ensureFolder(folder);
-				// After adoptTest(), the file may be a hard link into the folder of another node.
+				// Unlink a hard link first: after adoptTest(), overwriting it would change another node's file.
 				if (existsSync(path) && statSync(path).nlink > 1) rmSync(path);
 				// This need not be atomic, since the hash at the end of the file shows whether it is complete.
 				writeFileSync(path, content);

@@ -1,6 +1,6 @@
-// The saves (checkpoint files) of the verification of a proof, which takes hours at record size: minutes for folding
-// the proof, and the rest for a run of plain squarings. A save is named after a hash of what its work starts from, so
-// it can never be mistaken for another proof's save.
+// The saves (checkpoint files) of the verification of a proof, which takes hours at record size: minutes for "folding"
+// the proof (reducing it to a short claim, see verify-proof.ts), and the rest for a run of plain squarings. A save is
+// named after a hash of what its work starts from, so it can never be mistaken for another proof's save.
 import { hash } from "node:crypto";
 import { join } from "node:path";
 import { explainIfRefused } from "../../platform/file-error.ts";
@@ -21,7 +21,7 @@ export interface SaveContext extends StageContext {
 export interface Folded {
 	readonly a: Uint8Array;
 	readonly b: Uint8Array;
-	/** Saves A and B, so that a later process need not fold again. */
+	/** Saves `a` and `b`, so that a resumed verification need not fold the proof again. */
 	readonly save: () => Promise<void>;
 }
 
@@ -36,8 +36,8 @@ export class VerificationSaves {
 	readonly #number: string;
 	readonly #md5: string;
 	readonly #context: SaveContext;
-	// Folds and runs are numbered, because a proof that fails may be verified again, and that attempt must not inherit an
-	// error of the first.
+	// The saves created so far. Each one's index is part of its name, so that a second attempt to verify a failed proof
+	// cannot inherit an error from the first attempt's saves.
 	readonly #folds: StageSave<Uint8Array>[] = [];
 	readonly #stores: SaveStore[] = [];
 
@@ -57,7 +57,10 @@ export class VerificationSaves {
 		return save;
 	}
 
-	/** Loads A into the squarer, or the latest saved value of the run that starts from it. */
+	/**
+	 * Prepares the squarings that check a folded proof: loads `folded.a` into the squarer, or the latest save of those
+	 * squarings.
+	 */
 	async nextRun(squarer: Squarer, folded: Folded, iterations: number): Promise<Run> {
 		const { dataDir = null, onWarning, signal } = this.#context;
 		const { exponent } = squarer;
@@ -80,7 +83,7 @@ export class VerificationSaves {
 			const startedAt = now();
 			if (!hasSaved) await folded.save();
 			hasSaved = true;
-			// This borrows the format of a probable-prime test (PRP). Only `current` is used to resume.
+			// Reuse the save format of a probable-prime test (PRP). Only `current` is used to resume.
 			const current = withChecksum({ iteration, shift: 0, residue: squarer.readBytes() });
 			const state = { kind: "PRP", exponent, current, verified: current } as const;
 			const history = { seconds: 0, errors: 0, roundOff: 0 };

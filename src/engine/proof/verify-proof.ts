@@ -53,7 +53,7 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 		const started = now();
 		const { number, power, multiplicity, base, hashSize } = file.header;
 		await context.checkRequirements?.(number.n);
-		// This finds invalid residues before memory is allocated for the arithmetic.
+		// Read all residues once, to reject an invalid file before memory is allocated for the arithmetic.
 		for (let proof = 0; proof < multiplicity; proof++) for (let i = 0; i <= power; i++) await file.residue(proof, i);
 		const md5 = await md5Of(path);
 		const saves = new VerificationSaves(number.text, md5, context);
@@ -70,7 +70,10 @@ export async function verifyProof(path: string, context: VerifyContext): Promise
 	}
 }
 
-/** A file may hold several proofs (its multiplicity), each for an equal part of the test. */
+/**
+ * Returns how many squarings one proof covers. A file may hold several proofs (its multiplicity), each for an equal
+ * part of the test.
+ */
 function squaringsPerProof({ number, multiplicity }: ProofHeader): number {
 	return Math.floor(number.n / multiplicity);
 }
@@ -92,7 +95,7 @@ async function verifyWithRetry(
 	const { number, multiplicity } = file.header;
 	const iterations = squaringsAfterFolding(file.header) * multiplicity;
 	let transformLength = 0;
-	// No variable here holds the first squarer, so that its memory is free for the second.
+	// Keep no reference to the first attempt's squarer, so that its memory can be freed before a second attempt.
 	const attemptWith = (squarer: Squarer): Promise<Outcome> => {
 		transformLength = squarer.transformLength;
 		return new Attempt(file, squarer, saves, context).run().finally(() => squarer.close());
@@ -143,14 +146,15 @@ class Attempt {
 			);
 			this.#costSoFar += 2 * power * POWER_SQUARINGS;
 			if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
-			// Zero would satisfy any claim. A cheater could reach it with middles that are multiples of N's factors.
+			// Reject zero, which would satisfy any claim. A cheater could produce it with middle residues that are multiples
+			// of the number's factors.
 			if (isZero(folded.a)) return { ...NO_RESULT, refusal: "its middle residues lead to zero" };
 			const reached = await this.#square(folded, squaringsAfterFolding(file.header));
 			if (reached === undefined) return INCONCLUSIVE;
 			if (!areCongruent(reached, folded.b, number, squarer)) {
 				refusal = "the squarings do not lead from the start to the residue";
 			}
-			// This proof's B is the start of the next one.
+			// This proof's final residue is the start value of the next proof in the file.
 			start = final.residue;
 		}
 		const interpret = (skipsCheat: boolean): Promise<Outcome> =>
@@ -163,7 +167,10 @@ class Attempt {
 		return { ...outcome, refusal: refusal ?? outcome.refusal };
 	}
 
-	/** Squares A in short steps, from a save if there is one. Returns undefined after a rounding error. */
+	/**
+	 * Squares the folded proof's start value `squarings` times, in short steps, from a save if there is one. Returns
+	 * undefined after a rounding error.
+	 */
 	async #square(folded: Folded, squarings: number): Promise<Uint8Array | undefined> {
 		const squarer = this.#squarer;
 		const stepLength = Math.max(1, Math.floor(STEP_BITS / squarer.exponent));
@@ -209,8 +216,8 @@ class Attempt {
 }
 
 /**
- * Returns the A of the first proof, which is usually 3. For N = k * 2^n + c, the test squares base^k n times, and the
- * proofs cover all of these squarings except the first n mod multiplicity.
+ * Returns the start value of the first proof, which is usually 3. For N = k * 2^n + c, the test squares base^k n times,
+ * and the proofs cover all of these squarings except the first n mod multiplicity.
  */
 async function startValue(
 	{ number, base, multiplicity }: ProofHeader,
@@ -222,7 +229,7 @@ async function startValue(
 	return squarer.readBytes();
 }
 
-/** One of the proofs in a file, with its A and B. */
+/** One of the proofs in a file, with its start value and final residue. */
 interface Part {
 	readonly file: ProofFile;
 	readonly proof: number;
@@ -230,7 +237,10 @@ interface Part {
 	readonly final: Uint8Array;
 }
 
-/** Folds one proof of the file. Each middle takes two steps, and a save can follow each step. */
+/**
+ * Reduces one proof of the file to a short claim ("folding"). Each middle residue takes two steps, and a save can
+ * follow each step.
+ */
 async function fold(
 	{ file, proof, start, final }: Part,
 	squarer: Squarer,
@@ -256,14 +266,14 @@ async function fold(
 				challenges.push(challenge.next(middle));
 			}
 			if (steps % 2 === 0) {
-				// B := M^h B
+				// Update the claim's end with the middle M and the challenge h: B := M^h B.
 				await loadPower(squarer, middle, challenges[level]!, pause);
 				multiplyBy(squarer, b);
 				// An odd number of squarings cannot be halved, so the claim is first extended by one, which squares B.
 				if (Math.ceil(squaringsPerProof(file.header) / 2 ** level) % 2 === 1) multiplyBy(squarer, b);
 				b = squarer.readBytes();
 			} else {
-				// A := A^h M
+				// Update the claim's start with the middle M and the challenge h: A := A^h M.
 				await loadPower(squarer, a, challenges[level]!, pause);
 				multiplyBy(squarer, middle);
 				a = squarer.readBytes();
@@ -275,7 +285,10 @@ async function fold(
 	return foldedFrom(a, b, steps, save);
 }
 
-/** This is a separate function so that its result does not keep the variables of fold() in memory. */
+/**
+ * Builds the result of fold(). It is a separate function so that the closure does not keep fold()'s variables in
+ * memory.
+ */
 function foldedFrom(a: Uint8Array, b: Uint8Array, steps: number, save: StageSave<Uint8Array>): Folded {
 	return { a, b, save: () => save.write({ position: [steps], values: [a, b] }) };
 }

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { saveName, testsFolder } from "./saves.ts";
 
-/** The path of the mark, which is an empty file. */
+/** Returns the path of the empty marker file which records that a test's save came from another node. */
 export function adoptedMark(dataDir: string, exponent: number): string {
 	return join(testsFolder(dataDir), `${saveName(exponent, "PRP")}.adopted`);
 }

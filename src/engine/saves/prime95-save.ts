@@ -13,7 +13,7 @@ const LL_MAGIC = 0x2c7330a8;
 const PRP_MAGIC = 0x87f2a91b;
 /** Offsets in the header. The tested number is k * b^n + c, and the checksum covers the body. */
 const OFFSET = { magic: 0, version: 4, k: 8, b: 16, n: 20, c: 24, checksum: 48, body: 52 } as const;
-/** The counters that are packed into the word `errors`. */
+/** The error counters that Prime95 packs into the 32-bit field `errors`. */
 const ERROR_COUNTERS = {
 	jacobi: { shift: 4, mask: 0xf },
 	roundOff: { shift: 8, mask: 0x3f },
@@ -21,13 +21,13 @@ const ERROR_COUNTERS = {
 } as const;
 /** GIMPS's codes for the result of a Fermat test, without and with known factors. */
 const FERMAT_RESIDUE_TYPES = new Set([1, 5]);
-/** Space for the digits of the result, which an unfinished test does not have. */
+/** The bytes that a Prime95 save reserves for the hex digits of the result. An unfinished test doesn't use them. */
 const RESULT_BYTES = 512 + 16;
 /** The format version of Prime95 30.3. Earlier versions kept other residues for a proof, or none. */
 const MIN_PRP_VERSION = 6;
 /** The highest proof power accepted in a save. Prime95 itself goes up to 12. */
 const MAX_PROOF_POWER = 16;
-/** The first words of a PRP test, in file order. */
+/** The leading 32-bit fields of a saved PRP test, in file order. */
 const PRP_FIELDS = [
 	"base",
 	"shift",
@@ -46,7 +46,10 @@ const PRP_FIELDS = [
 	"nextCheckAt",
 ] as const;
 
-/** `alternate` is the residue of a second run or of the check, and `verified` that of the last check. */
+/**
+ * The residues that a Prime95 save can hold. `alternate` belongs to a repeated run or to an error check in progress,
+ * and `verified` passed the last check.
+ */
 type ResidueName = "current" | "alternate" | "verified" | "product";
 
 interface PrpState {
@@ -140,7 +143,7 @@ function readPrp(body: BodyReader, counter: number, version: number): PrpRecord 
 	if (hasResult !== 0) throw new InvalidSaveError("its test has already finished");
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "unused");
-	// Files without this field are for version 1 of proofs, which needs the residues of other iterations.
+	// Older saves don't store the proof version. They use version 1, which needs the residues of other iterations.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	assertOrdered(0, power, MAX_PROOF_POWER);
 	const proof = { power, parts: proofParts, version: proofVersion };
@@ -174,12 +177,12 @@ function pointToResumeFrom(record: PrpRecord): Point {
 	switch (record.phase) {
 		case "squaring":
 			return { iteration: counter, shift, residue: residues.current! };
-		// In these two phases, Prime95 has set its counter back, by one and by a block.
+		// Prime95's counter lags behind the residue: by one iteration in "beforeProduct", and by a block in "checking".
 		case "beforeProduct":
 			return { iteration: counter + 1, shift, residue: residues.current! };
 		case "checking":
 			return { iteration: record.nextCheckAt, shift, residue: residues.current! };
-		// Where all squarings are done twice, the test resumes from the second run.
+		// If Prime95 checks for errors by doing all squarings twice, resume from the state of its second run.
 		case "firstRun":
 			return { iteration: record.lastCheckAt, shift: alternateShift, residue: residues.alternate! };
 		case "secondRun":

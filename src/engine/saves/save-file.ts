@@ -31,9 +31,9 @@ export interface SequenceState {
 	readonly kind: RunKind;
 	readonly exponent: number;
 	readonly current: Point;
-	/** The last point that passed a check, or the start. */
+	/** The last state (iteration and residue) that passed an error check, or the initial state. */
 	readonly verified: Point;
-	/** Only for the probable-prime test (PRP) and the first stage of P-1. */
+	/** The state of the Gerbicz error check. Only the probable-prime test (PRP) and the first stage of P-1 have one. */
 	readonly gerbicz?: GerbiczState | undefined;
 	/**
 	 * Only in saves that earlier versions wrote in the second stage of P-1 factoring. factoring/stage-two.ts derives
@@ -48,11 +48,13 @@ export interface SequenceState {
 	 */
 	readonly coveredUpTo?: number | undefined;
 	readonly sweep?: Sweep | undefined;
-	/** Only for the second stage of P-1: a slot limit, above which the set-up takes too long. */
+	/** Only for stage 2 of P-1: a limit on the residues held in memory, set when building larger tables took too long. */
 	readonly maxSlots?: number | undefined;
-	/** Only for PRP: the residues that are stored for its proof after `current` are being checked. */
+	/** Only for PRP: set while the proof residues stored after `current` are being checked for errors. */
 	readonly audit?: AuditState | undefined;
-	/** Set after a failure at the transform's limit. A resumed PRP test then avoids the shortened transform. */
+	/**
+	 * Set after an error with an FFT that was barely long enough. A resumed PRP test then uses the usual, safer length.
+	 */
 	readonly needsMargin?: boolean | undefined;
 }
 
@@ -65,8 +67,9 @@ export interface AuditState {
 }
 
 /**
- * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts). With this step, the
- * baby steps before the index `start` are complete, and those before `end` are done for the numbers up to `upTo`.
+ * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts). `step` is the
+ * distance between giant steps. The baby steps before the index `start` are complete, and those before `end` are done
+ * for the numbers up to `upTo`.
  */
 export interface Sweep {
 	readonly step: number;
@@ -79,7 +82,7 @@ export interface Sweep {
 export interface GerbiczState {
 	/** The number of squarings in a block. */
 	readonly block: number;
-	/** The product of the verified point and the points at the ends of all later blocks. */
+	/** The running product of the last verified residue and the residues at the ends of all later blocks. */
 	readonly product: Uint8Array;
 	/**
 	 * Whether the current point ends a block and must be checked next. It is then not in the product. Earlier versions
@@ -88,7 +91,7 @@ export interface GerbiczState {
 	readonly checkDue?: boolean | undefined;
 	/** The result, if the sequence has reached it and is only continuing to the next check. */
 	readonly final?: Point | undefined;
-	/** During a check: the product, squared `iteration` times. */
+	/** The progress of an unfinished Gerbicz check: the running product after `iteration` of the check's squarings. */
 	readonly checking?: Point | undefined;
 }
 
@@ -100,7 +103,10 @@ export class InvalidSaveError extends Error {
 type PointHeader = readonly [iteration: number, shift: number];
 type PointName = "current" | "verified" | "final" | "checking";
 
-/** The residues follow the header, in the order current, verified, final, Gerbicz's product, checking. */
+/**
+ * The JSON header of a save. The residues follow the header, in the order current, verified, final, Gerbicz's product,
+ * checking.
+ */
 interface Header extends Omit<SequenceState, "current" | "verified" | "gerbicz">, Pick<Save, "iterations" | "history"> {
 	readonly current: PointHeader;
 	readonly verified: PointHeader;
@@ -155,7 +161,7 @@ export function decodeSave(file: Uint8Array): Save {
 	const bytes = Math.ceil(exponent / 8);
 	let offset = start;
 	const nextResidue = (): Uint8Array => {
-		// A copy, so that one residue does not keep the whole file in memory.
+		// Copy the bytes, so that one residue does not keep the whole file in memory.
 		const residue = Uint8Array.from(body.subarray(offset, offset + bytes));
 		offset += bytes;
 		if (offset > body.length || !isResidue(residue, exponent)) {
@@ -177,7 +183,7 @@ export function decodeSave(file: Uint8Array): Save {
 			? undefined
 			: { block, product: nextResidue(), checkDue, final, checking: header.checking && nextPoint("checking") };
 	if (offset !== body.length) throw new InvalidSaveError("it is longer than it should be");
-	// Without checksums, only the shifts can reveal a wrong counter.
+	// Old saves have no checksum per residue, so their iteration counts are checked against their shifts instead.
 	const agrees = (point: Point): boolean => point.checksum !== undefined || shiftsAgree(point, current, exponent);
 	if (!agrees(verified) || (final !== undefined && (final.iteration !== iterations || !agrees(final)))) {
 		throw new InvalidSaveError("its iterations and shifts contradict each other");

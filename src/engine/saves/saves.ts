@@ -19,7 +19,7 @@ export const SHORT_TEST_SECONDS = 60;
 /** The file name prefix of the saves of proof verifications. */
 export const VERIFICATION_PREFIX = "verify-";
 
-/** A save has a header and up to five residues of exponent / 8 bytes. This bound leaves a wide margin. */
+/** Returns a generous size limit for a save, which has a header and up to five residues of exponent / 8 bytes. */
 export function maxSaveBytes(exponent: number): number {
 	return exponent + 2 ** 24;
 }
@@ -33,7 +33,7 @@ export function saveName(exponent: number, kind: TestKind): string {
 	return `M${exponent}-${kind.toLowerCase()}`;
 }
 
-/** Returns undefined if there is no data folder, in which case nothing is saved. */
+/** Returns the store for the saves with this name, or undefined if there is no data folder to save to. */
 export function saveStoreFor(
 	dataDir: string | null,
 	name: string,
@@ -82,7 +82,10 @@ export class SaveStore {
 		return existsSync(this.#latest) || existsSync(this.#previous);
 	}
 
-	/** Rejects with the system's error if the folder cannot be written. */
+	/**
+	 * Writes a save, keeping the one before it as a backup. Rejects with the system's error if the folder cannot be
+	 * written.
+	 */
 	async write(save: Save): Promise<void> {
 		try {
 			await writeAtomically(this.#latest, encodeSave(save), this.#previous);

@@ -1,6 +1,7 @@
-// The save of a stage that is not one sequence of squarings, such as building a proof or computing a greatest common
-// divisor. It has a line with the format's name, a line of JSON with the stage's position, some values of ceil(p / 8)
-// bytes, and a SHA-256 of everything before it. A file that is damaged is ignored, and the stage starts again.
+// The checkpoint file ("save") for a stage of work that is not one sequence of squarings, such as building a proof or
+// computing a greatest common divisor. It has a line with the format's name, a line of JSON with the stage's position,
+// some values of ceil(p / 8) bytes, and a SHA-256 of everything before it. A file that is damaged is ignored, and the
+// stage starts again.
 import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
 import { writeAtomically } from "../../platform/atomic-file.ts";
@@ -51,7 +52,7 @@ export class StageSave<Value> {
 		this.#timer = new SaveTimer(format.exponent, context);
 	}
 
-	/** Returns undefined if there is no save, or it is damaged or cannot be read. */
+	/** Reads the saved state. Returns undefined if the save is missing, damaged or unreadable. */
 	async read(): Promise<StageState<Value> | undefined> {
 		try {
 			return this.#path === undefined ? undefined : await this.#readFrom(this.#path);

@@ -1,6 +1,7 @@
-// Checks the points of a PRP test that was saved by an earlier version, or by Prime95. They have no checksums of their
-// own, and the file's checksum was taken only when it was written: a bit may have flipped during the hours before. So
-// arithmetic must show that they are right. gerbicz.ts explains the notation.
+// Checks the "points" (residues with their iteration numbers) of a probable-prime test that was saved by an earlier
+// version, or by Prime95. They have no checksums of their own, and the file's checksum was taken only when it was
+// written: a bit may have flipped during the hours before. So arithmetic must show that they are right. gerbicz.ts
+// explains the notation.
 import { DamagedStateError, withChecksum } from "../checksums.ts";
 import { type Pause, runInThread } from "../host/thread-task.ts";
 import { HALF_GCD_MODULE, inverse } from "../integers/half-gcd.ts";
@@ -26,9 +27,10 @@ export function isCheckDueInOldSave(
 }
 
 /**
- * Returns the point to roll back to after a failed check. `power` is d(k-1)^(2^L), and the squarer holds d(k). Their
- * quotient is x(v) if the squarings were right, and otherwise a random number. So if it resembles the saved x(v), it is
- * that residue without its damage. If it does not, the error was in the squarings.
+ * Returns the point to roll back to after a failed check. In the notation of gerbicz.ts, `power` is d(k-1)^(2^L), and
+ * the squarer holds d(k). Their quotient is the last verified residue x(v) if the squarings were right, and otherwise a
+ * random number. So if it resembles the saved x(v), it is that residue without its damage. If it does not, the error
+ * was in the squarings.
  */
 export async function recoverOldVerified(
 	verified: Point,
@@ -44,12 +46,16 @@ export async function recoverOldVerified(
 	const equalBytes = quotient.reduce((count, byte, i) => count + Number(byte === verified.residue[i]), 0);
 	const canCompare = quotient.length >= MIN_BYTES_TO_COMPARE;
 	if (canCompare && equalBytes > quotient.length / 2) return withChecksum({ ...verified, residue: quotient });
-	// The saved iteration number could be the corrupt value instead. Only a non-zero shift rules that out.
+	// The saved residue seems right, but its iteration number could be corrupt. Trust it only if the shift is non-zero,
+	// because the shifts then cross-check the iteration.
 	if (canCompare && verified.shift !== 0) return withChecksum(verified);
 	throw new DamagedStateError("its save fails the error check", { isInSave: true });
 }
 
-/** Returns the final point with a checksum, if squaring it leads to the current one. */
+/**
+ * Verifies the final residue of an old save by squaring it up to the current residue, and returns it with a checksum.
+ * Throws DamagedStateError on a mismatch.
+ */
 export async function confirmOldFinal(final: Point, current: Point, squarer: Squarer, pause: Pause): Promise<Point> {
 	const confirmed = withChecksum(final);
 	squarer.load(final.residue);

@@ -31,7 +31,10 @@ const MAX_UNCHECKED_SQUARINGS = 1_000_000;
  * overhead: S / L multiplications that each take as long as 3 squarings, plus a check that takes as long as 1.5 L.
  */
 const BLOCK_COST_RATIO = 3 / 1.5;
-/** BLOCK_COST_RATIO for multiplications that convert their residues, as in SIMD lanes and in the saves of 1.3.0. */
+/**
+ * The counterpart of BLOCK_COST_RATIO for slower multiplications, which must convert their operands first. It applies
+ * to tests that run side by side in SIMD lanes, and to saves of version 1.3.0.
+ */
 export const CONVERTING_COST_RATIO: number = 12 / 1.5;
 /** The work between two pauses of a check, in squarings times bits (typically less than 0.1 s). */
 const CHECK_STEP_BITS = 2e8;
@@ -44,7 +47,9 @@ export abstract class GerbiczSequence extends Sequence {
 	protected blockLength: number;
 	/** The block length in the save from which the sequence was resumed. */
 	readonly #savedBlockLength: number | undefined;
-	/** The running product d. Undefined while the squarer holds it, from the first block until the check. */
+	/**
+	 * The Gerbicz check's running product. Undefined while the squarer holds it, from the first block until the check.
+	 */
 	#product: Digits | undefined;
 	/**
 	 * True at the end of a block that must be checked. Its residue is then not in #product, which is d(k-1) in the file
@@ -58,7 +63,7 @@ export abstract class GerbiczSequence extends Sequence {
 	#final: Point | undefined;
 	/** Holds the current point while a check uses the squarer for other values. */
 	#pointUnderCheck: Point | undefined;
-	/** While a check squares d(k-1), how many of its L squarings are done. */
+	/** During a Gerbicz check: how many of its `blockLength` squarings are done. */
 	#checkedSquarings: number | undefined;
 	/** The saved progress of a check that an earlier process did not finish. */
 	#begunCheck: Point | undefined;
@@ -163,7 +168,8 @@ export abstract class GerbiczSequence extends Sequence {
 
 	override assertCountersAgree(): void {
 		super.assertCountersAgree();
-		// The Gerbicz check detects a corrupt block length only at the end of the block, which may never come.
+		// Check the block length's range here: the Gerbicz check would notice a corrupt value only at the end of the block,
+		// which may never come.
 		const maxLength = Math.max(this.exponent, gerbiczBlockLength(this.iterations, CONVERTING_COST_RATIO));
 		const hasMissedFinal = this.iteration > this.iterations && this.#final === undefined;
 		if (this.blockLength < 1 || this.blockLength > maxLength || hasMissedFinal) {
@@ -186,17 +192,17 @@ export abstract class GerbiczSequence extends Sequence {
 		this.squarer.square(count);
 	}
 
-	/** Loads the value whose L squarings give the right side of the equation, apart from x(v). */
+	/** Loads the value that the Gerbicz check squares `blockLength` times: by default, the running product. */
 	protected beginCheck(product: Digits): void {
 		this.squarer.restore(product);
 	}
 
-	/** Returns a function that does `count` of the check's L squarings, after `done` earlier ones. */
+	/** Returns a function that does `count` of the Gerbicz check's squarings, after `done` earlier ones. */
 	protected squaringsOfCheck(): (done: number, count: number) => void {
 		return (_, count) => this.squarer.square(count);
 	}
 
-	/** The next iteration at which keepResidue() must be called. It is not after the last one. */
+	/** The next iteration at which keepResidue() must be called. It is at most `iterations`. */
 	protected nextIterationToKeep(): number {
 		return this.iterations;
 	}
@@ -210,22 +216,25 @@ export abstract class GerbiczSequence extends Sequence {
 
 	async #equationHolds(point: Point, pause: Pause): Promise<boolean> {
 		const squarer = this.squarer;
-		// The right side: d(k-1)^(2^L) * x(v).
+		// The right side of the Gerbicz equation: the product, squared `blockLength` times, times the verified residue.
 		await this.#squareProduct(pause);
 		const power = this.verified.checksum === undefined ? squarer.readBytes() : undefined;
 		this.#multiplyBy(this.verified.residue);
 		const expected = this.#digest();
-		// The left side: d(k) = d(k-1) * the current residue.
+		// The left side of the Gerbicz equation: the product times the current residue.
 		squarer.restore(this.#savedProduct());
 		this.#multiplyBy(point.residue);
-		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never
-		// zero.
+		// Zero (an undefined digest) fails the check. After an error that produces zero, all further residues are zero and
+		// satisfy the equation. A power of 3 is never zero.
 		if (expected !== undefined && this.#digest() === expected) return true;
 		if (power !== undefined) this.verified = await recoverOldVerified(this.verified, power, squarer, pause);
 		return false;
 	}
 
-	/** Squares the product L times. This takes minutes at record size, so saves include the intermediate value. */
+	/**
+	 * Squares the running product `blockLength` times. This takes minutes at record size, so saves include the
+	 * intermediate value.
+	 */
 	async #squareProduct(pause: Pause): Promise<void> {
 		let done = this.#begunCheck?.iteration ?? 0;
 		if (this.#begunCheck === undefined) this.beginCheck(this.#savedProduct());

@@ -76,7 +76,7 @@ export class LaneSequences {
 		if (this.iteration === nextEnd) {
 			const points = this.#points();
 			for (const [i, point] of points.entries()) if (this.#iterationCounts[i] === nextEnd) this.finalPoints[i] = point;
-			// Continues from the bytes that were read, so that the check also covers the reading.
+			// Reload the bytes just read, so that the error check also covers their conversion.
 			this.#squarer.load(points.map(({ residue }) => residue));
 			for (const point of points) assertIntact(point, "a residue");
 		}
@@ -98,8 +98,8 @@ export class LaneSequences {
 		squarer.loadWords(this.#previousProducts);
 		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
-		// After an error that produces zero, all further residues are zero and satisfy the equation. A power of 3 is never
-		// zero.
+		// Zero fails the check. After an error that produces zero, all further residues are zero and satisfy the equation.
+		// A power of 3 is never zero.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);
 	}
 
@@ -128,7 +128,7 @@ export class LaneSequences {
 				.map((residue, i) => withChecksum({ iteration, shift: this.#shifts[i]!, residue }));
 			return { points, checksum: points.reduce((sum, { checksum }) => sum + checksum!, 0) };
 		};
-		// For PRP, the Gerbicz check covers the reading.
+		// Read twice for LL, to catch conversion errors. For PRP, the Gerbicz check catches them.
 		return (this.#kind === "LL" ? computeTwice(read) : read()).points;
 	}
 

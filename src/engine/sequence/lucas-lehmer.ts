@@ -14,8 +14,8 @@ import { Sequence, type SequenceOptions } from "./sequence.ts";
 import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 
 /**
- * The minimum time between two checks, as a multiple of the time that one takes. The last check may come sooner, as no
- * other follows it.
+ * The minimum time between two Jacobi checks, as a multiple of the time that one takes. The last check may come sooner,
+ * as no other follows it.
  */
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
@@ -24,10 +24,14 @@ const LAST_INTERVAL_FACTOR = 50;
  * midway, so jobs that are too short for it would otherwise make no progress.
  */
 const FIRST_INTERVAL_FACTOR = 3;
-/** The expected time of the first check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits. */
+/**
+ * The expected time of the first Jacobi check: 7 ms at 30,000 bits, 450 ms at a million bits, 7 s at ten million bits.
+ */
 const MS_AT_A_MILLION = 450;
 const TIME_EXPONENT = 1.2;
-/** A longer check runs in a thread, so that the process can handle messages. */
+/**
+ * A Jacobi check that takes longer than this runs in a worker thread, so that the process can still handle messages.
+ */
 const MAX_BLOCKING_MS = 300;
 
 interface LucasLehmerOptions extends SequenceOptions {
@@ -42,7 +46,7 @@ export class LucasLehmer extends Sequence {
 	/** When the last check ended, and how long it took. */
 	#lastCheckAt: number;
 	#checkMs: number;
-	/** The last point, once it has been read as the result. */
+	/** The final residue, cached once result() has read it. */
 	#final: Point | undefined;
 	/** The point being checked. A save during the check reuses it, since reading it again would raise peak memory use. */
 	#pointUnderCheck: Point | undefined;
@@ -71,13 +75,13 @@ export class LucasLehmer extends Sequence {
 	}
 
 	/**
-	 * The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for i = 1 and normally stays so: s(i+1) - 2 = (s(i) - 2)(s(i) + 2),
-	 * and the second factor is the square of s(i-1). The symbol becomes 0 if that square shares a factor with 2^p - 1,
-	 * which occurs for small p, so 0 is accepted too.
+	 * Runs the Jacobi error check. The Jacobi symbol (s(i) - 2 | 2^p - 1) is -1 for i = 1 and normally stays so:
+	 * s(i+1) - 2 = (s(i) - 2)(s(i) + 2), and the second factor is the square of s(i-1). The symbol becomes 0 if that
+	 * square shares a factor with 2^p - 1, which occurs for small p, so 0 is accepted too.
 	 */
 	async check(pause: Pause): Promise<boolean> {
 		const point = this.point();
-		// Continues from exactly the bytes that are checked.
+		// Reload the residue, so that the test continues from exactly the bytes that are checked.
 		this.load(point);
 		const residue = unshiftedBytes(point, this.exponent);
 		const started = now();

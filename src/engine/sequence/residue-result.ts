@@ -22,7 +22,7 @@ export function residueResult(last: Unshifted, details: Details): WithChecksum<R
 function interpret({ residue: last, shift }: Unshifted, details: Details): ResidueResult {
 	const { kind, exponent, iterations } = details;
 	const isFullTest = iterations === fullTestIterations(exponent, kind);
-	// The p squarings of PRP give 3^(2^p), which is 9 times the wanted power.
+	// A PRP test's p squarings give 3^(2^p). Dividing by 9 gives the Fermat residue 3^(2^p - 2).
 	const residue = kind === "PRP" && isFullTest ? divideByNine(last, exponent) : last;
 	const indicatesPrime =
 		kind === "LL" ? isZero(residue) : smallResidue(1, exponent).every((byte, i) => byte === residue[i]);

@@ -21,7 +21,7 @@ import type { RunError, SquarerSource } from "../squaring/squarer-source.ts";
 import type { Sequence } from "./sequence.ts";
 import type { Unshifted } from "./shifts.ts";
 
-/** The target duration of one step. */
+/** The target duration of one batch of squarings, after which the process handles messages. */
 export const STEP_MS = 60;
 /** The first step squares about this many bits in total, which takes a few milliseconds. */
 const FIRST_STEP_BITS = 2e7;
@@ -41,7 +41,7 @@ export interface WorkContext {
 	readonly saveIntervalMs: number;
 	/** Regular saves are spaced out so that they write at most this many bytes a day. Default: no limit. */
 	readonly saveBytesPerDay?: number;
-	/** Time between two reports of a sequence. Default: PROGRESS_INTERVAL_MS. */
+	/** Milliseconds between progress reports. Default: PROGRESS_INTERVAL_MS. */
 	readonly progressIntervalMs?: number | undefined;
 	/**
 	 * When this is aborted, the work rejects with the signal's reason. If it can be resumed, it saves its state first.
@@ -51,7 +51,9 @@ export interface WorkContext {
 	readonly squarers: Pick<SquarerSource, keyof SquarerSource>;
 	readonly onProgress: (progress: TestProgress) => void;
 	readonly onStep?: (progress: StepProgress) => void;
-	/** Called before any work takes memory for its squarings. */
+	/**
+	 * Warns if the machine lacks the memory or disk space for this exponent. Called before the work allocates its memory.
+	 */
 	readonly checkRequirements?: (exponent: number) => Promise<void>;
 	/** Called before the second stage of P-1 takes its memory. */
 	readonly onStageTwo?: () => void;
@@ -60,7 +62,10 @@ export interface WorkContext {
 	readonly onWarning: OnWarning;
 }
 
-/** Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save regularly. */
+/**
+ * The options of runSequence(). Without `signal`, the run cannot be aborted. Without `saveIntervalMs`, it does not save
+ * regularly.
+ */
 interface RunContext extends Partial<Omit<WorkContext, "squarers">> {
 	readonly squarers: Pick<SquarerSource, "safer">;
 	/** Where to save the state, or undefined if nothing is saved. */
@@ -109,7 +114,7 @@ class SequenceRun {
 	readonly #context: RunContext;
 	readonly #resumedAt: number;
 	readonly #earlierSeconds: number;
-	/** The totals include the work of earlier processes. */
+	/** Error statistics for the whole sequence, including the work done before a restart. */
 	readonly #totals: { errors: number; failedChecks: number; roundOff: number };
 	#errorsInARow = 0;
 	#hasRolledBack = false;
@@ -159,7 +164,7 @@ class SequenceRun {
 		// Discards the round-off error of the check's own multiplications.
 		this.#sequence.squarer.takeRoundOff();
 		if (passed) this.#errorsInARow = 0;
-		// The round-off is only sampled, so it may have reached 0.5 unnoticed.
+		// Assume the worst round-off, 0.5: it is only sampled, so it may have caused the failure unnoticed.
 		else this.#recover("check", 0.5);
 	}
 
@@ -206,7 +211,7 @@ class SequenceRun {
 		this.#context.onProgress?.({
 			exponent,
 			kind,
-			// A PRP test continues after its end to complete the last block of the Gerbicz error check.
+			// Clamp the count, because a PRP test squares past its end to complete the last block of the Gerbicz check.
 			iteration: Math.min(iteration, iterations),
 			iterations,
 			msPerIteration,

@@ -31,10 +31,12 @@ export abstract class Sequence {
 	/** The squarings requested. A sequence may run past them in order to check the last ones. */
 	readonly iterations: number;
 	squarer: Squarer;
-	/** Set after a failure at the transform's size limit. A resumed PRP test then avoids the shortened transform. */
+	/**
+	 * Set after an error with an FFT that was barely long enough. A resumed PRP test then uses the usual, safer length.
+	 */
 	needsMargin: boolean;
 	protected shift: number;
-	/** The last point that passed a check, or the start. */
+	/** The last state (iteration and residue) that passed an error check, or the initial state. */
 	protected verified: Point;
 	#iteration: number;
 	/** Counts down while #iteration counts up, so that corruption of either is detected. */
@@ -67,7 +69,7 @@ export abstract class Sequence {
 		return this.iteration === this.iterations && !this.checkDue;
 	}
 
-	/** A larger round-off causes a rollback. */
+	/** The largest rounding error that is tolerated. Exceeding it causes a rollback. */
 	get roundOffLimit(): number {
 		return ROUND_OFF_LIMIT;
 	}
@@ -124,7 +126,7 @@ export abstract class Sequence {
 		this.#remaining -= squarings;
 	}
 
-	/** The current point, for a check, a save or the result. */
+	/** Returns a snapshot of the iteration, shift and residue, read twice to catch conversion errors. */
 	protected point(): Point {
 		const point = computeTwice(() => this.readPoint());
 		this.squarer.assertIntact();
@@ -148,7 +150,7 @@ export abstract class Sequence {
 	}
 }
 
-/** The point at iteration 0. */
+/** Returns a sequence's state at iteration 0: the start value, rotated left by `shift` bits. */
 export function firstPoint(start: Unshifted | number, shift: number, exponent: number): Point {
 	const first = computeTwice(() => {
 		const residue = typeof start === "number" ? smallResidue(start, exponent) : start.residue;

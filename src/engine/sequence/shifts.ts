@@ -9,7 +9,7 @@ export type Unshifted = Point;
 
 type Position = Pick<Point, "iteration" | "shift">;
 
-/** Returns a random shift other than 0, which in published results marks a residue taken from a proof. */
+/** Returns a random non-zero shift. Zero is reserved: in published results, it marks a residue taken from a proof. */
 export function randomShift(exponent: number): number {
 	return 1 + Math.floor(Math.random() * (exponent - 1));
 }

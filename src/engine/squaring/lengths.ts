@@ -30,9 +30,9 @@ const BITS_PER_WORD = [
 const FIRST_LOG2_LENGTH = 7;
 
 /**
- * Bits per word to add under the Gerbicz check. With the native kernels, the largest round-off of a squaring then
- * averages at most 0.28, as measured at each length. The WebAssembly kernels have not been measured that way, so they
- * only give up the margin.
+ * The extra bits per word that are allowed when the Gerbicz error check protects the squarings. With the native
+ * kernels, the largest round-off of a squaring then averages at most 0.28, as measured at each length. The WebAssembly
+ * kernels have not been measured that way, so their bonus is just the safety margin of BITS_PER_WORD.
  */
 const CHECKED_BONUS = {
 	native: { bits: 0.16, minLength: 2 ** 19 },
@@ -109,8 +109,9 @@ export function largestCheckedExponent(length: number, kernel?: KernelName): num
 }
 
 /**
- * The length for a PRP test, whose Gerbicz check catches any incorrect rounding. That is rare and costs at most a
- * million squarings, whereas the next length slows the whole test by 2 to 9 %.
+ * The length for a PRP test, whose Gerbicz check catches any incorrect rounding. It can be shorter than usual, because
+ * such an error is rare and costs at most a million squarings, whereas the next length slows the whole test by 2 to
+ * 9 %.
  */
 export function lengthForCheckedTest(exponent: number, kernel?: KernelName): number {
 	return LENGTHS.find((length) => exponent <= largestCheckedExponent(length, kernel)) ?? lengthFor(exponent, kernel);

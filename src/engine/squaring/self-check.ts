@@ -80,13 +80,13 @@ function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPoly
 	squarer.raise(Uint8Array.of(1, 0));
 	squarer.keep(A);
 	if (multipliesPolynomials) {
-		// The kernel does the work only while its result is iterated.
+		// Spread the generator, because the multiplication runs only while it is iterated.
 		void [...squarer.multiplyPolynomials([A, A], [A, A], RESULT_SLOTS)];
 		squarer.sumProducts([CHECK_SUM]);
 	}
 	squarer.multiplyByKept(A);
 	squarer.keep(B);
-	// x := x (A - B)
+	// Multiply by the difference of the two slots: x := x (A - B).
 	squarer.multiplyByKept(A, B);
 }
 
@@ -100,7 +100,9 @@ function revealingShift(words: number): number {
 	return Math.ceil((BITS_PER_WORD * oddWord) / 2);
 }
 
-/** Each number of row stages up to this one counts as a code path. Rows with more are "long". */
+/**
+ * Up to this many row stages, each count is checked as a separate code path. More stages use the code for long rows.
+ */
 const ORDINARY_ROW_STAGES = 3;
 /** An extra shape is checked only if it is at least this many times shorter than the real one, to save time. */
 const MIN_LENGTH_RATIO = 16;
@@ -137,7 +139,8 @@ function smallestEquivalent(shape: Shape): Shape {
 
 /** Returns a key that is equal for shapes that run the same code, ignoring the code for long rows and columns. */
 function codePathOf(shape: Shape): string {
-	// Shapes with two odd stages always have long rows, and would otherwise take seconds to check.
+	// Check shapes with two odd stages with only one row stage. Their real rows are always long, and checking those would
+	// take seconds.
 	const hasTwoOddStages = COPRIME_STAGES.get(shape.oddRadix)?.length === 2;
 	return JSON.stringify({
 		firstRadix: shape.points,

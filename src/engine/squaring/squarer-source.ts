@@ -96,7 +96,7 @@ export class SquarerSource {
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const usual = this.#lengthFor(exponent, coefficients);
-		// slotsFor() has planned the memory of many slots for the usual length.
+		// Work with many slots must keep the usual transform length, for which slotsFor() has planned its memory.
 		const mayBeShorter = isChecked && slots <= 1 && coefficients === 0;
 		const length = mayBeShorter ? lengthForCheckedTest(exponent, this.#options.kernels.first) : usual;
 		await this.#tuning.prepareFor(iterations, exponent, length, pause);
@@ -192,8 +192,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Uses the measured kernel and shape if there are any. Polynomials always use the defaults, so that their memory is
-	 * known in advance.
+	 * Chooses a squarer's kernel, shape and threads, from the tuning results if there are any. Polynomials always use the
+	 * defaults, so that their memory is known in advance.
 	 */
 	#settingsFor({ length, slots, coefficients = 0, kernel: requestedKernel }: SquarerSpec) {
 		const { kernels, plans } = this.#options;

@@ -40,8 +40,8 @@ export function maxCoefficients(slots: number): number {
 }
 
 /**
- * In a product of polynomials, the shorter factor may have this share of the coefficients. That many products add up,
- * which increases the round-off.
+ * In a product of polynomials, the shorter factor may have up to this fraction of the result's coefficients. Each
+ * result is a sum of that many products, which increases the round-off.
  */
 export const PRODUCTS_PER_COEFFICIENT = 2 / 3;
 
@@ -54,16 +54,16 @@ export interface Squarer {
 	load(residue: Residue): void;
 	read(): bigint;
 	readBytes(): Uint8Array;
-	/** Returns a copy of x; with a transform this is much faster than read(). */
+	/** Returns a copy of the current value. With an FFT squarer, this is much faster than read(). */
 	save(): Digits;
 	restore(digits: Digits): void;
-	/** Converts another residue without changing x. This is fast for small numbers. */
+	/** Converts a residue to the internal format, without changing the current value. This is fast for small numbers. */
 	digitsOf(residue: Residue): Digits;
 	bytesOf(digits: Digits): Uint8Array;
 	square(count: number): void;
 	/**
-	 * For each bit, x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes 3^n, where n is the number with
-	 * these bits.
+	 * Updates the current value x once for each bit: x := x^2, or x := 3 x^2 if the bit is 1. From x = 1, this computes
+	 * 3^n, where n is the number with these bits.
 	 */
 	raise(bits: Uint8Array): void;
 	/**
@@ -71,18 +71,23 @@ export interface Squarer {
 	 * the new shift.
 	 */
 	squareMinusTwo(count: number, shift: number): number;
-	/** Multiplies x by `digits`. */
+	/** Multiplies the current value by `digits`. */
 	multiply(digits: Digits): void;
-	/** Sets a second value, the running product. multiply() may overwrite it. */
+	/**
+	 * Sets the running product, a second value that the squarer holds for the Gerbicz check. multiply() may overwrite it.
+	 */
 	restoreProduct(digits: Digits): void;
-	/** Multiplies the running product by x, and leaves x as it is. */
+	/** Multiplies the running product by the current value, which stays unchanged. */
 	multiplyIntoProduct(): void;
 	/** Returns a copy of the running product. */
 	saveProduct(): Digits;
 	readonly slots: number;
-	/** Stores x in a slot. */
+	/** Copies the current value to a slot. */
 	keep(slot: Slot): void;
-	/** x := x * slot, or x * (slot - subtractedSlot). This takes little more time than a squaring. */
+	/**
+	 * Multiplies the current value by a slot, or by the difference of two slots. This takes little more time than a
+	 * squaring.
+	 */
 	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void;
 	/** The maximum number of coefficients in multiplyPolynomials(); sums may have half as many products. */
 	readonly coefficients: number;

@@ -1,4 +1,5 @@
-// Times the squarings of one squarer, for tune.ts and for estimates.
+// A micro-benchmark of one squarer, an object that squares modulo 2^p - 1 (squarer.ts). tune.ts uses it to compare FFT
+// variants, and squarer-source.ts to estimate how long work will take.
 import { cpuSeconds } from "../host/machine.ts";
 import { isNative } from "../kernel/variants.ts";
 import type { Squarer } from "./squarer.ts";
@@ -37,8 +38,8 @@ export class SquaringTimer {
 	}
 
 	/**
-	 * Returns the faster of two calls. The first may find another squarer's data in the caches, and either may be a trial
-	 * of a stack address that turns out slow (../transform/stack-tuner.ts).
+	 * Times two batches of squarings, and returns the better time per squaring. The first may find another squarer's data
+	 * in the caches, and either may be a trial of a stack address that turns out slow (../transform/stack-tuner.ts).
 	 */
 	run(): number {
 		const ms = Math.min(this.#time(this.#squaringsPerCall), this.#time(this.#squaringsPerCall));
@@ -50,7 +51,7 @@ export class SquaringTimer {
 	fastest(): number {
 		for (let runs = 1; runs <= RUNS; runs++) {
 			this.run();
-			// With large exponents, even one squaring for each run uses up the budget.
+			// Stop early for large exponents, where even one squaring per run uses up the time budget.
 			if (this.#fastestMs * runs >= this.#budgetMs) break;
 		}
 		return this.#fastestMs;

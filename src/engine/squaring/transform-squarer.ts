@@ -114,7 +114,10 @@ export class TransformSquarer extends Transform implements Squarer {
 		return bytes;
 	}
 
-	/** Converting a residue leaves garbage as large as the transform's memory, so it is collected immediately. */
+	/**
+	 * Frees the spare buffer and, for large exponents, collects garbage. Converting a residue leaves as much garbage as
+	 * the transform's own memory.
+	 */
 	#freeTemporaries(): void {
 		this.#spare = undefined;
 		if (this.exponent >= MIN_EXPONENT_FOR_GC) collectGarbage();
@@ -137,7 +140,7 @@ export class LaneSquarer extends Transform {
 		this.exponents = exponents;
 	}
 
-	/** Each residue has ceil(p / 8) bytes, little-endian. */
+	/** Loads one residue per exponent, each as ceil(p / 8) little-endian bytes. */
 	load(residues: readonly Uint8Array[]): void {
 		const { exponents, transformLength } = this;
 		this.loadWords(

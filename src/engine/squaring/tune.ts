@@ -26,7 +26,7 @@ interface TuneOptions {
 	readonly known?: PlanEntry | undefined;
 }
 
-/** If one shape of another kernel is this many times slower, its other shapes are skipped. */
+/** If a kernel is this many times slower than the best so far with one FFT shape, its other shapes are not timed. */
 const HOPELESS_RATIO = 1.15;
 /** A measurement with a lower CPU share counts as disturbed by other programs. An idle machine gives at least 0.96. */
 const MIN_CPU_SHARE = 0.88;
@@ -102,7 +102,7 @@ function listCandidates(
 	kernels: readonly KernelName[],
 	wantedThreads: number,
 ): Candidate[] {
-	// The length was chosen for the first kernel. Others may be too inaccurate for it.
+	// The length was chosen for the first kernel, so skip kernels that cannot square as many bits accurately with it.
 	const bits = Math.min(exponent, largestExponent(wantedLength, kernels[0]));
 	return kernels.flatMap((kernel) => {
 		const isSuitable = supportsLength(kernel, wantedLength) && largestExponent(wantedLength, kernel) >= bits;

@@ -9,7 +9,7 @@ import type { TrustedKernels } from "./trusted-kernels.ts";
 import { tune, TUNE_MODULE } from "./tune.ts";
 
 const TUNING_SHARE = 0.01;
-/** A measurement costs about TUNING_SQUARINGS, but at least MIN_TUNING_MS. */
+/** One tuning run takes about as long as this many squarings, but at least MIN_TUNING_MS. */
 const TUNING_SQUARINGS = 700;
 const MIN_TUNING_MS = 100;
 /** The approximate time of a squaring, per word of the transform. */
@@ -37,7 +37,7 @@ export interface TuningOptions {
 
 export class TuningPolicy {
 	readonly #options: TuningOptions;
-	/** For each length: the squarings that this process was asked for, and its measurements. */
+	/** For each transform length: how many squarings this process was asked for, and how many tuning runs it has made. */
 	readonly #counts = new Map<number, { squarings: number; measurements: number }>();
 
 	constructor(options: TuningOptions) {

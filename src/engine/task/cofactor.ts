@@ -23,7 +23,10 @@ interface FinishedTest {
 	readonly last: Unshifted;
 }
 
-/** Adds the verdict to the result. Rejects with DamagedStateError rather than return a wrong one. */
+/**
+ * Adds to the result whether the cofactor is a probable prime. Rejects with DamagedStateError rather than return a
+ * wrong one.
+ */
 export async function withCofactorVerdict(
 	{ result, last }: FinishedTest,
 	knownFactors: readonly string[],

@@ -48,7 +48,7 @@ export interface TestContext extends FactoringContext {
 
 /** Smaller exponents are tested within seconds, so this class does not report their overall progress. */
 const MIN_EXPONENT_FOR_ESTIMATE = 100_000;
-/** If none of this many further runs agrees with an earlier one, the machine is considered unreliable. */
+/** The most repeat runs for confirming a prime. If no two runs agree by then, the machine is considered unreliable. */
 const MAX_CONFIRMATIONS = 5;
 /** The machine is considered unreliable if this many proofs of one test fail. */
 const MAX_FAILED_PROOFS = 3;
@@ -75,7 +75,7 @@ export class ExponentTest {
 	readonly #order: TestOrder;
 	readonly #context: TestContext;
 	readonly #kind: TestKind;
-	/** False if only the first squarings were requested. There is then no factoring and no proof. */
+	/** False if the request limits the number of iterations. Such a partial test has no factoring and no proof. */
 	readonly #isFullTest: boolean;
 	readonly #estimate: ProgressEstimate | undefined;
 	/** The saves of all runs so far, which are removed together at the end of a short test. */
@@ -152,7 +152,8 @@ export class ExponentTest {
 		const { squarers } = this.#context;
 		this.#prover = await this.#createProver();
 		const mark = this.#findAdoptedMark();
-		// After one repair, a second failure means that the stored residues were forged to pass the audit.
+		// Discard a save adopted from another node if no proof can verify it, or if its proof has failed twice. A second
+		// failure, after a repair, means that its stored residues were forged to pass the audit.
 		if (mark !== undefined && (this.#prover === undefined || this.#failedProofs > 1)) return this.#discardAdopted(mark);
 		const createSquarer = (needsMargin: boolean) =>
 			squarers.fastest(exponent, {
@@ -175,7 +176,7 @@ export class ExponentTest {
 		// The steps above can take hours, so verify the result again while the saves still exist.
 		if (checksumOfResult(result) !== result.checksum) throw new DamagedStateError("the result has changed in memory");
 		if (outcome !== undefined && "failure" in outcome) return this.#withdraw(first, outcome.failure);
-		// Look for the adoption mark again, because the disk may have been absent the first time.
+		// Check again whether the save came from another node, because the disk may have been unreachable the first time.
 		const markAtEnd = mark ?? this.#findAdoptedMark();
 		if (markAtEnd !== undefined) {
 			if (outcome === undefined) return this.#discardAdopted(markAtEnd);
@@ -217,7 +218,10 @@ export class ExponentTest {
 		return existsSync(mark) ? mark : undefined;
 	}
 
-	/** Deletes adopted work. The mark is removed last, so that a kill never leaves the other node's files unmarked. */
+	/**
+	 * Deletes the save and residues taken over from another node. The `.adopted` marker file is removed last, so that a
+	 * kill never leaves those files looking trusted.
+	 */
 	async #discardAdopted(mark: string): Promise<undefined> {
 		const { exponent } = this.#order;
 		const { dataDir, onWarning } = this.#context;
@@ -324,7 +328,10 @@ export class ExponentTest {
 		return saveBytesBesideProof(saveBytesPerDay, exponent, power, factoring.costs.testSeconds(exponent));
 	}
 
-	/** Returns undefined if no proof was requested or none can be made. */
+	/**
+	 * Creates the object that manages the test's proof, or returns undefined if no proof was requested or none can be
+	 * made.
+	 */
 	async #createProver(): Promise<Prover | undefined> {
 		const { exponent, proof } = this.#order;
 		const { dataDir } = this.#context;
@@ -347,7 +354,7 @@ export class ExponentTest {
 		if (kind !== "verify" && kind !== "cert") {
 			return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
 		}
-		// The new proof is being verified.
+		// The remaining reports come from verifying the test's own proof, so they count as the "proof" step.
 		this.#estimate?.updateStep({
 			exponent,
 			kind: "proof",

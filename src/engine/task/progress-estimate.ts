@@ -66,7 +66,8 @@ export class ProgressEstimate {
 	}
 
 	/**
-	 * Reports a step between two stages. Steps are short compared with the test, so the overall share does not change.
+	 * Reports progress in tuning, a gcd or a proof. These steps are short compared with the test, so the overall share
+	 * does not change.
 	 */
 	updateStep({ kind, done, secondsToGo }: StepProgress): void {
 		const overall =

@@ -1,5 +1,6 @@
-// Reports the progress of steps that run in a worker thread and cannot say how far they are. The share is estimated
-// from the time spent, and approaches 1 if the step takes longer than expected.
+// Reports the progress of FFT tuning and of the gcd that ends P-1 factoring. Both run in a worker thread and cannot
+// report progress themselves. So the completed fraction is estimated from the time spent, and approaches 1 if the step
+// takes longer than expected.
 import type { StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 import { type Pause, pauseUnlessAborted } from "../host/thread-task.ts";

@@ -1,5 +1,5 @@
-// The commands that the thread which owns a Transform gives to its helper threads (team.ts), and their form in shared
-// memory.
+// The commands for multithreaded FFT arithmetic, and their encoding in shared memory. The thread that owns a Transform
+// (transform.ts) writes a command (team.ts), and its helper threads read and execute it (team-thread.ts).
 
 /** Squarings or products of the current residue, which the kernel itself divides among the threads. */
 export interface Iterations {

@@ -56,7 +56,10 @@ export class KernelInstance {
 		for (const field of changed) this.#kernel.setField(field, this.fields[field]);
 	}
 
-	/** Whether the fields have their usual values, except the two that each product sets. */
+	/**
+	 * Whether the kernel's global variables are uncorrupted. `multiplier` and `subtrahend` are skipped, because each
+	 * multiplication sets them.
+	 */
 	hasIntactFields(): boolean {
 		return FIELD_NAMES.every(
 			(field) =>

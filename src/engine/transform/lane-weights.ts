@@ -2,12 +2,14 @@
 // for its column, and one for its lane.
 //
 // The column pass treats all lanes alike, so the lane's factor can wait for the row pass. There it is part of the
-// twiddle factors of the stage across the lanes, and costs nothing. The carry is left with a single number for each
-// vector, and one multiplication yields those of eight bands.
+// twiddle factors of the stage across the lanes, and costs nothing. Carry propagation then needs only one weight per
+// vector, and one vector multiplication yields the weights of eight bands (ranges of rows).
 //
-// The product of all three is below 8, so a word overflows up to twice, and each time halves its magic number. No
-// lane's count falls when the product of the row's and the column's weight grows. So the sum of the counts determines
-// each of them, and serves as the flag. For a splitter it is the sum over two words.
+// The product of all three is below 8, so it can be two or four times the true weight: the word "overflows" once or
+// twice. Each overflow halves the constant (MAGIC) with which the word is rounded. No lane's overflow count falls when
+// the product of the row's and the column's weight grows. So the sum of the eight counts determines each of them, and
+// serves as the "flag", the index of the vector of rounding constants. The flag of a splitter (splitters.ts) is that
+// sum over two successive words.
 import {
 	EIGHT_LANE_ROOTS,
 	firstSplitter,
@@ -54,7 +56,7 @@ function setRowWeight({ rowWeights }: TableViews, shape: Shape, row: number, wei
 
 /**
  * Sets a row's flags, and fills in the vectors that they select. For each lane, `runLogs` has the sum of the row's and
- * the lane's logWeight(), so each shape.length in it is an overflow.
+ * the lane's logWeight(), in which every multiple of shape.length counts as one overflow.
  */
 function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number, runLogs: readonly number[]): void {
 	const { flags, flagTable } = views;

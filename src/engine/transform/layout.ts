@@ -41,7 +41,7 @@ const ROW_PADDING_BYTES = 128;
  */
 const LONG_ROW_BYTES = 2 ** 17;
 const LONG_ROW_PADDING_BYTES = ROW_PADDING_BYTES + PAGE_BYTES + NARROW_GROUP_BYTES;
-/** With the longest rows, this padding was 2 to 4 % faster on Zen 3. */
+/** Rows of at least this size get LONGEST_ROW_PADDING_BYTES of padding, which was 2 to 4 % faster on Zen 3. */
 const LONGEST_ROW_BYTES = 2 ** 20;
 const LONGEST_ROW_PADDING_BYTES = 3 * NARROW_GROUP_BYTES;
 /** Matrices up to this size get no padding. */
@@ -90,10 +90,10 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 	const complexBytes = 2 * vectorBytes;
 	const rowBytes = shape.columns * complexBytes;
 	const pitch = rowBytes + paddingOf(rowBytes, shape.rows);
-	// An odd number of cache lines, so that slots do not compete for the same cache sets.
+	// Round up to an odd number of cache lines, so that slots do not compete for the same cache sets.
 	const slotBytes = (Math.ceil((shape.rows * pitch) / CACHE_LINE_BYTES) | 1) * CACHE_LINE_BYTES;
 	const multipliesPolynomials = coefficients > 0;
-	// The parts are placed in this order.
+	// The order of the allocate() calls below is the order in memory.
 	return {
 		pitch,
 		slotBytes,
@@ -101,7 +101,10 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 		main: allocate(slotBytes),
 		multiplier: allocate(slotBytes),
 		slots: allocate(slots * slotBytes),
-		/** The carries out of each segment, and those that wrap around into the first. */
+		/**
+		 * The carries out of each segment (range of columns), plus one set for the carries that wrap around into the first
+		 * segment.
+		 */
 		carries: allocate((segments + 1) * shape.rows * vectorBytes),
 		segments,
 		/** The counters with which threads divide the work and wait for each other. */
@@ -122,7 +125,9 @@ export function layOut({ shape, threads, slots = 0, coefficients = 0 }: LayoutOp
 			/** Where in the matrix a Lucas-Lehmer step subtracts its 2. */
 			subtractions: allocate(shape.lanes * SUBTRACTION.bytes),
 			polynomialArea: allocate(multipliesPolynomials ? polynomialAreaBytes(coefficients, pitch, thread) : 0),
-			/** Replaces `carries` when this thread carries a coefficient of a polynomial on its own, as a single segment. */
+			/**
+			 * This thread's private carry buffer, used instead of `carries` when it processes a polynomial coefficient alone.
+			 */
 			ownCarries: allocate(multipliesPolynomials ? 2 * shape.rows * vectorBytes : 0),
 		})),
 		bytes: end,
@@ -137,12 +142,12 @@ function paddingOf(rowBytes: number, rows: number): number {
 
 /** The size of a thread's work area for products of polynomials. */
 function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
-	// Most rows are copied here piece by piece: for each coefficient, from two rows of both factors. The pieces are
-	// larger than the minimum if they fit the cache.
+	// Most rows are copied to the work area in pieces: four per coefficient, from two rows of each factor. The pieces are
+	// larger than the minimum size if they still fit the cache.
 	const forSmallestPieces = 4 * coefficients * POLYNOMIAL_PIECE_BYTES;
 	const forPieces = coefficients > 1 ? Math.max(forSmallestPieces, POLYNOMIAL_CACHE_BYTES) : forSmallestPieces;
-	// One or two rows are multiplied whole, which takes two rows for each coefficient and four spare ones. Only thread 0
-	// does that for polynomials with more than one coefficient.
+	// The one or two "special" rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
+	// Only thread 0 does that for polynomials with more than one coefficient.
 	const wholeRows = 2 * (thread === 0 ? coefficients : 1) + 4;
 	return Math.max(forPieces, wholeRows * pitch);
 }

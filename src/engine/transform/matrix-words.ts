@@ -29,7 +29,7 @@ export class MatrixWords {
 
 	/** Fills the matrix at this address with one residue, or with one for each independent lane. */
 	write(matrix: number, residues: readonly Int32Array[]): void {
-		// The kernel works on the matrix at `main`, so that address is replaced for the moment.
+		// The kernel works on the matrix at the address `main`, so point that field at `matrix` temporarily.
 		this.#kernel.withFields({ main: matrix }, () => {
 			for (let group = 0; group < this.#shape.groups; group++) {
 				this.#copyGroup(matrix, group, residues, "toMatrix");

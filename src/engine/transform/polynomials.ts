@@ -50,7 +50,7 @@ function radicesOf(length: number): number[] {
 	return radices;
 }
 
-/** w, w^2 ... w^(radix - 1), where w^radix is the node's z. */
+/** Returns the twiddle factors w, w^2 ... w^(radix - 1) of one sub-FFT, where w^radix = exp(2 pi i angle / nodes). */
 function twiddleFactors(angle: number, nodes: number, radix: number): number[] {
 	const powers = Array.from({ length: radix - 1 }, (_, i) => i + 1);
 	return powers.flatMap((power) => root(power * angle, nodes * radix));

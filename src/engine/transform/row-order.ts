@@ -36,8 +36,9 @@ export function firstWordOf({ lanesPerResidue, columns }: Shape, position: numbe
 }
 
 /**
- * Returns each row's angle. After only some of the radix-4 `stages`, a whole range of rows shares one angle: in the
- * example, 0 stages give 0, 1, 2 for the three chunks.
+ * Returns each row's "angle", the frequency that it holds after the FFT along the columns. After only some of the
+ * radix-4 `stages`, a whole range of rows shares one angle: in the file header's example, 0 stages give 0, 1, 2 for the
+ * three chunks.
  */
 export function rowAngles(shape: Shape, stages: number = shape.columnStages): number[] {
 	const chunkRows = 4 ** stages;
@@ -46,7 +47,7 @@ export function rowAngles(shape: Shape, stages: number = shape.columnStages): nu
 	);
 }
 
-/** Returns each row with its mirror row, the lower one first, except for the special rows. */
+/** Returns the pairs of rows with opposite frequencies, lower row first. Rows that pair with themselves are omitted. */
 export function rowPairs(shape: Shape): (readonly [row: number, mirror: number])[] {
 	return [...mirrorRows(shape).entries()].filter(([row, mirror]) => row < mirror);
 }
@@ -78,7 +79,10 @@ export function rowIndex({ rows, points: bands }: Shape, row: number): number {
 	return (row % bandRows) * bands + Math.floor(row / bandRows);
 }
 
-/** The index in an array [group of columns][row in the band][column in the group][band]. */
+/**
+ * Returns the index of a matrix element in a table laid out as [column group][row in the band][column in the
+ * group][band].
+ */
 export function vectorIndex({ rows, points: bands, groupColumns }: Shape, row: number, column: number): number {
 	const bandRows = rows / bands;
 	let index = Math.floor(column / groupColumns);

@@ -17,7 +17,7 @@ export interface Shape {
 	readonly points: number;
 	/** F, the product of the odd stages' radices, or 1 if there is no odd stage. */
 	readonly oddRadix: number;
-	/** T * F, the number of ranges of rows after the odd stages. */
+	/** points * oddRadix: the number of independent ranges of rows after the first stage and the odd stages. */
 	readonly chunks: number;
 	readonly columnStages: number;
 	readonly rowStages: number;
@@ -53,8 +53,8 @@ const RADIX_PAIRS: readonly (readonly [points: number, oddRadix: number])[] = [
 ];
 
 /**
- * Further pairs for a single residue. The carry is fastest with T = 4 and 8, which outweighs the odd stages in all but
- * short transforms.
+ * Further radix pairs for kernels that square a single residue. Carry propagation is fastest with a first stage of
+ * radix 4 or 8, which outweighs the cost of the odd stages in all but short transforms.
  */
 const LONG_RADIX_PAIRS: typeof RADIX_PAIRS = [
 	[7, 5],
@@ -124,8 +124,8 @@ export function isSameShape(a: ShapeIdentity, b: ShapeIdentity): boolean {
 export const MAX_LENGTH = 28 * 2 ** 20;
 
 /**
- * The shortest useful lengths that are powers of 2 times 1, 3, 5, 7, 9, 15, 21, 25 and further odd numbers. Shorter
- * ones are no faster than the next longer length.
+ * For each supported odd factor m (1, 3, 5, 7, 9, 15, 21, 25 ...), the shortest useful transform length m * 2^n.
+ * Shorter ones are no faster than the next longer length.
  */
 const SHORTEST_OF_ODD_PARTS = [
 	128,
@@ -146,8 +146,8 @@ const SHORTEST_OF_ODD_PARTS = [
 ];
 
 /**
- * All lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of the
- * shortest.
+ * All transform lengths, in ascending order. Every kernel supports each of them, except that native-512 lacks four of
+ * the shortest.
  */
 export const LENGTHS: readonly number[] = SHORTEST_OF_ODD_PARTS.flatMap((shortest) => {
 	const doublings = Math.floor(Math.log2(MAX_LENGTH / shortest));

@@ -1,5 +1,5 @@
-// Fills the table of "splitters", with which the carry separates a word from its outgoing carry
-// (kernels/generator/carry.ts), and the flags that select them.
+// Fills the table of "splitters", the rounding constants with which the FFT squaring code separates a word from its
+// outgoing carry (kernels/generator/carry.ts), and the flags that select them.
 //
 // A splitter depends on the size of its column's words, and in each lane on whether the weights of the word and of the
 // next one overflow (weights.ts). A column's weight rises after a big word, and falls after a small one. So if only one
@@ -13,7 +13,8 @@ import type { WordSizes } from "./word-sizes.ts";
 
 /**
  * With lane weights (lane-weights.ts), there are this many splitters for small words, and then as many for big ones.
- * Two words in 8 lanes have fewer overflows, because lane 0 has the weight 1.
+ * They are indexed by the total overflows of two words in 8 lanes, which stays below 32 because lane 0 has the weight
+ * 1.
  */
 export const LANE_SPLITTERS_PER_SIZE = 32;
 

@@ -4,11 +4,14 @@
 // trial), and then uses the fastest depth for a while.
 import { now } from "../host/machine.ts";
 
-/** The depths are this many stack frames apart, so that all lie within 4,096 bytes, after which the effect repeats. */
+/**
+ * The stack depths to try are this many stack frames apart, so that all lie within 4,096 bytes, after which the effect
+ * repeats.
+ */
 const FRAMES_APART = 10;
 const DEPTHS = 4;
 const CALLS_PER_TRIAL = 3 * DEPTHS;
-/** Shorter calls cannot be timed accurately. */
+/** Calls shorter than this are left out of a trial, because they cannot be timed accurately. */
 const MIN_TIMED_MS = 1;
 /**
  * Calls between two trials: this doubles up to the maximum. Trials are repeated because V8's compiler changes the size

@@ -1,5 +1,5 @@
-// The main module of a helper thread (team.ts). It waits for commands from the thread that owns the Transform, and does
-// its part of each.
+// The main module of a helper thread for multithreaded FFT squaring (team.ts). It waits for commands from the thread
+// that owns the Transform, and does its part of each.
 import { workerData } from "node:worker_threads";
 import { readCommand } from "./commands.ts";
 import { KernelInstance } from "./instance.ts";

@@ -8,7 +8,7 @@ import { type Command, createCommandBuffer, type SlotTask, writeCommand } from "
 import type { KernelCode } from "./instance.ts";
 import type { ThreadFields } from "./layout.ts";
 
-/** Indices in the shared Int32Array. */
+/** The indices in the shared Int32Array through which the threads coordinate. */
 export const STATE = {
 	/** The number of commands so far. Helpers wait for it to change. */
 	serial: 0,

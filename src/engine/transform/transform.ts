@@ -46,7 +46,7 @@ export class Transform {
 	/** The most coefficients that multiplyPolynomials() can take. */
 	readonly coefficients: number;
 	readonly #settings: TransformSettings;
-	/** The addresses of all parts of the memory. */
+	/** The addresses of the matrices, tables and work areas in the kernel's memory. */
 	readonly #layout: Layout;
 	readonly #memory: DataView;
 	readonly #tables: readonly Int32Array[];
@@ -168,7 +168,7 @@ export class Transform {
 			mirror: tables.mirrors[i] ?? 0,
 		}));
 		writeProduct(this.#memory, this.#layout.polynomial, entries);
-		// Both tasks take about the same time.
+		// The convolution and the carries take about the same time, so each counts as half of the progress.
 		for (const share of this.#runInRounds({ kind: "convolve", coefficients }, CONVOLVE_PARTS)) yield share / 2;
 		for (const share of this.#runInRounds({ kind: "carry" }, coefficients)) yield share / 2;
 	}
@@ -187,7 +187,7 @@ export class Transform {
 		}
 	}
 
-	/** Computes the sums in their order. Only the first is carried, which makes its words small again. */
+	/** Computes the sums in order. Carries are propagated only in the first sum; the others remain partial results. */
 	sumProducts(sums: readonly Sum[]): void {
 		writeSums(this.#memory, this.#layout.sums, sumsLength(this.coefficients), sums);
 		for (const phase of Object.values(SUM_PHASE)) this.#runItems({ kind: "sum", phase }, 0, this.#layout.segments);

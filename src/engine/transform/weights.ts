@@ -55,8 +55,8 @@ interface Run {
 export function fillWeightTables(views: TableViews, shape: Shape, exponents: readonly number[]): void {
 	const sizesOf = (lane: number): WordSizes => new WordSizes(exponents[lane % exponents.length] ?? 0, shape.length);
 	const hasWordWeights = views.wordWeights.length > 0;
-	// A column has flags for its two words. If weights are products, it also has that of the next word, because the
-	// rounding of a carry depends on whether the word that receives it overflows.
+	// A column has overflow flags for its two words. Without a table of word weights, it also needs the next word's flag,
+	// because the rounding of a carry depends on whether the weight of the receiving word overflows.
 	const overflowFlagsPerColumn = hasWordWeights ? 2 : 3;
 	const positions = rowPositions(shape);
 	// The rows are permuted: `position` is a row's place in the number, and so in the chain of carries.
@@ -126,7 +126,9 @@ function flagOverflows(
 	}
 }
 
-/** Short transforms also get the true weight of every word, and a flag for its size. */
+/**
+ * For short transforms: writes the complete weight of each word in a run, and flags the words that have an extra bit.
+ */
 function setWordWeights({ flags, wordWeights }: TableViews, shape: Shape, { row, lane, firstWord, sizes }: Run): void {
 	for (let column = 0; column < shape.columns; column++) {
 		const vector = vectorIndex(shape, row, column);
@@ -168,12 +170,12 @@ function encodeFlags(flags: Uint8Array, lanes: number): void {
 	for (let i = 0; i < flags.length; i++) flags[i] = positions[flags[i]!]!;
 }
 
-/** Lane 0 has the highest bit of a pattern. */
+/** Returns a lane's bit in a flag. Lane 0 has the highest bit. */
 function laneBit({ lanes }: Shape, lane: number): number {
 	return 1 << (lanes - 1 - lane);
 }
 
-/** The FFT and its inverse multiply the data by their number of complex points. */
+/** Returns the factor by which an FFT and its inverse together scale the data: the number of complex points. */
 function fftScale({ length }: Shape): number {
 	return length / 2;
 }

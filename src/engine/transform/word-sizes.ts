@@ -9,7 +9,7 @@
 //   weight        1   2^(3/4)   2^(2/4)   2^(1/4)
 
 export class WordSizes {
-	/** The bits of a small word. A big one has one more. */
+	/** The number of bits in a small word. A big word has one bit more. */
 	readonly smallBits: number;
 	readonly #words: number;
 	readonly #bigWords: number;
@@ -20,7 +20,7 @@ export class WordSizes {
 		this.#bigWords = exponent % words;
 	}
 
-	/** N log2(weight) = -p j mod N, an integer from 0 to N - 1. */
+	/** Returns N log2(weight) for word j of N. It equals -p j mod N, an integer from 0 to N - 1. */
 	logWeight(word: number): number {
 		const remainder = (this.#bigWords * word) % this.#words;
 		return remainder === 0 ? 0 : this.#words - remainder;

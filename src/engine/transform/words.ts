@@ -11,15 +11,15 @@ import { isAllOnes } from "../integers/residue-bytes.ts";
 
 /** Bytes after the residue that may be read together with the last word. Their content does not matter. */
 const SPARE_BYTES = 8;
-/** Bytes are written in units of 16 bits. */
+/** wordsToBytes() writes its output this many bits at a time. */
 const UNIT_BITS = 16;
 const UNIT_BASE = 2 ** UNIT_BITS;
 /** A table of 2^i, because the operator ** would take longer than the rest of the conversion. */
 const POWERS = Float64Array.from({ length: 64 }, (_, i) => 2 ** i);
 
 /**
- * Returns balanced words; the first also gets the carry out of the last. The residue must be below 2^p - 1 and have at
- * most ceil(p / 8) bytes.
+ * Splits a residue into `length` balanced (signed) words. The carry out of the last word wraps around to the first. The
+ * residue must be below 2^p - 1 and have at most ceil(p / 8) bytes.
  */
 export function bytesToWords(residue: Uint8Array, exponent: number, length: number): Int32Array {
 	const usedBytes = residue.length;
