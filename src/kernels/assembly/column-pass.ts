@@ -1,7 +1,7 @@
 // The column pass, the second half of a squaring, in AssemblyScript. The number is a matrix, whose rows the row pass
 // has just squared. In place, this pass completes the inverse FFT, carries from word to word, and begins the FFT of the
-// next squaring. ../reference/column-pass.ts does the same in plain TypeScript. The host sets the g_ variables
-// (engine/kernel/kernel.ts).
+// next squaring. ../reference/column-pass.ts does the same in plain TypeScript. The g_ variables are globals set by the
+// calling engine code (the "host"); engine/kernel/kernel.ts lists them and defines the FFT's terms.
 //
 // To stay in the cache, the pass takes one group of neighbouring columns at a time:
 //
@@ -44,11 +44,11 @@ import {
 /** The longest transform that turnShort() can handle. */
 declare const MAX_SHORT_WORDS: i32;
 
-/** The usual carry measures the round-off error of only some of the words. */
+/** The usual kind of carry propagation, which measures the round-off error of only some words. */
 const FAST_CARRY = 0;
-/** A carry that measures the round-off error of all words. */
+/** Carry propagation that measures the round-off error of every word. */
 const CHECKED_CARRY = 1;
-/** A checked carry that also multiplies the number by 3. */
+/** Like CHECKED_CARRY, but also multiplies the number by 3. */
 const TRIPLING_CARRY = 2;
 
 const ITERATIONS_PER_CHECK = 256;
@@ -69,7 +69,7 @@ export function prepareCarry(operation: i32, iteration: i32): i32 {
 /** Runs the whole column pass in a single thread. */
 export function columnPass(carryKind: i32): void {
 	if (PROCESSOR.hasShortColumnPass) {
-		// If the FFT of a column has only one stage, the turn is all there is to do.
+		// If the column FFT has only one stage, turnShort() does the whole pass: inverse stage, carry and forward stage.
 		if (carryKind == FAST_CARRY && g_rows == g_bands && g_groups == 1 && g_words <= MAX_SHORT_WORDS) {
 			subtractTwo(0, g_main, g_pitch, g_pitch);
 			turnShort();
@@ -95,7 +95,7 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 			if (group + 1 < endGroup) prefetchGroupAfter(start);
 			else stopPrefetching();
 		}
-		// The "- 2" of a Lucas-Lehmer step, if it falls into this group.
+		// Subtract the 2 of a Lucas-Lehmer step, if the word that it affects is in this group of columns.
 		subtractTwo(group, start, pitch, bandBytes);
 
 		let data = start;
@@ -124,7 +124,7 @@ export function finishSegment(segment: i32): void {
 	const bytesPerSegment: usize = g_rows * VECTOR_BYTES;
 	let carries: usize = g_carries + (segment - 1) * bytesPerSegment;
 	if (segment == 0) {
-		// The first segment follows the last. A spare array receives the rearranged carries.
+		// Carries wrap around from the last segment into the first. They are rearranged into a spare array.
 		carries = g_carries + g_segments * bytesPerSegment;
 		wrapCarries(g_carries + (g_segments - 1) * bytesPerSegment, carries);
 	}

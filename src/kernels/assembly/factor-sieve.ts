@@ -11,23 +11,26 @@
 //
 // There is no heap. The constants of the type usize are the addresses of the arrays.
 
-/** The largest number of j in one call; factor-kernel.ts has the same limit. Their flags fit the L1 cache. */
+/**
+ * The most candidates that one call can sieve, chosen so that their flag bits fit the L1 cache. factor-kernel.ts has
+ * the same limit.
+ */
 const MAX_SEGMENT_LENGTH: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
 /** This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits. */
 const PATTERN_COUNT: i32 = 25;
 /**
- * Patterns are applied in chunks. A pattern repeats after r < 128 bytes, and is long enough for a chunk that starts
- * anywhere in its period.
+ * The small primes' bit patterns are applied this many bytes at a time. A pattern repeats after fewer than 128 bytes,
+ * so PATTERN_BYTES suffices for a chunk that starts anywhere in its period.
  */
 const CHUNK_BYTES: u32 = 1024;
 const PATTERN_BYTES: i32 = 128 + CHUNK_BYTES;
-/** Primes below this limit that have no pattern have many multiples, which are removed eight at a time. */
+/** Primes below this limit, except the PATTERN_COUNT smallest, have their many multiples cleared eight at a time. */
 const MAX_PRIME_BY_EIGHTS: u32 = 4096;
 
-/** The full test is compiled into the same module, and has its constants at address 1024. */
+/** Where the sieve's arrays begin. The divisibility tests in the same module keep their constants at address 1024. */
 const FIRST_FREE_ADDRESS: usize = 2048;
-/** The odd primes, as u32. */
+/** The address of the array of odd primes, as u32. */
 const PRIMES: usize = FIRST_FREE_ADDRESS;
 /**
  * Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. Solving q = 0 for j gives
@@ -37,10 +40,12 @@ const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
 const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
 const ROOTS: usize = RECIPROCALS + 8 * MAX_PRIMES;
 const SLOPES: usize = ROOTS + 8 * MAX_PRIMES;
-/** For each prime r in use: two u32, which primeAt() and startAt() read. */
+/**
+ * An array with two u32 per sieving prime: the prime itself (primeAt()) and the first flag that it clears (startAt()).
+ */
 const STARTS: usize = SLOPES + 8 * MAX_PRIMES;
 const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
-/** The loops also clear some bits before and after the flags, so there are unused bytes on both sides. */
+/** The sieve's bit array, one flag per candidate. It is padded on both sides, because the clearing loops overrun it. */
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
 const BYTES_AFTER_FLAGS: i32 = 32768;
 /**
@@ -130,14 +135,14 @@ function primeAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i);
 }
 
-/** The first flag that prime i clears in this call. */
+/** Returns the index of the first flag that the i-th prime clears in the current call of sieve(). */
 function startAt(i: i32): u32 {
 	return load<u32>(STARTS + 8 * i, 4);
 }
 
 /**
- * Computes the smallest j - first >= 0 that each prime removes, for two primes at a time. A rounding error can only
- * leave an extra candidate.
+ * Computes, for each prime, the index of the first candidate that it divides, two primes at a time. A rounding error
+ * can only leave an extra candidate.
  */
 function findStarts(residue: u32, first: f64): void {
 	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
@@ -147,7 +152,7 @@ function findStarts(residue: u32, first: f64): void {
 		// j mod r is j - floor(j / r) r, plus r if that is negative.
 		const rest = f64x2.sub(j, f64x2.mul(f64x2.floor(f64x2.mul(j, v128.load(RECIPROCALS + at))), r));
 		const start = i32x4.relaxed_trunc_f64x2_s_zero(f64x2.add(rest, v128.and(f64x2.lt(rest, f64x2.splat(0.0)), r)));
-		// The last two arguments are the lane, and the offset of its prime's second u32.
+		// Store both primes' start indices. The last two arguments are the vector lane and the byte offset.
 		v128.store32_lane(STARTS + at, start, 0, 4);
 		v128.store32_lane(STARTS + at, start, 1, 12);
 	}
@@ -174,7 +179,7 @@ function applyPatterns(length: i32): void {
  */
 function patternAt(i: i32, done: usize): usize {
 	const r = primeAt(i);
-	// Finds a shift by whole bytes that puts a zero at the prime's start.
+	// Find a whole-byte offset into the pattern that lines up one of its zeros with the prime's first multiple.
 	let bits = r - (startAt(i) % r);
 	while ((bits & 7) != 0) bits += r;
 	return PATTERN_TABLES + i * PATTERN_BYTES + (((bits >> 3) + done) % r);
@@ -203,8 +208,8 @@ function clearByEights(r: u32, start: u32, length: i32): void {
 }
 
 /**
- * With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit k m modulo 8. After inlining, m is a constant,
- * and so are these bit positions.
+ * The unrolled loop of clearByEights(). With r = 8 s + m, multiple k is at byte k s + floor(k m / 8), and bit
+ * k m modulo 8. After inlining, m is a constant, and so are these bit positions.
  */
 /* @inline */
 function clearEights(m: i32, r: usize, from: usize, end: usize): void {

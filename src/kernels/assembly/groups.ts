@@ -8,7 +8,7 @@
 import { FLAG_BYTES } from "../../engine/kernel/tables.ts";
 import { COLUMN_WEIGHTS_BYTES, COMPLEX_BYTES } from "./target.ts";
 
-/** g_rows / g_bands, without the slow division. */
+/** Returns g_rows / g_bands, avoiding a slow division. */
 export function rowsPerBand(): i32 {
 	return g_oddRadix << (2 * g_columnStages);
 }
@@ -31,8 +31,8 @@ export function columnWeightsOf(group: i32): usize {
 }
 
 /**
- * The flags tell the carry how to round each word. Their table is laid out like an array flags[group][row in the
- * band][column in the group][band].
+ * Returns the address of a column group's flags, which tell carry propagation how to round each word. Their table is
+ * laid out like an array flags[group][row in the band][column in the group][band].
  */
 export function flagsOf(group: i32): usize {
 	return g_flags + group * rowsPerBand() * flagBytesPerRow();

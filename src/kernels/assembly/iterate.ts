@@ -54,8 +54,8 @@ export function iterateTogether(count: i32, operation: i32): void {
 }
 
 /**
- * Runs this thread's share of the row pass. Ticket 0 stands for the special rows, which belong to no pair, and each
- * other one for a batch.
+ * Runs this thread's share of the row pass. Threads draw numbered tickets: ticket 0 stands for the unpaired ("special")
+ * rows, and every other ticket for a batch of row pairs.
  */
 function shareRowPass(operation: i32, batches: i32, batchSize: i32): void {
 	let ticket = takeTicket();

@@ -8,7 +8,7 @@
 import { columnForwardStage16, columnForwardStage4, columnInverseStage16, columnInverseStage4 } from "./column-fft.ts";
 import { DOUBLE_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 
-/** The size of one twiddle factor. A node of radix r has r - 1 of them, and the FFT count - 1. */
+/** The size of one twiddle factor. A sub-FFT of radix r has r - 1 of them, and a whole FFT of length n has n - 1. */
 const ROOT_BYTES = 2 * DOUBLE_BYTES;
 
 export function transformPolynomial(area: usize, count: i32, firstRadix: i32, lineBytes: usize, width: usize): void {
@@ -40,7 +40,8 @@ export function inverseTransformPolynomial(
 	lineBytes: usize,
 	width: usize,
 ): void {
-	// The next stage forms `nodes` nodes, each from four of `lines` lines. The twiddles are read backwards.
+	// The next stage merges sub-FFTs of `lines` lines, four at a time, into `nodes` larger ones. The twiddle table is
+	// read backwards.
 	let lines: i32 = 1;
 	let nodes: i32 = count >> 2;
 	let twiddles: usize = g_polynomialRoots + (count - 1) * ROOT_BYTES;

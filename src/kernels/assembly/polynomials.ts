@@ -13,8 +13,9 @@
 //     coefficient 1:   | piece | mirror piece |      |  second FFT
 //     ...                                            v
 //
-// The host sets the g_ variables (engine/kernel/kernel.ts). g_pitch is the bytes from one row to the next. g_polynomial
-// points to a record with an entry for each coefficient.
+// The g_ variables are globals set by the calling engine code (the "host"); engine/kernel/kernel.ts lists them and
+// defines the FFT's terms. g_pitch is the bytes from one row to the next. g_polynomial points to a record with an entry
+// for each coefficient.
 import { CONVOLVE_PARTS, NARROW_GROUP_BYTES, POLYNOMIAL } from "../../engine/kernel/kernel.ts";
 import { POLYNOMIAL_CACHE_BYTES, POLYNOMIAL_PIECE_BYTES } from "../../engine/kernel/kernel.ts";
 import { inverseTransformPolynomial, transformPolynomial } from "./polynomial-fft.ts";
@@ -27,11 +28,11 @@ const FIRST_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.first;
 const SECOND_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.second;
 const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
 /**
- * The offset, in the record, of the first entry's mirror: the line that has the opposite frequency after the second
- * FFT.
+ * The offset of the first entry's `mirror` field in the g_polynomial record. That field is the index of the coefficient
+ * with the opposite frequency after the FFT over the coefficients.
  */
 const MIRROR_LINES = POLYNOMIAL.entries + POLYNOMIAL.mirror;
-/** Each coefficient needs a piece and a mirror piece for each of the two factors. */
+/** For each coefficient, the work area holds a piece of a row and a piece of its mirror row, for both factors. */
 const PIECES_PER_COEFFICIENT = 4;
 
 /**

@@ -1,9 +1,10 @@
-// Chooses the code for the middle of the row pass (AssemblyScript), according to the OPERATION: the points of the FFT
-// are squared, multiplied by those of the matrix g_multiplier, or multiplied by the difference of the matrices
-// g_multiplier and g_subtrahend (engine/kernel/kernel.ts).
+// The pointwise multiplication between the forward and the inverse FFT (AssemblyScript), which row-pass.ts calls for
+// each pair of rows. It chooses the generated code for the requested OPERATION: the points of the FFT are squared,
+// multiplied by those of the matrix g_multiplier, or multiplied by the difference of the matrices g_multiplier and
+// g_subtrahend (engine/kernel/kernel.ts).
 import { OPERATION } from "../../engine/kernel/kernel.ts";
 
-/** OPERATION lists all kinds of squaring before the multiplications. */
+/** Whether the operation squares. OPERATION lists all kinds of squaring before the multiplications. */
 export function isSquaring(operation: i32): bool {
 	return operation < OPERATION.multiply;
 }
@@ -29,7 +30,10 @@ export function rowProduct(
 	}
 }
 
-/** Returns the address of a row of the second factor. A difference is first computed in `spareRow`. */
+/**
+ * Returns the address of a row of the second factor. If that factor is a difference of two matrices, the row is first
+ * computed in `spareRow`.
+ */
 export function multiplierRow(row: i32, operation: i32, spareRow: usize): usize {
 	// g_pitch is the number of bytes from one row to the next.
 	const multiplier: usize = g_multiplier + row * g_pitch;
@@ -46,14 +50,14 @@ export function multiplierRow(row: i32, operation: i32, spareRow: usize): usize 
  */
 export declare function rowSquare(
 	data: usize,
-	/** The mirror points are in reverse order, and end here. */
+	/** The address of the end of the mirror row, which is read backwards. */
 	mirrorEnd: usize,
 	/** The start of the row and the end of its mirror in the multiplier. Squarings ignore them. */
 	factor: usize,
 	factorEnd: usize,
-	/** The length, in nodes of four vectors. */
+	/** The length to process, in sub-FFTs of four vectors. */
 	nodes: i32,
-	/** The two parts of the twiddle factors (rows.ts). */
+	/** Each twiddle factor is the product of a per-sub-FFT part, at `nodeRoots`, and a per-row part, at `twiddles`. */
 	nodeRoots: usize,
 	twiddles: usize,
 	/** Machine code prefetches this many bytes after the data that it is working on. */

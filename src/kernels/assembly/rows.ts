@@ -18,7 +18,7 @@ export function mirrorOfPair(pair: i32): i32 {
 	return load<i32>(g_pairs + pair * PAIR_BYTES, I32_BYTES);
 }
 
-/** The pair to prefetch: the next one, if there is one. */
+/** Returns the index of the row pair to prefetch: the next one, or the same one if it is the last. */
 export function pairAfter(pair: i32): i32 {
 	return min(pair + 1, g_pairCount - 1);
 }

@@ -2,8 +2,9 @@
 // whose words are too large to be multiplied again. As in the second half of a squaring, the rows are transformed back,
 // and a column pass then propagates the carries.
 //
-// The rows come in pairs of a row and its mirror row, except for one or two special rows (rows.ts). The host sets the
-// g_ variables (engine/kernel/kernel.ts).
+// The rows come in pairs of a row and its mirror row, except for one or two special rows (rows.ts). The g_ variables
+// are globals set by the calling engine code (the "host"); engine/kernel/kernel.ts lists them and defines the FFT's
+// terms.
 import { OPERATION, POLYNOMIAL } from "../../engine/kernel/kernel.ts";
 import { columnPass, prepareCarry } from "./column-pass.ts";
 import { locateTwo } from "./minus-two.ts";
@@ -19,7 +20,7 @@ import { COMPLEX_BYTES, MIRROR_ROW, PLAIN_ROW } from "./target.ts";
  */
 export function settle(multiplies: i32): void {
 	for (let special: i32 = 0; special < g_specialRows; special++) {
-		// The two numbers are treated as polynomials with one coefficient.
+		// Multiply the two stored numbers as if they were polynomials with one coefficient.
 		if (multiplies != 0) convolveSpecialRow(special, 1, 1);
 		const row = specialRow(special);
 		inverseRow(rowAddress(row), row, g_rowStages, PLAIN_ROW, rowAddress(row));

@@ -47,7 +47,8 @@ function squareRowsOfSixteen(): void {
 		// The last argument is an address to prefetch; `data` means none.
 		mixLanes(data, COLUMNS, laneRoots, data);
 		forwardOuterStage(data, twiddles);
-		// Row 0 has an order of its own. In the other special row, the second half mirrors the first.
+		// Row 0 needs its own code, because its conjugate points are in an irregular order. In the other special row, the
+		// second half mirrors the first.
 		if (special == 0) squareFirstRow(data, g_scratch, twiddles);
 		else rowSquareWithin(data, data + ROW_BYTES, 0, 0, NODES / 2, g_rowRoots, twiddles + ROW_TWIDDLES_BYTES, 0);
 		inverseOuterStage(data, twiddles);
@@ -63,7 +64,7 @@ function squareRowsOfSixteen(): void {
 		const mirrorData = rowAddress(mirror);
 		const mirrorLaneRoots = laneRootsOf(mirror);
 		const mirrorTwiddles = rowTwiddlesOf(mirror);
-		// Mixing prefetches the first half of these rows, and unmixing the second.
+		// The next pair of rows: mixLanes() prefetches their first halves, and unmixLanes() their second halves.
 		const nextRow: usize = g_main + rowOfPair(nextPair) * g_pitch;
 		const nextMirror: usize = g_main + mirrorOfPair(nextPair) * g_pitch;
 
@@ -79,13 +80,14 @@ function squareRowsOfSixteen(): void {
 	}
 }
 
-// From ../generator/rows-of-sixteen.ts.
+// The first radix-4 stage of a row of 16 vectors, and its inverse, from ../generator/rows-of-sixteen.ts.
 declare function forwardOuterStage(data: usize, twiddles: usize): void;
 declare function inverseOuterStage(data: usize, twiddles: usize): void;
 /** The equivalent of rowSquare() for row 0, which is not part of a pair. */
 declare function squareFirstRow(data: usize, spareRow: usize, twiddles: usize): void;
 
-// From ../generator/rows-of-four.ts: all steps for one special row, for two, and for all pairs.
+// The whole row pass for rows of 4 vectors, from ../generator/rows-of-four.ts: for one special row, for two special
+// rows, and for all pairs of rows.
 declare function squareSpecialRowsOfFour1(): void;
 declare function squareSpecialRowsOfFour2(): void;
 declare function squarePairsOfFour(): void;

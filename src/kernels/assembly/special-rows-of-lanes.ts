@@ -1,6 +1,7 @@
 // Takes the place of special-rows.ts in the kernels that square a separate number in each lane (AssemblyScript). It
 // transforms the special rows of the FFT's matrix, squares or multiplies their points, and transforms them back, in
-// place. The host sets the g_ variables (engine/kernel/kernel.ts).
+// place. The g_ variables are globals set by the calling engine code (the "host"); engine/kernel/kernel.ts lists them
+// and defines the FFT's terms.
 //
 // Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is usually in another
 // row, but one or two "special" rows contain their own mirror points:
@@ -33,8 +34,8 @@ export function processSpecialRows(operation: i32): void {
 		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
-		// PLAIN_ROW: it is not the mirror of another row. The last argument is an address to prefetch, and `data` means
-		// none. g_rowRoots are the roots from node 0 on.
+		// A special row is never the second row of a pair, hence PLAIN_ROW. forwardRow()'s last argument is an address to
+		// prefetch, where `data` means none. g_rowRoots has the twiddle factors from the first sub-FFT on.
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
 		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
@@ -42,7 +43,7 @@ export function processSpecialRows(operation: i32): void {
 	}
 }
 
-/** Processes row 0 one octave at a time: node 0, node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
+/** Processes row 0 in ranges of doubling length ("octaves"): node 0, node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
 function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
 	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation, multiplierRow()
 	// computes the difference in g_scratch. Otherwise it returns `factor`.
@@ -52,7 +53,7 @@ function processOctaves(operation: i32, data: usize, factor: usize, twiddles: us
 	for (let node: i32 = 1; node < g_columns / 4; node *= 2) {
 		const start: usize = node * NODE_BYTES;
 		const end: usize = 2 * start;
-		// The octave has `node` nodes. A single one is paired with itself.
+		// This range has `node` sub-FFTs, processed in pairs from both ends. A lone sub-FFT is paired with itself.
 		const half = max(1, node / 2);
 		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, nodeRootsOf(node), twiddles, 0);
 	}
@@ -62,6 +63,6 @@ function nodesInHalfRow(): i32 {
 	return max(1, g_columns / 8);
 }
 
-// From ../generator/special-rows.ts. The squaring ignores the factor.
+// Multiply or square the first four points of row 0 (../generator/special-rows.ts). Squaring ignores `factor`.
 declare function multiplyFirstNode(data: usize, factor: usize): void;
 declare const squareFirstNode: typeof multiplyFirstNode;

@@ -1,5 +1,6 @@
 // The row pass (row-pass.ts) for the special rows, in AssemblyScript: transforms each of them, squares or multiplies
-// its points, and transforms it back, in place. The host sets the g_ variables (engine/kernel/kernel.ts).
+// its points, and transforms it back, in place. The g_ variables are globals set by the calling engine code (the
+// "host"); engine/kernel/kernel.ts lists them and defines the FFT's terms.
 //
 // Squaring a point needs its mirror point, which has the complex conjugate root of unity. That is usually in another
 // row, but one or two "special" rows contain their own mirror points:
@@ -40,7 +41,7 @@ export function processSpecialRows(operation: i32): void {
 	}
 }
 
-/** A shortcut without copies: the two halves of special row 1 are squared like a pair of rows. */
+/** Squares special row 1 without copying its mirror points, by treating its two halves as a pair of rows. */
 function squareHalves(): void {
 	const row = g_secondSpecialRow;
 	const data = rowAddress(row);

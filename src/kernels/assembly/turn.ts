@@ -30,7 +30,7 @@ declare type ColumnsFunction = (
 	triples?: i32,
 ) => void;
 
-/** The whole turn: the last inverse stage, the carry and the first forward stage. */
+/** Ends one squaring and begins the next: the last inverse FFT stage, carry propagation and the first forward stage. */
 export declare const turnColumns: ColumnsFunction;
 /** The inverse stage and the carry, for a column whose incoming carries are not known yet. */
 export declare const suspendColumns: ColumnsFunction;
@@ -46,7 +46,7 @@ export declare const loadColumns: ColumnsFunction;
 /** The inverse of loadColumns(). */
 export declare const readColumns: ColumnsFunction;
 
-/** The turn of the whole matrix, for the shortest transforms. */
+/** Does the work of turnColumns() for the whole matrix in one call. Only the shortest transforms use it. */
 export declare function turnShort(): void;
 
 /** Turns the `carries` out of the last column into those into the first, and stores them at `wrapped`. */

@@ -26,7 +26,7 @@ export class Addresses {
 		this.#computeInRax = computeInRax;
 	}
 
-	/** Must be called when other code may have changed a scratch register or a variable. */
+	/** Forgets which variables the scratch registers hold. Call it after any code that may change either. */
 	forget(): void {
 		this.#loaded.clear();
 	}
@@ -72,7 +72,10 @@ export class Addresses {
 	}
 }
 
-/** The parser has turned `4 * d` into `d << 2`. This returns d and 4. */
+/**
+ * Splits an index into an expression and an x86 address scale. For `d << 2`, the parser's form of `4 * d`, it returns d
+ * and 4.
+ */
 function splitOffScale(index: Expression): { unscaled: Expression; scale: number } {
 	if (index.kind === "operation" && index.operator === "<<") {
 		const [unscaled, bits] = index.parts;

@@ -18,7 +18,7 @@ export class Allocator {
 	readonly #scalars: ScalarCode;
 	readonly #uses: BlockUses;
 	readonly #freeRegisters: number[];
-	/** The values that are in a register other than their home. */
+	/** The values that are currently in a temporary register, as opposed to their fixed "home" register. */
 	readonly #inRegisters = new Map<string, number>();
 	/** The values that can be loaded from memory, and the last step at which that is possible. */
 	readonly #inMemory = new Map<string, { readonly location: Location; readonly until: number }>();
@@ -48,7 +48,7 @@ export class Allocator {
 		this.#step++;
 	}
 
-	// Operands
+	// Methods that prepare an instruction's operands.
 
 	/** Returns the value's register, after loading it if necessary, and locks it for this step. */
 	toRegister(name: string): number {
@@ -88,9 +88,9 @@ export class Allocator {
 		return register;
 	}
 
-	// Results
+	// Methods that record an instruction's result.
 
-	/** Records that the register holds the new value of `name`, and updates its home if it has one. */
+	/** Records that the register holds the new value of `name`, and updates its fixed location ("home") if it has one. */
 	define(name: string, register: number): void {
 		const home = this.#storage.homes.get(name);
 		if (register === home) return;
@@ -103,8 +103,8 @@ export class Allocator {
 	}
 
 	/**
-	 * Defers a load until the value is used. Loads immediately if the value has a home, or if its memory or pointer may
-	 * change before its last use.
+	 * Defers a load until the value is used. Loads immediately if the value has a fixed location, or if its memory or
+	 * pointer may change before its last use.
 	 */
 	loadLazily(load: Load): void {
 		const { target } = load;
@@ -199,7 +199,7 @@ export class Allocator {
 		else this.#asm.loadVector(register, memory);
 	}
 
-	// Where values are. These methods emit nothing.
+	// Methods that look up where a value is. They emit no code.
 
 	placeOf(name: string): Place {
 		return this.#registerOf(name) ?? this.#locationOf(name);

@@ -13,13 +13,13 @@ import { type Assembler, type Constant, Label, type Operand, WORD_BYTES } from "
 import { r10, r11, r8, r9, rax, rcx, rdi, rdx, rsi, rsp } from "./assembler.ts";
 import { globalAddress } from "./frame.ts";
 
-/** The registers for the address and the value of an atomic operation. */
+/** The registers that hold the address and the value of an atomic operation. */
 const ADDRESS = rcx;
 const VALUE = rax;
 
 /** Makes the next instruction atomic. */
 const LOCK_PREFIX = 0xf0;
-/** The registers of variables that a system call may overwrite. */
+/** The registers that hold variables and that a system call may overwrite, so they are saved around it. */
 const OVERWRITTEN = [rsi, rdi, r8, r9, r10, r11];
 
 const FUTEX = { systemCall: 202, wait: 128, wake: 129, allThreads: 0x7fff_ffff, noTimeout: 0 } as const;
@@ -67,8 +67,8 @@ export function emitAtomic(asm: Assembler, name: string, value: Operand | Consta
 }
 
 /**
- * WaitOnAddress(rcx: address, rdx: pointer to the value, r8: its size, r9: timeout). WakeByAddressAll() reads only the
- * first of these.
+ * Emits the call WaitOnAddress(rcx: address, rdx: pointer to the value, r8: its size, r9: timeout). It also serves for
+ * WakeByAddressAll(), which reads only the first argument.
  */
 function emitWindowsCall(asm: Assembler, target: Operand): void {
 	asm.push(VALUE);
@@ -80,7 +80,7 @@ function emitWindowsCall(asm: Assembler, target: Operand): void {
 	asm.arithmetic("add", rsp, { value: WINDOWS.stackBytes + WORD_BYTES });
 }
 
-/** futex(rdi: address, rsi: operation, rdx: its argument, r10: timeout) */
+/** Emits the Linux system call futex(rdi: address, rsi: operation, rdx: its argument, r10: timeout). */
 function emitFutex(asm: Assembler, { futexOperation, futexArgument }: SystemCall): void {
 	asm.mov(rdi, ADDRESS);
 	asm.mov(rsi, { value: futexOperation });

@@ -20,7 +20,7 @@ export type Load = Extract<Step, { kind: "load" | "mask" }>;
 /** Straight-line code, and the statement that ends it: a call, a loop, a branch, a jump, or the store of an integer. */
 export interface BasicBlock {
 	readonly steps: readonly Step[];
-	/** Undefined for the last block of a list of statements. */
+	/** The statement that ends the block. Undefined for the last block in a list of statements. */
 	readonly end?: Exclude<Statement, VectorNode> | undefined;
 }
 
@@ -103,7 +103,7 @@ export class BlockUses {
 		const isMask = load.kind === "mask";
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
-		// Kernels never overwrite a mask or a broadcast double before its last use.
+		// Stores don't limit the delay for a mask or a broadcast double, which kernels never overwrite before its last use.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
 		// The load is still possible at the store's own step, because a store reads its operand before it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);

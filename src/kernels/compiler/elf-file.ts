@@ -20,7 +20,7 @@ const DYNAMIC_TAG = { end: 0, hash: 4, names: 5, symbols: 6, namesBytes: 10, sym
 const GLOBAL_FUNCTION = 0x12;
 
 const SEGMENT_COUNT = 5;
-/** Section 0 and symbol 0 are always empty. */
+/** Section and symbol indices start at 1, because ELF reserves index 0 for an empty entry. */
 const SECTION_INDEX = { code: 1, symbols: 2, names: 3 } as const;
 const SECTION_COUNT = 4;
 const FIRST_SYMBOL = 1;
@@ -88,7 +88,7 @@ function segmentHeaders({ names, code, dynamic }: Layout): Uint8Array[] {
 	const segments = [
 		{ type: SEGMENT_TYPE.load, access: read, ...area(0, names.end), alignment: PAGE_BYTES },
 		{ type: SEGMENT_TYPE.load, access: read | execute, ...code, alignment: PAGE_BYTES },
-		// The loader writes addresses into the dynamic table.
+		// This segment is writable, because the loader writes addresses into the dynamic table.
 		{ type: SEGMENT_TYPE.load, access: read | write, ...dynamic, alignment: PAGE_BYTES },
 		{ type: SEGMENT_TYPE.dynamic, access: read | write, ...dynamic, alignment: 8 },
 		// Without this entry, the loader would make the stack executable.

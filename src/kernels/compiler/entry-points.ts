@@ -33,7 +33,7 @@ export function emitLinuxEntry(asm: Assembler, { name, parameters }: FunctionNod
 	asm.arithmetic("sub", rsp, { value: linux.arguments.length * WORD_BYTES });
 	asm.arithmetic("and", rsp, { value: -asm.vectors.bytes });
 	for (const [i, register] of linux.arguments.entries()) {
-		// The upper half of a 32-bit argument is undefined.
+		// Sign-extend a 32-bit argument, because the upper half of its register is undefined.
 		if (parameters[i]?.is32Bit === true) asm.mov32(register, register);
 		asm.store(argumentAddress(i), register);
 	}

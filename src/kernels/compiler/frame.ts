@@ -75,7 +75,7 @@ export class Frame {
 	emitPrologue({ parameters }: FunctionNode, frameBytes: number): void {
 		const asm = this.#asm;
 		for (const register of this.#savedRegisters) asm.push(register);
-		// Windows extends the stack by one page at a time, when its guard page is touched.
+		// Touch each page of the frame in order, because Windows grows the stack by only one guard page at a time.
 		for (let depth = STACK_PAGE_BYTES; depth <= frameBytes; depth += STACK_PAGE_BYTES) asm.mov(rax, onStack(-depth));
 		asm.arithmetic("sub", rsp, { value: frameBytes });
 		for (const [i, { name }] of parameters.entries()) {

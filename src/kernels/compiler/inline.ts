@@ -89,7 +89,8 @@ export function inlineShortFunctions({ functions, globals }: Module): FunctionNo
 		const ownVariables = new Set(assigned.filter((name) => !globals.includes(name)));
 		const copies: Statement[] = [];
 		for (const [parameter, argument] of substitutions) {
-			// A stable argument can stand for its parameter, unless the function assigns to the parameter.
+			// A constant or local variable can be substituted directly for its parameter, unless the function assigns to the
+			// parameter.
 			if (isStable(argument) && !ownVariables.has(parameter)) continue;
 			ownVariables.add(parameter);
 			copies.push({ kind: "set", name: `${parameter}_${suffix}`, parts: [argument] });

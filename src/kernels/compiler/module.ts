@@ -57,7 +57,7 @@ export function compileModule(
 	vectors: VectorSet,
 ): { bytes: Uint8Array; functions: ExportedFunction[] } {
 	const { globals, constants } = module;
-	// The last globals are the addresses of system functions.
+	// The kernel's globals must not reach the last indices, which are reserved for the addresses of system functions.
 	if (globals.length > Math.min(...Object.values(SYSTEM_FUNCTIONS))) throw new RangeError("too many globals");
 	const functions = inlineShortFunctions(module);
 	const labels = new Map(functions.map(({ name }) => [name, new Label()]));
@@ -102,7 +102,7 @@ function inLayoutOrder(functions: readonly FunctionNode[]): FunctionNode[] {
 	return [...functions.filter((node) => !adjacent.includes(node)), ...adjacent];
 }
 
-/** IFMA is the extension of AVX-512 that multiplies integers of 52 bits. */
+/** Whether the function uses IFMA, the AVX-512 extension that multiplies 52-bit integers. */
 function usesIfma({ body }: FunctionNode): boolean {
 	return flatten(body).some((statement) => statement.kind === "operation" && statement.operation === "addLowProduct");
 }

@@ -27,7 +27,7 @@ const PLACEHOLDER = "vector";
  * Bytes of the types that can be loaded. Numbers of the type u32 must be below 2^31, because 4 bytes are sign-extended.
  */
 const TYPE_BYTES: Readonly<Record<string, number>> = { "<u8>": 1, "<i32>": 4, "<u32>": 4 };
-/** Conversions between integer types, which have no effect here. */
+/** Conversions between integer types. They compile to nothing, because all integers have 64 bits here. */
 const CONVERSIONS = new Set(["usize", "i64", "i32"]);
 const OPERATORS = new Set(["==", "!=", "<", "<=", ">", ">=", "+", "-", "*", "/", "%", "&", "<<", ">>"]);
 
@@ -113,7 +113,10 @@ class Parser {
 		}
 	}
 
-	/** Builds a chain of if statements, from the last case to the first. Each must end with a break. */
+	/**
+	 * Converts a switch to a chain of if statements, working from the last case to the first. Each case must end with a
+	 * break.
+	 */
 	#switchAsIfs(node: Extract<AstStatement, { type: "SwitchStatement" }>): Body {
 		const value = this.#expression(node.discriminant);
 		let chain: Body = [];
@@ -125,7 +128,7 @@ class Parser {
 		return chain;
 	}
 
-	/** A declaration, an assignment, a store or a call. */
+	/** Converts a declaration, an assignment, a store or a call. */
 	#simpleStatement(node: AstAction): Body {
 		switch (node?.type) {
 			case undefined:
@@ -145,7 +148,7 @@ class Parser {
 		}
 	}
 
-	/** `operator` is "+" for `+=` and so on, and "" for a plain assignment. */
+	/** Builds an assignment. `operator` is "+" for `+=` and so on, and "" for a plain assignment. */
 	#assignment(span: Span, operator: string, value: Expression): Statement {
 		const name = this.#nameAt(span);
 		return {
@@ -198,7 +201,7 @@ class Parser {
 		const parts = node.arguments.map((each) => this.#expression(each));
 		const [first = number(0), second] = parts;
 		if (CONVERSIONS.has(name)) return first;
-		// On x86-64 aligned loads are atomic.
+		// atomic.load compiles to a plain load, because aligned loads are atomic on x86-64.
 		if (name === "load" || name === "atomic.load") {
 			return { kind: "load", bytes: this.#bytesOf(node), offset: constant(second), parts: [first] };
 		}
@@ -210,7 +213,7 @@ class Parser {
 		return TYPE_BYTES[this.#textAt(node.typeArguments)] ?? this.#fail(node);
 	}
 
-	/** The name, without a type annotation. */
+	/** Returns the identifier at this place in the source, without its type annotation. */
 	#nameAt(span: Span | null | undefined): string {
 		return this.#textAt(span).split(":", 1)[0] ?? "";
 	}

@@ -35,7 +35,7 @@ function withoutCopyAt(copyAt: number, steps: readonly Step[], shared: ReadonlyS
 	const isComputedHere = definition?.kind === "operation" || definition?.kind === "where";
 	if (!isComputedHere || shared.has(temporary)) return undefined;
 
-	// The variable will change earlier than before, so nothing may use it in between.
+	// Without the copy, the variable is assigned earlier, so no step in between may read or write it.
 	const between = steps.slice(definedAt + 1, copyAt);
 	if (between.some((step) => readsOf(step).includes(variable) || targetOf(step) === variable)) return undefined;
 	// The variable can stand for the temporary only until it changes again.

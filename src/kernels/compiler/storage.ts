@@ -14,9 +14,9 @@ export type Location = { readonly slot: number; readonly broadcast?: false } | M
 export type Place = number | Location;
 
 export interface Storage {
-	/** The homes of vectors and masks, by their names. */
+	/** The fixed register or stack slot ("home") of each vector or mask that has one, by name. */
 	readonly homes: ReadonlyMap<string, Place>;
-	/** The vector and mask registers that are not homes, so that a block may use them freely. */
+	/** The vector and mask registers that are not reserved for any value, so that a block may use them freely. */
 	readonly registers: readonly number[];
 	readonly masks: readonly number[];
 	readonly slots: SpillSlots;
@@ -30,12 +30,12 @@ export interface ScalarCode {
 	set(assignment: Assignment): void;
 }
 
-/** Mask register 0 cannot select lanes. */
+/** The usable AVX-512 mask registers. Register 0 is excluded, because it cannot select lanes. */
 const MASK_REGISTERS = [1, 2, 3, 4, 5, 6, 7];
 
 /**
- * Assigns the homes. Of the vectors that several blocks share, the `pinned` most used get the highest registers, and
- * the others get spill slots. Constant masks always get registers.
+ * Assigns fixed locations to a function's long-lived values. Of the vectors that several blocks share, the `pinned`
+ * most used get the highest registers, and the others get spill slots. Constant masks always get registers.
  */
 export function storageFor(usage: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const registers = Array.from({ length: registerCount }, (_, i) => i);

@@ -13,7 +13,7 @@ export type Expression =
 	| { readonly kind: "number"; readonly value: number }
 	/** A global or a local variable. The scope of a local variable is the whole function. */
 	| { readonly kind: "variable"; readonly name: string }
-	/** Comparisons return 1 or 0. */
+	/** A binary operation. Comparisons yield 1 or 0. */
 	| {
 			readonly kind: "operation";
 			readonly operator: Operator;
@@ -38,7 +38,7 @@ export interface Call {
 /** `parts` are the statement's own expressions, `bodies` its lists of nested statements. */
 export type Statement =
 	| { readonly kind: "set"; readonly name: string; readonly parts: readonly [value: Expression] }
-	/** Stores the lower 4 bytes. */
+	/** Stores the lower 4 bytes of an integer at pointer + offset. */
 	| {
 			readonly kind: "storeNumber";
 			readonly offset: number;
@@ -68,7 +68,7 @@ export type Body = readonly Statement[];
 
 export interface FunctionNode {
 	readonly name: string;
-	/** Whether the function gets entry points for the host (entry-points.ts). */
+	/** Whether the function gets entry points that Node can call (entry-points.ts). */
 	readonly exported: boolean;
 	/** is32Bit: the parameter has the type i32, so the host passes only 32 bits. */
 	readonly parameters: readonly { readonly name: string; readonly is32Bit: boolean }[];

@@ -19,7 +19,10 @@ import type { Vector } from "../description.ts";
 import { DOUBLE_PARAMETERS, ROUNDING } from "../../engine/kernel/factor-parameters.ts";
 import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 
-/** What memory holds for a vector of candidates: x = x1 + x0, q = q1 + q0, and 1 / q1. */
+/**
+ * The values stored for each vector of candidates: the running power x = x1 + x0, the candidate q = q1 + q0, and
+ * 1 / q1.
+ */
 export const STATE_FIELDS = ["x1", "q1", "inverse", "x0", "q0"] as const;
 
 export interface State {
@@ -27,13 +30,15 @@ export interface State {
 	store(field: (typeof STATE_FIELDS)[number], value: Vector): void;
 }
 
-/** Each method emits the code for one vector of candidates. */
+/**
+ * The steps of computing x = 2^p modulo a candidate factor q. Each method emits the code for one vector of candidates.
+ */
 export interface PowerSteps {
-	/** Computes q from j, and x := start mod q. */
+	/** Computes the candidate q from its index j, and initializes the running power: x := start mod q. */
 	start(state: State, j: Vector): void;
-	/** x := f x^2 mod q, where f is 2 if `isDoubled`, and otherwise 1. */
+	/** Squares the running power modulo q, and doubles it if `isDoubled`. */
 	square(state: State, isDoubled: boolean): void;
-	/** Returns x - 1. */
+	/** Returns the running power minus 1, which at the end is 0 if the candidate is a factor. */
 	minusOne(state: State): Vector;
 }
 
@@ -53,7 +58,7 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 		square(state, isDoubled) {
 			const x = state.load("x1");
 			const fx = isDoubled ? e.add(x, x) : x;
-			// f x^2 is exactly square - excess.
+			// The exact product x * fx is square - excess, where `excess` is the rounding error of `square`.
 			const square = e.mul(x, fx);
 			const excess = e.subProduct(square, x, fx);
 			const n = roundedProduct(e, square, state.load("inverse"), roundToInteger);
@@ -64,8 +69,8 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 }
 
 /**
- * The constants R of the rounding idiom, for integers and for multiples of W (see twoDoublesSteps()). `belowW` is
- * `toW` - 5 W, so (y + belowW) - toW rounds y and also subtracts 5 W.
+ * The constants R for which (y + R) - R rounds y to an integer, or to a multiple of W (see twoDoublesSteps()). `belowW`
+ * is `toW` - 5 W, so (y + belowW) - toW rounds y and also subtracts 5 W.
  */
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
@@ -87,7 +92,7 @@ export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boole
 }
 
 /**
- * Long multiplication, from the largest terms to the smallest:
+ * Emits x := f x^2 mod q, where f is 1 or 2, by long multiplication, from the largest terms to the smallest:
  *
  *     f x^2 - n q = (f x1^2 - n1 q1) + (2 f x1 x0 - n1 q0 - n0 q1) + (f x0^2 - n0 q0)
  *
@@ -178,13 +183,13 @@ function splitCandidate(e: Emitter, rounding: Rounding, j: Vector): { q1: Vector
 	return { q1, q0 };
 }
 
-/** sum + a b = rounded + error */
+/** Emits sum + a * b, and returns the rounded result and its exact rounding error. */
 function addWithError(e: Emitter, sum: Vector, a: Vector, b: Vector): { rounded: Vector; error: Vector } {
 	const rounded = e.addProduct(sum, a, b);
 	return { rounded, error: e.addProduct(e.sub(sum, rounded), a, b) };
 }
 
-/** sum - a b = rounded + error */
+/** Emits sum - a * b, and returns the rounded result and its exact rounding error. */
 function subWithError(e: Emitter, sum: Vector, a: Vector, b: Vector): { rounded: Vector; error: Vector } {
 	const rounded = e.subProduct(sum, a, b);
 	return { rounded, error: e.subProduct(e.sub(sum, rounded), a, b) };
@@ -199,7 +204,7 @@ function parameter(e: Emitter, name: keyof typeof DOUBLE_PARAMETERS): Vector {
 	return e.broadcast("parameters", DOUBLE_PARAMETERS[name] / BYTES_PER_DOUBLE);
 }
 
-// Proof of exactness. It writes a and c for x1 and x0.
+// Proof that the arithmetic above is exact. It writes a and c for x1 and x0.
 //
 // A double has 53 bits, and an operation on doubles is exact if its result is a multiple of some 2^i and at most
 // 2^(i + 53). No factor is missed, because every operation is exact except those that compute n, and a wrong n only

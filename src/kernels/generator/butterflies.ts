@@ -20,7 +20,7 @@ export const ROOT_BYTES: number = 2 * BYTES_PER_DOUBLE;
 
 /**
  * One butterfly of a stage. Forward: multiplies the inputs by 1 and the twiddles w, w^2 ..., and does a DFT. Inverse:
- * undoes this, times the radix. Without twiddles, w is 1.
+ * undoes this, except that the results are scaled by the radix. Without twiddles, w is 1.
  */
 export function transformNode(
 	e: Emitter,
@@ -82,7 +82,7 @@ export function transformSixteen(
 /** The twiddle factors w, w^2, w^3. */
 export type Twiddles = readonly [Complex, Complex, Complex];
 
-/** Size of the twiddles of a node in bytes, if they are the same in all lanes. */
+/** The size of one sub-FFT's three twiddle factors, when they are the same in all lanes. */
 export const TWIDDLES_BYTES = 3 * ROOT_BYTES;
 
 /** Loads twiddles that differ from lane to lane. */

@@ -22,7 +22,10 @@
 import { CONSTANTS } from "../../engine/kernel/tables.ts";
 import type { Emitter, Vector } from "./emitter.ts";
 
-/** The rounding constant M, a mask that clears the sign of a double, and a scale that only turn-column.ts uses. */
+/**
+ * The constants for carry propagation: `magic` rounds a double when added to it, `absoluteMask` clears a double's sign,
+ * and `readScale` is a factor that only turn-column.ts uses.
+ */
 export type CarryConstants = Readonly<Record<"magic" | "absoluteMask" | "readScale", Vector>>;
 
 export function loadCarryConstants(e: Emitter): CarryConstants {
@@ -35,15 +38,22 @@ export function loadCarryConstants(e: Emitter): CarryConstants {
 
 /** The weights and sizes of a vector of words. Fields are functions so that each value is emitted where it is used. */
 export interface Words {
-	/** The weight times 2^b, which turns a fraction into an input of the next FFT. */
+	/**
+	 * The weight times 2^b, for a word of b bits. Multiplying a CarryResult's fraction by it gives the next FFT's input.
+	 */
 	readonly weight: () => Vector;
 	readonly inverseWeight: () => Vector;
-	/** 2^-b */
+	/** 2^-b, for a word of b bits. */
 	readonly inverseBase: () => Vector;
-	/** M or M / 2 in each lane, for these words and for the ones after them. */
+	/**
+	 * The rounding constants of these words and of the next ones: 1.5 * 2^52, halved in the lanes whose weights overflow.
+	 */
 	readonly magic: Vector;
 	readonly nextMagic: () => Vector;
-	/** nextMagic - magic * 2^-b, if a table has it. Only even words can then load their nextMagic. */
+	/**
+	 * Loads the precomputed nextMagic - magic * inverseBase, if the kernel has that table. nextMagic() is then valid only
+	 * for even words.
+	 */
 	readonly splitter?: (() => Vector) | undefined;
 }
 
@@ -51,7 +61,7 @@ export interface CarryResult {
 	readonly fraction: Vector;
 	/** The outgoing carry c', stored as nextMagic - c'. */
 	readonly carry: Vector;
-	/** The magic number of the next words if it has been loaded, so that they need not load it again. */
+	/** The rounding constant of the next words if it has been loaded, so that they need not load it again. */
 	readonly nextMagic?: Vector;
 }
 
@@ -92,13 +102,16 @@ export class WordCarry {
 		return this.#split(magicMinusV);
 	}
 
-	/** Returns fraction + c / 2^b, for a carry that was not yet known when carry() ran. */
+	/** Adds a carry c that was not yet known when carry() ran: returns fraction + c / 2^b, for a word of b bits. */
 	absorb(fraction: Vector, magicMinusC: Vector): Vector {
 		const minusC = this.#e.sub(magicMinusC, this.#words.magic);
 		return this.#e.subProduct(fraction, minusC, this.#words.inverseBase());
 	}
 
-	/** Carries again after absorb(): the fraction 2.75 becomes -0.25, with c' = 3. */
+	/**
+	 * Propagates the carry again after absorb(). For example, the fraction 2.75 becomes -0.25 with an outgoing carry of
+	 * 3.
+	 */
 	normalize(fraction: Vector): CarryResult {
 		const e = this.#e;
 		const nextMagic = this.#words.nextMagic();
@@ -107,14 +120,14 @@ export class WordCarry {
 		return { fraction: e.add(fraction, minusOutgoing), carry, nextMagic };
 	}
 
-	/** Returns round(x / true weight). */
+	/** Removes the weight from x and rounds it to an integer, without carrying. */
 	round(x: Vector): Vector {
 		const { magic } = this.#constants;
 		const trueInverse = this.#doubleOverflows(this.#words.inverseWeight());
 		return this.#e.sub(this.#e.addProduct(magic, x, trueInverse), magic);
 	}
 
-	/** Splits v / 2^b into c' and the fraction. */
+	/** Splits the rounded value v of a b-bit word into the outgoing carry, round(v / 2^b), and the remaining fraction. */
 	#split(magicMinusV: Vector): CarryResult {
 		const e = this.#e;
 		const { magic, splitter, nextMagic } = this.#words;
@@ -132,7 +145,7 @@ export class WordCarry {
 		e.assign(roundOff, e.operation("max", roundOff, error));
 	}
 
-	/** Doubles the lanes whose weights overflow. */
+	/** Doubles the lanes that came out halved because their weight overflowed (reached 2). */
 	#doubleOverflows(value: Vector): Vector {
 		const { magic } = this.#words;
 		const hasTrueWeights = magic === this.#constants.magic;
@@ -142,14 +155,15 @@ export class WordCarry {
 }
 
 /**
- * Returns M - magic as bit patterns, which is one exponent step in the lanes whose weights overflow. Adding the result
- * to a vector as integers doubles those lanes, and subtracting it halves them.
+ * Subtracts the bit pattern of `magic` from that of the full rounding constant. The difference is one exponent step in
+ * the lanes whose weights overflow. Adding the result to a vector as integers doubles those lanes, and subtracting it
+ * halves them.
  */
 function exponentSteps(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
 	return e.operation("subIntegers", constants.magic, magic);
 }
 
-/** The weight between 1 and 2, for words that are plain integers. */
+/** Returns the words' true weights, between 1 and 2, for weighting words that are plain integers. */
 export function trueWeight(
 	e: Emitter,
 	constants: CarryConstants,
@@ -163,16 +177,16 @@ export function trueWeight(
 const MANTISSA_MASK = (2 ** 52 - 1) * Number.MIN_VALUE;
 
 /**
- * Converts a carry that may be stored as (M - c) / 2 to M - c, by giving it the exponent of M. The first column needs
- * this form, because its weights never overflow.
+ * Converts a carry that may be stored as (M - c) / 2 to M - c, by giving it the exponent of the rounding constant M.
+ * The first column needs this form, because its weights never overflow.
  */
 export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
 	return e.operation("addIntegers", e.operation("and", carry, e.constant(MANTISSA_MASK)), e.constant(2 ** 52));
 }
 
 /**
- * Gives a carry the exponent of its word's magic number. Needed with lane weights (engine/kernel/tables.ts), where even
- * the first column can overflow.
+ * Rescales a stored carry to the floating-point exponent of its word's rounding constant. Needed with lane weights
+ * (engine/kernel/tables.ts), where even the first column can overflow.
  */
 export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
 	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));

@@ -1,5 +1,5 @@
-// Emits arithmetic on vectors of complex numbers. The functions that take an emitter `e` append their operations to it,
-// and return the names of the results.
+// Complex arithmetic on SIMD vectors, for the files in this folder that generate the FFT's code at build time. The
+// functions that take an emitter `e` (emitter.ts) append their operations to it, and return the names of the results.
 import type { Operation } from "../description.ts";
 import type { Complex, Emitter, Vector } from "./emitter.ts";
 
@@ -11,7 +11,9 @@ export function sub(e: Emitter, a: Complex, b: Complex): Complex {
 	return { re: e.sub(a.re, b.re), im: e.sub(a.im, b.im) };
 }
 
-/** The DFT of 2 points: sum and difference. Each part is completed first, to save registers. */
+/**
+ * The DFT of 2 points: sum and difference. The real parts are computed before the imaginary ones, to save registers.
+ */
 export function butterfly(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
 	if (e.processor.fusesButterflies && b.butterflyWith !== undefined) return b.butterflyWith(a);
 	const [sumRe, differenceRe] = [e.add(a.re, b.re), e.sub(a.re, b.re)];
@@ -21,7 +23,7 @@ export function butterfly(e: Emitter, a: Complex, b: Complex): [Complex, Complex
 	];
 }
 
-/** a + i b and a - i b */
+/** Emits a + i b and a - i b. */
 export function butterflyTimesI(e: Emitter, a: Complex, b: Complex): [Complex, Complex] {
 	const [plusRe, minusRe] = [e.sub(a.re, b.im), e.add(a.re, b.im)];
 	return [
@@ -30,14 +32,14 @@ export function butterflyTimesI(e: Emitter, a: Complex, b: Complex): [Complex, C
 	];
 }
 
-/** w z */
+/** Emits the complex product w * z. */
 export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.subProduct(e.mul(w.re, z.re), w.im, z.im), im: e.addProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
 
 /**
- * Multiplies the real parts, and the imaginary parts. If butterfly() gets the result, it can use `butterflyWith`, in
- * which each multiplication is fused with an addition, and so costs nothing.
+ * Emits the componentwise product (x.re * y.re, x.im * y.im). If butterfly() gets the result, it can use
+ * `butterflyWith`, in which each multiplication is fused with an addition, and so costs nothing.
  */
 export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
 	const butterflyWith = (a: Complex): [Complex, Complex] => {
@@ -50,23 +52,23 @@ export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
 	return { re: e.mul(x.re, y.re), im: e.mul(x.im, y.im), butterflyWith };
 }
 
-/** x z, where x is real */
+/** Emits x * z, where x is real. */
 export function scaled(e: Emitter, x: Vector, z: Complex): Complex {
 	return mulParts(e, { re: x, im: x }, z);
 }
 
-/** sum + w z */
+/** Emits sum + w * z for complex numbers. */
 export function addMul(e: Emitter, sum: Complex, w: Complex, z: Complex): Complex {
 	const re = e.subProduct(e.addProduct(sum.re, w.re, z.re), w.im, z.im);
 	return { re, im: e.addProduct(e.addProduct(sum.im, w.re, z.im), w.im, z.re) };
 }
 
-/** sum + x z, where x is real */
+/** Emits sum + x * z, where x is real. */
 export function addScaled(e: Emitter, sum: Complex, x: Vector, z: Complex): Complex {
 	return { re: e.addProduct(sum.re, x, z.re), im: e.addProduct(sum.im, x, z.im) };
 }
 
-/** conj(w) z */
+/** Emits z times the complex conjugate of w. */
 export function mulConjugate(e: Emitter, w: Complex, z: Complex): Complex {
 	return { re: e.addProduct(e.mul(w.re, z.re), w.im, z.im), im: e.subProduct(e.mul(w.re, z.im), w.im, z.re) };
 }
@@ -75,12 +77,12 @@ export function mapParts(z: Complex, change: (part: Vector) => Vector): Complex 
 	return { re: change(z.re), im: change(z.im) };
 }
 
-/** Moves the complex numbers between the lanes. */
+/** Applies the same lane shuffle to the real and the imaginary parts. */
 export function shuffle(e: Emitter, pattern: Operation, z: Complex): Complex {
 	return mapParts(z, (part) => e.operation(pattern, part));
 }
 
-/** i conj(z), which takes no instruction. */
+/** Swaps the real and imaginary parts, which gives i * conj(z) without emitting an instruction. */
 export function swapParts({ re, im }: Complex): Complex {
 	return { re: im, im: re };
 }

@@ -8,7 +8,7 @@ import { butterfly, butterflyTimesI, scaled } from "./complex.ts";
 import { at, type Complex, type Emitter, range } from "./emitter.ts";
 import { butterflies, dft, dftOf, oddDft, type Pair } from "./odd-dft.ts";
 
-/** The DFT: bin q is the sum of a[k] * exp(2 pi i k q / T) over all k. */
+/** Emits the DFT of the T values in `a`: output (bin) q is the sum of a[k] * exp(2 pi i k q / T) over all k. */
 export function forward(e: Emitter, a: readonly Complex[]): Complex[] {
 	return a.length === 4 || a.length === 8 ? forwardFromPairs(e, butterflies(e, a)) : inBinOrder(dft(e, a));
 }
@@ -18,20 +18,20 @@ function inBinOrder(bins: readonly Complex[]): Complex[] {
 }
 
 /**
- * The rest of a DFT that has begun with butterflies(). Each pair is the sum and the difference of the points k and
- * k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
+ * Emits the rest of a DFT of T points that has begun with butterflies(). Each pair is the sum and the difference of the
+ * points k and k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
  */
 export function forwardFromPairs(e: Emitter, pairs: readonly Pair[], unpaired?: Complex): Complex[] {
 	if (unpaired !== undefined) return inBinOrder(oddDft(e, unpaired, pairs));
 	return pairs.length === 2 ? forward4(e, pairs) : forward8(e, pairs);
 }
 
-/** The inverse of forward(), multiplied by T. */
+/** Emits the inverse of forward(), without dividing by the number of points. */
 export function inverse(e: Emitter, bins: readonly Complex[]): Complex[] {
 	const points = bins.length;
 	if (points === 4) return inverse4(e, bins);
 	if (points === 8) return inverse8(e, bins);
-	// The inverse DFT is the forward one with its outputs k and T - k swapped.
+	// The inverse DFT is the forward one with its outputs k and points - k swapped.
 	const order = binOrder(points);
 	const swapped = dftOf(e, points, (bin) => at(bins, order.indexOf(bin)));
 	return range(points).map((k) => at(swapped, (points - k) % points));
@@ -76,7 +76,7 @@ function inverse8(e: Emitter, y: readonly Complex[]): Complex[] {
 	const sqrtHalf = e.constant(Math.SQRT1_2);
 	const [m0, m1, m2, m3] = inverse4(e, y.slice(4)) as [Complex, Complex, Complex, Complex];
 	const [a0, a4] = butterfly(e, s0, m0);
-	// These are m1 exp(-2 pi i / 8), and -m3 exp(-2 pi i 3 / 8).
+	// The two scaled() calls compute m1 exp(-2 pi i / 8) and -m3 exp(-2 pi i 3 / 8).
 	const [a1, a5] = butterfly(e, s1, scaled(e, sqrtHalf, { re: e.add(m1.re, m1.im), im: e.sub(m1.im, m1.re) }));
 	const [a6, a2] = butterflyTimesI(e, s2, m2);
 	const [a7, a3] = butterfly(e, s3, scaled(e, sqrtHalf, { re: e.sub(m3.re, m3.im), im: e.add(m3.re, m3.im) }));

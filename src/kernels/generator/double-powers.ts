@@ -16,7 +16,7 @@ import { isNative, type Variant } from "../../engine/kernel/variants.ts";
 import { oneDoubleSteps, type PowerSteps, type State, STATE_FIELDS, twoDoublesSteps } from "./barrett-steps.ts";
 import { BYTES_PER_DOUBLE, Emitter, range } from "./emitter.ts";
 
-/** The state of this many candidates fits the L1 cache. */
+/** How many candidates are processed together. Their working state fits the L1 cache. */
 const BATCH_SIZE = 512;
 const STATE_BYTES_PER_GROUP = GROUP_SIZE * STATE_FIELDS.length * BYTES_PER_DOUBLE;
 

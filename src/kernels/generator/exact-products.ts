@@ -17,7 +17,7 @@ interface Halves {
 
 export class ExactProducts {
 	readonly #e: Emitter;
-	/** Each factor is split only once, so a variable must not change between its products. */
+	/** Caches each factor's halves, so a variable must not be reassigned between two products that use it. */
 	readonly #halves = new Map<Vector, Halves>();
 
 	constructor(e: Emitter) {
@@ -52,7 +52,7 @@ export class ExactProducts {
 		return halves;
 	}
 
-	/** first * second = rounded + error */
+	/** Emits first * second, and returns the rounded product and its exact rounding error. */
 	#multiply(first: Vector, second: Vector): { rounded: Vector; error: Vector } {
 		const e = this.#e;
 		const a = this.#halves.get(first) ?? this.split(first);

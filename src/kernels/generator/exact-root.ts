@@ -7,7 +7,10 @@ const FRACTION_BITS = 160n;
 /** 2 pi * 2^160 */
 const TWO_PI = 9_182_885_614_096_437_842_769_610_399_486_622_256_908_310_048_836n;
 
-/** Requires 0 <= numerator < denominator. A result that should be 0 may be a tiny number instead, such as 7e-49. */
+/**
+ * Returns the cosine and sine of 2 pi numerator / denominator. Requires 0 <= numerator < denominator. A result that
+ * should be 0 may be a tiny number instead, such as 7e-49.
+ */
 export function exactRoot(numerator: number, denominator: number): readonly [cos: number, sin: number] {
 	const angle = (TWO_PI * BigInt(numerator)) / BigInt(denominator);
 	let cos = 0n;

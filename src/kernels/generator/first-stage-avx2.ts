@@ -1,13 +1,13 @@
-// Generates the first two stages of a long row for AVX2: the one across the lanes of each vector (lane-mixing-avx2.ts),
-// and a radix-4 butterfly of one vector from each quarter of the row.
+// Generates the first two FFT stages of a long row (long-rows.ts) for AVX2: the one across the lanes of each vector
+// (lane-mixing-avx2.ts), and a radix-4 butterfly of one vector from each quarter of the row.
 //
 // Between the two, the vector from quarter q is multiplied by twiddle factors. Those of two neighbouring lanes are q
 // eighths of a circle apart. So if m is their mean, they are
 //
 //   m (1 + i t)   and   m (1 - i t),       where t = tan(q pi / 8) or its negative.
 //
-// Both lanes share m, so it can be merged with a factor that mixing or unmixing needs anyway. That leaves a plain
-// butterfly between the neighbours, and two operations for 1 + i t.
+// Both lanes share m, so it can be merged with a factor that the stage across the lanes ("mixing") or its inverse
+// ("unmixing") needs anyway. That leaves a plain butterfly between the neighbours, and two operations for 1 + i t.
 //
 // The emitter `e` appends code, in which the pointers `laneRoots` and `twiddles` must lead to the row's entries in the
 // tables laneRoots and quarterRoots (engine/kernel/tables.ts).
@@ -34,7 +34,7 @@ export function avx2FirstStage(e: Emitter): FirstStage {
 	};
 	const unmix = (z: Complex, quarter: number): Complex => {
 		if (quarter === 0) return plainMixer.unmix(z);
-		// z (1 - i t), negated in the odd lanes, so that the sums of the butterflies land in the even ones.
+		// Computes z (1 - i tangent), negated in the odd lanes, so that the sums of the butterflies land in the even ones.
 		const { re: tangent, im: minusTangent } = factorOf(quarter, QUARTER_ROOTS.evenTangent);
 		const firstRound = neighbourButterflies(e, {
 			re: e.operation("multiplyAddSub", tangent, z.im, z.re),
@@ -53,7 +53,7 @@ export function avx2FirstStage(e: Emitter): FirstStage {
 	};
 }
 
-/** (a b c d) -> (a - b, a + b, c - d, c + d) */
+/** Emits butterflies between neighbouring lanes: (a b c d) -> (a - b, a + b, c - d, c + d). */
 function neighbourButterflies(e: Emitter, z: Complex): Complex {
 	return mapParts(z, (part) => e.operation("subAdd", part, e.operation("swapNeighbours", part)));
 }

@@ -7,7 +7,7 @@
 // code, and strings are names in that code.
 import type { Complex, Emitter } from "./emitter.ts";
 
-/** The names of the generated functions that mix and unmix a whole row. */
+/** The names of the generated functions that run the FFT stage across the lanes, and its inverse, on a whole row. */
 export const MIXING_FUNCTIONS = { forward: "mixLanes", inverse: "unmixLanes" } as const;
 
 /**
@@ -16,7 +16,7 @@ export const MIXING_FUNCTIONS = { forward: "mixLanes", inverse: "unmixLanes" } a
  */
 export const MIXING_PARAMETERS = "data: usize, columns: i32, roots: usize, nextRow: usize";
 
-/** Emits the code for single vectors of one row. */
+/** Emits the FFT stage across the lanes ("mix"), or its inverse, for one vector of a row. */
 export interface RowMixer {
 	/** Loads the complex vector that is `offset` doubles after the pointer, and mixes it. */
 	readonly mix: (pointer: string, offset: number) => Complex;
@@ -26,7 +26,10 @@ export interface RowMixer {
 /** Loads a row's twiddle factors from the pointer `roots`, and returns a mixer that uses them. */
 export type LaneMixer = (roots: string, isMirrorRow?: boolean) => RowMixer;
 
-/** Mixing and a radix-4 butterfly, or their inverses, for one vector from each quarter of a long row. */
+/**
+ * Emits the FFT stage across the lanes plus a radix-4 butterfly, or their inverses, for one vector from each quarter of
+ * a long row.
+ */
 export type FirstStage = Readonly<Record<"forward" | "inverse", (addresses: readonly string[]) => Complex[]>>;
 
 /**

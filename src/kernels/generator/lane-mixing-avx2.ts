@@ -16,19 +16,19 @@ import { emitMirroredAlias, type LaneMixer, loadHalves, MIXING_FUNCTIONS, MIXING
 
 /** The unroll factor of the mixing loops, which equals the length of the shortest row. */
 const UNROLLED_VECTORS = 4;
-/** The lag between two interleaved vectors, in operations. */
+/** When the code for several vectors is interleaved, each starts this many operations after the previous one. */
 const LAG = 8;
 
 /** Creates the AVX2 lane mixer. `roots` points to a row's table of twiddle factors. */
 export function avx2Mixer(e: Emitter): LaneMixer {
-	// (1, -1, 1, -1)
+	// The constant vector (1, -1, 1, -1).
 	const signs = e.load("g_constants", CONSTANTS.neighbourSigns);
 	return (roots) => {
 		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
 		const root = loadFactor(FOUR_LANE_ROOTS.root);
 		const rootSquared = loadFactor(FOUR_LANE_ROOTS.rootSquared);
-		// The round between halves is ownFactor (a b c d) + otherFactor (c d a b), lane by lane, with the factors (1,
-		// 1 / w, -1 / w^2, i / w^3) and (1, -i / w, 1 / w^2, 1 / w^3).
+		// The second round of unmix(), between the vector's halves, is ownFactor (a b c d) + otherFactor (c d a b), lane by
+		// lane, with the factors (1, 1 / w, -1 / w^2, i / w^3) and (1, -i / w, 1 / w^2, 1 / w^3).
 		const ownFactor = loadFactor(FOUR_LANE_ROOTS.ownHalf);
 		const otherFactor = loadFactor(FOUR_LANE_ROOTS.otherHalf);
 		return {

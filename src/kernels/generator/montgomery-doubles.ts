@@ -19,12 +19,15 @@ import type { Emitter } from "./emitter.ts";
 import { ExactProducts } from "./exact-products.ts";
 import { type Montgomery, newtonSteps, parameter, type Power } from "./montgomery.ts";
 
-/** `inverse` is 1 / q mod W. x0 and x1 are variables of the generated code. */
+/**
+ * The two words of the candidate q and of the running power x, and `inverse` = 1 / q modulo the word size. x0 and x1
+ * are mutable variables of the generated code.
+ */
 type Numbers = Readonly<Record<"q0" | "q1" | "inverse" | "x0" | "x1", Vector>>;
 
 /**
- * An exact product as low - minusHigh: in the example, 441 is 41 - (-400). The upper word is negated so that adding the
- * product to it gives the lower one.
+ * An exact product as low - minusHigh: with a word size of 100, 441 is 41 - (-400). The upper word is negated so that
+ * adding the product to it gives the lower one.
  */
 interface SplitProduct {
 	readonly low: Vector;
@@ -47,7 +50,10 @@ export class DoubleMontgomery implements Montgomery {
 		this.#zero = e.constant(0);
 	}
 
-	/** Sets up q and x. In each lane, `entries` has LIST_OFFSET + j for the j-th candidate q. */
+	/**
+	 * Sets up the candidate q and the running power x. In each lane, `entries` has LIST_OFFSET + j for the j-th
+	 * candidate.
+	 */
 	start(entries: Vector): Power {
 		const e = this.#e;
 		const { q0, q1 } = this.#candidate(e.sub(entries, e.constant(LIST_OFFSET)));
@@ -63,12 +69,14 @@ export class DoubleMontgomery implements Montgomery {
 		return this.#e.broadcast(pointer);
 	}
 
-	/** Compares two results of #score(), which are never positive. */
+	/** Returns the score closer to 0 in each lane. That is the maximum, because #score() is never positive. */
 	closerToZero(a: Vector, b: Vector): Vector {
 		return this.#e.operation("max", a, b);
 	}
 
-	/** q = first + distance * j. The caller passes the two words of `first` as `low` and `high`. */
+	/**
+	 * Computes the candidate q = first + distance * j. The caller passes the two words of `first` as `low` and `high`.
+	 */
 	#candidate(j: Vector): { q0: Vector; q1: Vector } {
 		const e = this.#e;
 		const product = this.#multiply(j, parameter(e, "distance"));
@@ -79,7 +87,10 @@ export class DoubleMontgomery implements Montgomery {
 		return { q0, q1 };
 	}
 
-	/** 1 / q mod W by Newton's iteration v := v (2 - q v), which doubles the correct bits each time. */
+	/**
+	 * Computes 1 / q modulo the word size, by Newton's iteration v := v (2 - q v), which doubles the correct bits each
+	 * time.
+	 */
 	#inverseOf(q0: Vector): Vector {
 		const e = this.#e;
 		let inverse = q0;
@@ -91,8 +102,9 @@ export class DoubleMontgomery implements Montgomery {
 	}
 
 	/**
-	 * x := (x^2 - m q - n q) * scale, where m clears word 0, and n clears word 1 if there are two. `scale` is 1 or 2,
-	 * divided by W for each word. The lower half of each product goes into this word, and the upper half into the next:
+	 * Emits a Montgomery squaring with the word size W: x := (x^2 - m q - n q) * scale, where m clears word 0, and n
+	 * clears word 1 if there are two. `scale` is 1 or 2, divided by W for each word. The lower half of each product goes
+	 * into this word, and the upper half into the next:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0
@@ -102,7 +114,7 @@ export class DoubleMontgomery implements Montgomery {
 		const e = this.#e;
 		const x0x0 = this.#multiply(x0, x0);
 		const m = this.#multiply(x0x0.low, inverse).low;
-		// x0^2 - m q0 is a multiple of W, so all of it is carried into word 1.
+		// x0^2 - m q0 is a multiple of the word size, so all of it is carried into word 1.
 		const fromWord0 = e.sub(this.#exact.subProduct(x0x0.low, m, q0), x0x0.minusHigh);
 		if (this.#words === 1) return e.assign(x0, e.mul(fromWord0, scale));
 
@@ -138,7 +150,7 @@ export class DoubleMontgomery implements Montgomery {
 		return { minusHigh, low: this.#exact.addProduct(minusHigh, a, b) };
 	}
 
-	/** Adding this large number and subtracting it again rounds a double to a multiple of W^word. */
+	/** Returns the constant that, added and then subtracted, rounds a double to a multiple of 2^(wordBits * word). */
 	#roundingTo(word: number): Vector {
 		return this.#e.constant(ROUNDING * 2 ** (this.#wordBits * word));
 	}

@@ -16,7 +16,10 @@ import { type Montgomery, newtonSteps, parameter, type Power } from "./montgomer
 
 const WORD_BITS = MONTGOMERY_WORD_BITS.integers;
 
-/** `inverse` is 1 / q mod W. x0 and x1 are variables of the generated code. */
+/**
+ * The candidate q, the running power x, and `inverse` = 1 / q mod 2^52. x0 and x1 are mutable variables of the
+ * generated code.
+ */
 type OneWord = Readonly<Record<"q0" | "inverse" | "x0", Vector>>;
 type TwoWords = OneWord & Readonly<Record<"q1" | "x1", Vector>>;
 
@@ -31,7 +34,7 @@ export class IntegerMontgomery implements Montgomery {
 		this.#operations = integerOperations(e);
 	}
 
-	/** Sets up q and x for the j-th of a run of evenly spaced candidates. */
+	/** Sets up the candidate q and the running power x for the j-th of a run of evenly spaced candidates. */
 	start(j: Vector): Power {
 		const e = this.#e;
 		const { zero, one, two, add, sub, low, addLow, addHigh, lowWord, carry } = this.#operations;
@@ -39,11 +42,11 @@ export class IntegerMontgomery implements Montgomery {
 		const distance = parameter(e, "distance");
 		const lowSum = addLow(parameter(e, "low"), j, distance);
 		const q0 = lowWord(lowSum);
-		// Newton's iteration for 1 / q mod W. Each step doubles the number of correct bits.
+		// Newton's iteration for 1 / q mod 2^52. Each step doubles the number of correct bits.
 		let inverse = q0;
 		for (let step = 0; step < newtonSteps(WORD_BITS); step++) inverse = low(inverse, sub(two, low(q0, inverse)));
 		const x0 = e.variable(parameter(e, "start"));
-		// For a factor, x ends as 1 plus a small multiple of q. So (x - 1) / q mod W is small.
+		// For a factor, x ends as 1 plus a small multiple of q. So (x - 1) / q mod 2^52 is small.
 		const score = (): Vector => low(sub(x0, one), inverse);
 		if (this.#words === 1) return { score, square: (doubling) => this.#squareOneWord({ q0, inverse, x0 }, doubling) };
 		const q1 = add(addHigh(parameter(e, "high"), j, distance), carry(lowSum));
@@ -61,7 +64,9 @@ export class IntegerMontgomery implements Montgomery {
 		return this.#operations.unsignedMin(a, b);
 	}
 
-	/** x := (x y - m q) / W, where y is x or 2 x. */
+	/**
+	 * Emits a one-word Montgomery squaring: x := (x y - m q) / 2^52, where y is x or 2 x, and m makes the division exact.
+	 */
 	#squareOneWord({ q0, inverse, x0 }: OneWord, doubling: Mask): void {
 		const { add, sub, low, high, doubledIf, unsignedMin } = this.#operations;
 		const y = doubledIf(doubling, x0);
@@ -73,8 +78,9 @@ export class IntegerMontgomery implements Montgomery {
 	}
 
 	/**
-	 * x := (x^2 - m q - W n q) / W^2 + q. Here m clears word 0, n clears word 1, and adding q keeps x positive. The lower
-	 * half of each product goes into this word, and the upper half into the next:
+	 * Emits a two-word Montgomery squaring, with W = 2^52: x := (x^2 - m q - W n q) / W^2 + q. Here m clears word 0, n
+	 * clears word 1, and adding q keeps x positive. The lower half of each product goes into this word, and the upper
+	 * half into the next:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0
@@ -124,7 +130,7 @@ function integerOperations(e: Emitter) {
 		/** addLow and addHigh add the lower or the upper word of a * b to a sum. */
 		addLow: (sum: Vector, a: Vector, b: Vector) => e.operation("addLowProduct", a, b, sum),
 		addHigh: (sum: Vector, a: Vector, b: Vector) => e.operation("addHighProduct", a, b, sum),
-		/** sum = lowWord(sum) + W carry(sum) */
+		/** lowWord and carry split a sum into its lower 52 bits and the rest. */
 		lowWord: (sum: Vector) => e.operation("and", sum, wordMask),
 		carry: (sum: Vector) => e.operation("shiftRight", sum, wordBits),
 		doubledIf: (mask: Mask, a: Vector) => e.where(mask, a, "addIntegers", a, a),

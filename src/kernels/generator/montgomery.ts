@@ -17,7 +17,10 @@ type Doubling = string;
 
 /** A generator of Montgomery arithmetic. Its methods append code and return the names of the resulting vectors. */
 export interface Montgomery {
-	/** Computes q, 1 / q mod W and the first x, for a vector of entries from the list of candidates. */
+	/**
+	 * Computes the candidate q, its inverse modulo the word size, and the initial power x, for a vector of entries from
+	 * the list of candidates.
+	 */
 	start(entries: Vector): Power;
 	/** Loads an element of MONTGOMERY_PARAMETERS.doublings. */
 	loadDoubling(pointer: string): Doubling;
@@ -27,9 +30,9 @@ export interface Montgomery {
 
 /** The running power of 2, x, modulo each candidate in one vector. */
 export interface Power {
-	/** Squares x, divides it by W for each of its words, and doubles it if `doubling` says so. */
+	/** Squares x, divides it by the word size for each of its words, and doubles it if `doubling` says so. */
 	square(doubling: Doubling): void;
-	/** Returns a number that is close to 0 if x is 1 modulo q, and hardly ever otherwise. */
+	/** Returns a number that is close to 0 if the power is 1 modulo the candidate, and hardly ever otherwise. */
 	score(): Vector;
 }
 

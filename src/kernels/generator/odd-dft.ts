@@ -8,7 +8,7 @@ import { add, addScaled, butterfly, butterflyTimesI, mapParts, mul, scaled, swap
 import { at, type Complex, type Emitter, range, type Vector } from "./emitter.ts";
 import { exactRoot } from "./exact-root.ts";
 
-/** The DFT for T = 2, an odd T, or twice an odd T, with the bins in their natural order 0, 1, 2 ... */
+/** Emits a DFT whose length is 2, odd, or twice an odd number. The outputs are in their natural order 0, 1, 2 ... */
 export function dft(e: Emitter, a: readonly Complex[]): Complex[] {
 	if (a.length === 2) return butterfly(e, at(a, 0), at(a, 1));
 	if (a.length === 9) return squareDft(3, a, (twist, input) => twistedDft3(e, twist, input));
@@ -33,7 +33,7 @@ function squareDft(
 	return range(r * r).map((bin) => at(at(rows, bin % r), Math.floor(bin / r)));
 }
 
-/** z exp(2 pi i numerator / denominator) */
+/** Emits z times the root of unity exp(2 pi i numerator / denominator). */
 function timesRoot(e: Emitter, z: Complex, numerator: number, denominator: number): Complex {
 	if (numerator === 0) return z;
 	const [cos, sin] = exactRoot(numerator, denominator);
@@ -45,7 +45,7 @@ export function dftOf(e: Emitter, count: number, input: (k: number) => Complex):
 	return dft(e, range(count).map(input));
 }
 
-/** Returns f = 2 or 3 if T = f g, where g > 1 is coprime to f. */
+/** Returns f = 2 or 3 if points = f * g, where g > 1 is coprime to f, and otherwise undefined. */
 export function coprimeFactor(points: number): number | undefined {
 	return [2, 3].find((factor) => points % factor === 0 && points > factor && (points / factor) % factor !== 0);
 }
@@ -78,8 +78,8 @@ export function butterflies(e: Emitter, a: readonly Complex[]): Pair[] {
 }
 
 /**
- * Computes a DFT with an odd T from its definition. With the angles t = 2 pi k q / T for 0 < k < T/2, bins q and T - q
- * are even + i odd and even - i odd:
+ * Computes a DFT of odd length T from its definition. With the angles t = 2 pi k q / T for 0 < k < T/2, bins q and
+ * T - q are even + i odd and even - i odd:
  *     even = a[0] + sum of cos t * (a[k] + a[T - k])     odd = sum of sin t * (a[k] - a[T - k])
  */
 export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Complex[] {
@@ -100,7 +100,8 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 				even = add(e, even, at(sums, k - 1));
 				continue;
 			}
-			// An angle above half a circle has the cosine of T - angle, and minus its sine.
+			// Only angles below half a circle have constants. A larger one uses those of points - angle, with the sine
+			// negated.
 			const index = Math.min(angle, points - angle) - 1;
 			const sine = at(sines, index);
 			const d = at(differences, k - 1);
@@ -144,13 +145,15 @@ export function twistedDft3(e: Emitter, twist: number, input: (k: number) => Com
 	return [addScaled(e, a, e.constant(cos), pair[0]), ...lastBinsOfThree(e, a, pair, cos)];
 }
 
-/** z (1 + i tangent) */
+/** Emits z * (1 + i * tangent). */
 function timesOnePlusI(e: Emitter, { re, im }: Complex, tangent: number): Complex {
 	const factor = e.constant(tangent);
 	return { re: e.subProduct(re, factor, im), im: e.addProduct(im, factor, re) };
 }
 
-/** Bins 1 and 2 of a DFT of 3 points: a - scale sum / 2, plus and minus i sin(60 degrees) scale difference. */
+/**
+ * Emits outputs 1 and 2 of a 3-point DFT: a - scale * sum / 2, plus and minus i * sin(60 degrees) * scale * difference.
+ */
 function lastBinsOfThree(e: Emitter, a: Complex, [sum, difference]: Pair, scale: number): Complex[] {
 	const [, sine] = exactRoot(1, 3);
 	const even = addScaled(e, a, e.constant(-scale / 2), sum);

@@ -25,7 +25,7 @@ export function storeNode(e: Emitter, pointer: string, values: readonly Complex[
 	values.forEach((z, leaf) => e.storeComplex(pointer, z, leaf * e.complexDoubles));
 }
 
-/** The leaves of a node, and those of the node that has their mirror points, in reverse order. */
+/** The four vectors of a last-stage sub-FFT, and in reverse order the four with the conjugate roots of unity. */
 interface NodePair {
 	readonly points: Complex[];
 	readonly mirrors: Complex[];
@@ -61,7 +61,8 @@ export function multiplyNodes(
 }
 
 /**
- * Returns a function for each leaf that emits (1 + zeta) / 4, so that its operations can be interleaved with others.
+ * Returns four functions that emit the weight (1 + zeta) / 4 for zeta = w, -w, i w and -i w. Emission is deferred so
+ * that it can be interleaved with other code.
  */
 export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Complex)[] {
 	const re = e.mul(quarter, w.re);
@@ -75,7 +76,10 @@ export function leafWeights(e: Emitter, quarter: Vector, w: Complex): (() => Com
 	];
 }
 
-/** Returns a function for each leaf that multiplies by -(1 + zeta) / 4. Conjugate products avoid negations. */
+/**
+ * Like leafWeights(), but each function multiplies its argument by the negated weight. mulConjugate() saves negating an
+ * imaginary part.
+ */
 function negatedLeafWeights(e: Emitter, quarter: Vector, w: Complex): ((z: Complex) => Complex)[] {
 	const re = e.mul(quarter, w.re);
 	const im = e.mul(quarter, w.im);
@@ -89,8 +93,8 @@ function negatedLeafWeights(e: Emitter, quarter: Vector, w: Complex): ((z: Compl
 }
 
 /**
- * Squares like pointProduct(), but adds -D, which saves two operations on processors without a multiply-subtract
- * instruction.
+ * Squares like pointProduct(), but adds the negated correction term instead of subtracting it, which saves two
+ * operations on processors without a multiply-subtract instruction.
  */
 function pointSquare(e: Emitter, pair: PointPair, timesNegatedWeight: (z: Complex) => Complex): PointPair {
 	const { point, mirror } = pair;
@@ -108,8 +112,8 @@ export interface PointPair {
 }
 
 /**
- * Returns Z and M by the formula in the file header, or squares `first` if there is no second. `weight` is
- * (1 + zeta) / 4.
+ * Emits the pointwise product for a point and its mirror point (see the file header), or squares `first` if there is no
+ * second. `weight` is (1 + zeta) / 4.
  */
 export function pointProduct(e: Emitter, first: PointPair, second: PointPair | undefined, weight: Complex): PointPair {
 	const difference = mirrorDifference(e, first);
@@ -121,7 +125,7 @@ export function pointProduct(e: Emitter, first: PointPair, second: PointPair | u
 	};
 }
 
-/** Z - conj M */
+/** Emits the point minus the complex conjugate of its mirror point. */
 export function mirrorDifference(e: Emitter, { point, mirror }: PointPair): Complex {
 	return { re: e.sub(point.re, mirror.re), im: e.add(point.im, mirror.im) };
 }

@@ -65,7 +65,10 @@ const COPY_PARAMETERS =
 /** Copying prefetches the slot of the coefficient that is this many entries ahead. */
 const PREFETCHED_ENTRIES = 4;
 
-/** Copies from the slots into the area. A coefficient without a slot is 0. */
+/**
+ * Emits loadPoints(), which copies a piece of each coefficient from its slot into the work area. A coefficient without
+ * a slot is 0.
+ */
 function emitLoadPoints(e: Emitter): void {
 	e.function(`loadPoints(${COPY_PARAMETERS})`, () => {
 		const zero = e.constant(0);
@@ -81,7 +84,10 @@ function emitLoadPoints(e: Emitter): void {
 	});
 }
 
-/** Copies from the area back into the slots, and multiplies by 1 / count. A coefficient without a slot is dropped. */
+/**
+ * Emits storePoints(), which copies from the work area back into the slots, and multiplies by 1 / count. A coefficient
+ * without a slot is dropped.
+ */
 function emitStorePoints(e: Emitter): void {
 	e.function(`storePoints(${COPY_PARAMETERS})`, () => {
 		const scale = e.broadcast(e.pointer(`g_polynomial + ${POLYNOMIAL.scale}`));
@@ -93,7 +99,10 @@ function emitStorePoints(e: Emitter): void {
 	});
 }
 
-/** The outer loop of the copying. It defines `slot`, and the pointers for forEachVector(). */
+/**
+ * Emits the loop over the coefficients in loadPoints() and storePoints(). It defines `slot`, and the pointers for
+ * forEachVector().
+ */
 function forEachCoefficient(e: Emitter, emitBody: () => void): void {
 	e.repeat("i", "count", () => {
 		e.line("const slot = load<i32>(entry);");
@@ -109,7 +118,7 @@ function forEachCoefficient(e: Emitter, emitBody: () => void): void {
 
 type VectorAddresses = Readonly<Record<"inSlot" | "inArea" | "inLaterSlot", string>>;
 
-/** The inner loop of the copying, over both pieces. */
+/** Emits the inner loop of loadPoints() and storePoints(), over the vectors of a piece and of its mirror piece. */
 function forEachVector(e: Emitter, emitBody: (addresses: VectorAddresses) => void): void {
 	e.block(`for (let at: usize = 0; at < pieceBytes; at += ${e.complexBytes})`, () => {
 		emitBody({ inSlot: "points + at", inArea: "line + at", inLaterSlot: "laterPoints + at" });
@@ -118,8 +127,8 @@ function forEachVector(e: Emitter, emitBody: (addresses: VectorAddresses) => voi
 }
 
 /**
- * Stores the weights for a row of the matrix, once for all coefficients. A point with the root of unity zeta has the
- * weight (1 + zeta) / 4, and the four vectors of a node have zeta = w, -w, i w and -i w.
+ * Emits computeWeights(), which stores the weights for a row of the matrix, once for all coefficients. A point with the
+ * root of unity zeta has the weight (1 + zeta) / 4, and the four vectors of a node have zeta = w, -w, i w and -i w.
  */
 function emitComputeWeights(e: Emitter): void {
 	e.function("computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize)", () => {
@@ -133,9 +142,9 @@ function emitComputeWeights(e: Emitter): void {
 }
 
 /**
- * Multiplies an area by the one `toSecond` bytes further on, after the FFT over their lines. The mirror points of
- * frequency k are now at frequency -k. So `a` moves forward through the first half of a line, and `aMirror` backward
- * through the second half of the line for -k, whose index is in the entry.
+ * Emits multiplyAreas(), which multiplies a work area by the one `toSecond` bytes further on, after the FFT over their
+ * lines. The mirror points of frequency k are now at frequency -k. So `a` moves forward through the first half of a
+ * line, and `aMirror` backward through the second half of the line for -k, whose index is in the entry.
  */
 function emitMultiplyAreas(e: Emitter): void {
 	const loadPair = (point: string, mirror: string) => ({ point: e.loadComplex(point), mirror: e.loadComplex(mirror) });
@@ -152,15 +161,15 @@ function emitMultiplyAreas(e: Emitter): void {
 				e.storeComplex("aMirror", product.mirror);
 				e.advance({ a: e.complexBytes });
 			});
-			// Skips the second half of the line.
+			// Skip the line's second half: it holds mirror points, which are reached through `aMirror`.
 			e.advance({ a: "pieceBytes", entry: POLYNOMIAL.entryBytes });
 		});
 	});
 }
 
 /**
- * to := a * b for one row of two slots and its mirror row, followed by the first stage of the inverse FFT. A plain
- * product of two numbers uses this instead of an area. The mirror pointers go backwards.
+ * Emits multiplyPoints(): to := a * b for one row of two slots and its mirror row, followed by the first stage of the
+ * inverse FFT. A plain product of two numbers uses this instead of an area. The mirror pointers go backwards.
  */
 function emitMultiplyPoints(e: Emitter): void {
 	const rows = "to: usize, toMirror: usize, a: usize, aMirror: usize, b: usize, bMirror: usize";
@@ -180,7 +189,10 @@ function emitMultiplyPoints(e: Emitter): void {
 	});
 }
 
-/** For the FFT over the lines: calls the stage of column-stages.ts that has the given radix. */
+/**
+ * Emits the functions that run one stage of the FFT over the coefficients, by dispatching on the radix to
+ * column-stages.ts.
+ */
 function emitPolynomialStages(e: Emitter): void {
 	const parameters = "radix: i32, area: usize, lines: i32, lineBytes: usize, width: usize, twiddles: usize";
 	for (const direction of DIRECTIONS) {

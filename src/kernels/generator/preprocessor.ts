@@ -45,7 +45,7 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 		}
 		if (node.type !== "FunctionDeclaration") return print(node);
 		if (entryPoints.includes(node.id?.name ?? "")) return `export ${print(node)}`;
-		// A function that only names an expression should cost nothing. AssemblyScript needs a hint.
+		// Mark functions that only return an expression for inlining, because AssemblyScript needs that hint.
 		const isExpression = node.body?.body[0]?.type === "ReturnStatement";
 		return isExpression ? `/* @inline */ ${print(node)}` : print(node);
 	}
@@ -63,7 +63,7 @@ export function preprocess(source: string, constants: Constants, entryPoints: re
 		if (node.type === "LogicalExpression" && node.operator === "&&" && valueOf(node.left) === true) {
 			return `(${print(node.right)})`;
 		}
-		// Any other node keeps the text between its children.
+		// For any other node, print its children recursively, and copy the source text between them.
 		let text = "";
 		let position = node.start;
 		for (const child of childrenOf(node)) {

@@ -15,17 +15,17 @@ import { exactRoot } from "./exact-root.ts";
 export const PRIME_RADICES: readonly number[] = [5, 7, 11, 13];
 /** Beyond this radix, it is cheaper to load the imaginary parts twice than to keep their sums. */
 const MAX_RADIX_WITH_ONE_LOAD = 7;
-/** The terms of an output are added one after another, so several outputs are computed at a time. */
+/** How many DFT outputs are computed interleaved, to hide the latency of each one's chain of additions. */
 const INTERLEAVED_OUTPUTS = 3;
 
 /** Like forward() and inverse() in dft.ts, with the bins in the order of binOrder(). */
 export function primeDftAt(e: Emitter, direction: Direction, addresses: readonly string[]): void {
 	const points = addresses.length;
 	const bins = range(points).map((bin) => at(addresses, binOrder(points).indexOf(bin)));
-	// The inverse DFT is the forward one with its outputs k and T - k swapped.
+	// The inverse DFT is the forward one with its outputs k and points - k swapped.
 	const [inputs, outputs] = direction === "forward" ? [addresses, bins] : [bins, mirrored(addresses)];
 	const [RE, IM] = [0, e.lanes];
-	// The compiler removes the results that are not used.
+	// This emits both sums and differences, even if a caller needs only one kind. The compiler removes the unused code.
 	const butterfliesOf = (part: number): Butterflies => {
 		const results = lowerHalf(points).map((k) => {
 			const [a, b] = [e.load(at(inputs, k), part), e.load(at(inputs, points - k), part)];
@@ -40,13 +40,16 @@ export function primeDftAt(e: Emitter, direction: Direction, addresses: readonly
 	emitPart(e, mirrored(outputs), IM, { sums, differences: real.differences });
 }
 
-/** a[k] + a[T - k] and a[k] - a[T - k], from k = 1 on. */
+/** The sums a[k] + a[T - k] and differences a[k] - a[T - k] of a DFT's T inputs, from k = 1 on. */
 interface Butterflies {
 	readonly sums: readonly Vector[];
 	readonly differences: readonly Vector[];
 }
 
-/** Stores even - odd as output q, and even + odd as output T - q. Output 0 replaces a[0]. */
+/**
+ * Emits the real or the imaginary parts of all T outputs (see the file header). It stores even - odd as output q, and
+ * even + odd as output T - q. Output 0 replaces a[0].
+ */
 function emitPart(e: Emitter, outputs: readonly string[], part: number, { sums, differences }: Butterflies): void {
 	const points = outputs.length;
 	const first = e.load(at(outputs, 0), part);
@@ -57,7 +60,7 @@ function emitPart(e: Emitter, outputs: readonly string[], part: number, { sums, 
 		let even = e.addProduct(first, e.constant(firstCos), at(sums, 0));
 		let odd = e.mul(e.constant(firstSin), at(differences, 0));
 		for (const k of lowerHalf(points).slice(1)) {
-			// An angle above half a circle has the cosine of T - angle, and minus its sine.
+			// An angle above half a circle reuses the constants of points - angle, with the sine negated.
 			const angle = (k * q) % points;
 			const [cos, sin] = exactRoot(Math.min(angle, points - angle), points);
 			even = e.addProduct(even, e.constant(cos), at(sums, k - 1));
@@ -70,12 +73,12 @@ function emitPart(e: Emitter, outputs: readonly string[], part: number, { sums, 
 	for (const batch of batchesOf(steps, INTERLEAVED_OUTPUTS)) e.interleave(batch, 0);
 }
 
-/** The k with 0 < k < T/2. */
+/** Returns the integers k with 0 < k < points / 2. */
 function lowerHalf(points: number): number[] {
 	return range((points + 1) / 2).slice(1);
 }
 
-/** Swaps the elements k and T - k. */
+/** Returns a copy in which element k is swapped with element length - k. Element 0 stays in place. */
 function mirrored(list: readonly string[]): string[] {
 	return [at(list, 0), ...list.slice(1).toReversed()];
 }

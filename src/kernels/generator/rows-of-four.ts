@@ -71,7 +71,8 @@ function squareSpecialRow(e: Emitter, special: number, mixer: LaneMixer, replace
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
 	const data = e.pointer(`rowAddress(${row})`);
 	const laneRoots = e.pointer(`laneRootsOf(${row})`);
-	// (1 + root) / 4 for each point. pointProduct() needs it, and squares if it gets no second factor.
+	// The table of weights: (1 + root) / 4 for each point. pointProduct() needs it, and squares if it gets no second
+	// factor.
 	const weights = e.pointer(`g_specialWeights + ${special * e.nodeBytes}`);
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));

@@ -45,7 +45,7 @@ function emitFirstRow(e: Emitter): void {
 		const replaceFirstLane = firstLaneReplacer(e);
 		const toMirrorLanes = mirrorLanes(e, 0);
 
-		// The first loop computes all points, into the spare row.
+		// The first loop finishes the forward FFT, and stores its outputs in the spare row.
 		e.pointers({ source: "data", node: "spareRow" });
 		forEachNode(e, (twiddles) => {
 			storeNode(e, "node", transformNode(e, "forward", loadNode(e, "source"), twiddles));

@@ -31,7 +31,7 @@ function emitGatheringByTable(e: Emitter): void {
 		e.repeat("column", "g_columns", () => {
 			for (const lane of range(e.lanes)) {
 				const mirror = e.pointer(`data + load<u32>(offsets, ${lane * OFFSET_BYTES})`);
-				// The real part, and the imaginary part.
+				// Copy the real part and then the imaginary part.
 				for (const part of [0, e.vectorBytes]) {
 					e.line(`store<f64>(target, load<f64>(${mirror}, ${part}), ${part + lane * BYTES_PER_DOUBLE});`);
 				}

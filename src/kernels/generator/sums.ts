@@ -45,7 +45,8 @@ function emitPieceSums(e: Emitter): void {
 					e.block("else", () => sums.forEach((sum) => sum.addProduct("a", "b")));
 				});
 				for (const sum of sums) sum.finishProducts();
-				// Each loop continues in the list where the last one ended.
+				// Then come the slots to add and the slots to subtract. Each loop continues in the list where the last one
+				// ended.
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(add, "a")));
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(sub, "a")));
 				for (const sum of sums) sum.store("to");
@@ -73,7 +74,7 @@ class VectorSum {
 	readonly #mirrors: Complex;
 	readonly #differences: Complex;
 
-	/** `index` counts the vectors of one iteration of the loop. */
+	/** `index` says which of the vectors in one unrolled loop iteration this sum handles. */
 	constructor(e: Emitter, index: number, zero: Vector) {
 		const newVariable = (): Complex => ({ re: e.variable(zero), im: e.variable(zero) });
 		this.#e = e;
@@ -84,7 +85,7 @@ class VectorSum {
 		this.#differences = newVariable();
 	}
 
-	/** Adds a (b + c), or a b. */
+	/** Adds the product of slots a * (b + c) to the sum, or a * b if c is omitted. */
 	addProduct(a: string, b: string, c?: string): void {
 		const e = this.#e;
 		let right = this.#load(b);
@@ -98,7 +99,10 @@ class VectorSum {
 		accumulate(e, this.#differences, mirrorDifference(e, left), mirrorDifference(e, right));
 	}
 
-	/** Subtracts the formula's D from the points, and its conjugate from the mirror points. */
+	/**
+	 * Applies the weighted correction term (D in the file header): subtracts it from the points, and its conjugate from
+	 * the mirror points.
+	 */
 	finishProducts(): void {
 		const e = this.#e;
 		const d = mul(e, e.loadComplex("weights", this.#offset), this.#differences);
@@ -133,7 +137,7 @@ function assign(e: Emitter, variable: Complex, value: Complex): void {
 	e.assign(variable.im, value.im);
 }
 
-/** Adds w z to a variable. */
+/** Adds the complex product w * z to a variable. */
 function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): void {
 	e.assign(re, e.addProduct(re, w.re, z.re));
 	e.assign(im, e.addProduct(im, w.re, z.im));
@@ -156,7 +160,7 @@ function emitSpecialSums(e: Emitter): void {
 			bytes: `g_columns * ${e.complexBytes}`,
 			data: "g_slots + specialRow(special) * g_pitch",
 			weights: "g_specialWeights + special * bytes",
-			// Four spare rows.
+			// Four temporary rows, borrowed from the work area for polynomials.
 			sum: "g_polynomialArea",
 			bPlusC: "sum + bytes",
 			leftMirrors: "bPlusC + bytes",

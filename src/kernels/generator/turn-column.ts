@@ -19,8 +19,9 @@ import { inverseAndForward } from "./fused-dft.ts";
 import { EVEN, factoredWeights, ODD, packedWeights, tabledWeights, type WordsLoader } from "./word-weights.ts";
 
 /**
- * Which steps a function does. The carries into the first of a range of columns are known only at the end. So that
- * column is suspended, the others are turned, and then it is resumed.
+ * The variants of the "turn" (inverse DFT, carry, forward DFT), each of which does some or all of these steps. The
+ * carries into the first of a range of columns are known only at the end. So that column is suspended, the others are
+ * turned, and then it is resumed.
  */
 export const MODES = {
 	/** The inverse DFT, the carry and the forward DFT. */
@@ -36,13 +37,16 @@ export const MODES = {
 } as const;
 export type Mode = keyof typeof MODES;
 
-/** The parameters for which a turn function is specialised. */
+/** The parameters for which a generated "turn" function (inverse DFT, carry, forward DFT) is specialised. */
 export interface Turn {
 	readonly bands: number;
 	readonly mode: Mode;
 	/** Whether the round-off error of all words is measured, not only of the even ones in band 0. */
 	readonly isChecked: boolean;
-	/** Whether each word's weight is in a table, rather than the product of two (word-weights.ts). */
+	/**
+	 * Whether each word's weight is in a table, rather than the product of a row weight and a column weight
+	 * (word-weights.ts).
+	 */
 	readonly hasWeightTable: boolean;
 }
 
@@ -51,19 +55,22 @@ export interface TurnVectors {
 	readonly constants: CarryConstants;
 	/** A variable with the largest round-off error so far, in the modes that measure it. */
 	readonly roundOff: Vector | undefined;
-	/** In a checked turn, the number by which the words are multiplied: 1 or 3. */
+	/** The number by which the words are multiplied, 1 or 3. It is set only if Turn.isChecked is. */
 	readonly factor?: Vector | undefined;
-	/** A variable for each band, in the modes that carry. */
+	/** The running carry of each band (range of rows). Empty in modes that don't propagate carries. */
 	readonly carries: readonly Vector[];
 }
 
 interface Context extends Turn, TurnVectors {
 	readonly e: Emitter;
-	/** Looks up the weights, sizes and magic numbers of a band's even or odd words. */
+	/** Looks up the weights, sizes and rounding constants of a band's even or odd words. */
 	readonly propertiesOf: WordsLoader;
 }
 
-/** Emits the turn of one column. `addresses` holds the address of each band's vector. */
+/**
+ * Emits one column's inverse DFT, carry and forward DFT, or those of them that the mode selects. `addresses` holds the
+ * address of each band's vector.
+ */
 export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, addresses: readonly string[]): void {
 	const propertiesOf = wordsLoader(e, turn, vectors.constants);
 	const context = { e, propertiesOf, ...turn, ...vectors };
@@ -83,7 +90,7 @@ export function emitColumn(e: Emitter, turn: Turn, vectors: TurnVectors, address
 	}
 }
 
-/** Whether the function reads the packed copy of the rows' weights (engine/kernel/tables.ts). */
+/** Whether the generated function reads the packed copy of the rows' weights (engine/kernel/tables.ts). */
 export function hasPackedWeights(e: Emitter, { mode, hasWeightTable }: Turn): boolean {
 	return hasLaneWeights(e) && mode === "turn" && !hasWeightTable;
 }
@@ -120,7 +127,10 @@ function carryWords(context: Context, z: Complex, band: number): Complex {
 	return mode === "suspend" ? fractions : weighted(e, fractions, evenProperties, oddProperties);
 }
 
-/** Adds a suspended column's incoming carry. The carry stops at the odd word, which may end up slightly too large. */
+/**
+ * Adds the incoming carry to a column that was processed before that carry was known. The carry stops at the odd word,
+ * which may end up slightly too large.
+ */
 function addLateCarry(context: Context, fractions: Complex, band: number): Complex {
 	const { e, propertiesOf, constants, carries, hasWeightTable } = context;
 	const evenProperties = propertiesOf(band, EVEN);

@@ -39,7 +39,10 @@ export const ODD = 1;
 /** Describes the EVEN or the ODD words of a band. Passing their `magic` saves loading it again. */
 export type WordsLoader = (band: number, parity: number, magic?: Vector) => Words;
 
-/** The loader for short transforms. Nothing overflows, so all words are rounded alike, and a flag gives their sizes. */
+/**
+ * Returns the weight look-up for short transforms, which have every word's weight in a table. All words then have the
+ * same rounding constant, and a flag gives their sizes.
+ */
 export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoader {
 	return (band, parity) => {
 		const pair = band * WORD_WEIGHT_VECTORS + parity * WEIGHT_PAIR.length;
@@ -53,7 +56,10 @@ export function tabledWeights(e: Emitter, constants: CarryConstants): WordsLoade
 	};
 }
 
-/** The loader for longer transforms. The column gives a word's size, and a flag says whether it overflows. */
+/**
+ * Returns the weight look-up for longer transforms, which multiply a row weight by a column weight. The column gives a
+ * word's size, and a flag says whether the product overflows (reaches 2).
+ */
 export function factoredWeights(e: Emitter): WordsLoader {
 	const columnEntries = [EVEN, ODD].map((parity) =>
 		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, parity * COLUMN_WEIGHTS.length + index)),
@@ -81,8 +87,8 @@ export function factoredWeights(e: Emitter): WordsLoader {
 }
 
 /**
- * Like factoredWeights(), but for lane weights, where `rowWeights` points into its packed copy. The products for all
- * bands are computed together, and wait at the pointer `products`.
+ * Like factoredWeights(), but for kernels with hasLaneWeights(), where `rowWeights` points into the packed table with
+ * one double per row. The products for all bands are computed together, and are stored at the pointer `products`.
  */
 export function packedWeights(e: Emitter, bands: number): WordsLoader {
 	const doubles = packedBands(bands, e.lanes);

@@ -14,7 +14,7 @@ import { BYTES_PER_DOUBLE, type Emitter } from "./emitter.ts";
 import { shiftLanes } from "./shuffles.ts";
 
 export function emitWrapCarries(e: Emitter): void {
-	// The arrays are not in the order of the number. The table g_carryOrder has each row's index.
+	// The carry arrays list the rows in a permuted order. g_carryOrder maps a row's position in the number to its index.
 	const offsetOf = (position: string): string =>
 		`load<i32>(g_carryOrder + ${position} * ${Int32Array.BYTES_PER_ELEMENT}) * ${e.vectorBytes}`;
 	e.function("wrapCarries(carries: usize, wrapped: usize)", () => {

@@ -52,7 +52,7 @@ export function firstBitOf(word: number, exponent: number, count: number): numbe
 	return Math.ceil((exponent * word) / count);
 }
 
-/** 2 to the power of the amount by which firstBitOf() has rounded up. */
+/** Returns a word's weight: 2 to the power of the amount by which firstBitOf() rounded its position up. */
 export function weightOf(word: number, exponent: number, count: number): number {
 	return 2 ** ((firstBitOf(word, exponent, count) * count - exponent * word) / count);
 }

@@ -10,7 +10,7 @@
 // The kernels choose other radices, work in place, and leave the division by n to the carry.
 import { add, type Complex, multiply, rootAt, scale } from "./complex.ts";
 
-/** Output k is the value at rootAt((angle + k) / n). */
+/** Evaluates a polynomial with n coefficients at n roots of unity: output k is its value at rootAt((angle + k) / n). */
 export function fft(node: readonly Complex[], angle: number): Complex[] {
 	if (node.length === 1) return [...node];
 	const radix = smallestFactor(node.length);
@@ -28,8 +28,9 @@ export function inverseFft(values: readonly Complex[], angle: number): Complex[]
 }
 
 /**
- * One stage. Child j is the remainder modulo y^(n / radix) - w, where w = rootAt((angle + j) / radix). If the node is
- * cut into `radix` parts, that is parts[0] + w parts[1] + w^2 parts[2] + ...
+ * One FFT stage, which splits a polynomial of n coefficients into `radix` children. Child j is the remainder modulo
+ * y^(n / radix) - w, where w = rootAt((angle + j) / radix). If the node is cut into `radix` parts, that is
+ * parts[0] + w parts[1] + w^2 parts[2] + ...
  */
 function split(node: readonly Complex[], angle: number, radix: number): Complex[][] {
 	const parts = cut(node, radix);

@@ -29,7 +29,7 @@ function convolve(first: Table, second: Table): Table {
 	return transformColumns(product, inverseFft);
 }
 
-/** Turns the FFT of a product into small words. */
+/** Transforms a product back from its FFT, rounds the words, and propagates the carries. */
 function settle(points: readonly Complex[], exponent: number): Words {
 	const largeWords = toWords([inverseFft(points, 0)], exponent).map(Math.round);
 	return carry(largeWords, exponent);
