@@ -37,8 +37,8 @@ export class SoloSearch {
 	passedUpTo: number;
 	#candidates: Iterator<number, undefined> | null = null;
 	/**
-	 * The tests that were requested, by ascending exponent: whether 2^exponent - 1 is prime, or null while the test is
-	 * running.
+	 * The requested tests, by ascending exponent. Each value says whether 2^exponent - 1 is prime, and is null while the
+	 * test is running.
 	 */
 	readonly #tests = new Map<number, boolean | null>();
 	#outputs: SoloOutput[] = [];
@@ -67,7 +67,7 @@ export class SoloSearch {
 			this.#tests.set(input.exponent, claimsPrime({ ...input.outcome, exponent: input.exponent }));
 			this.#advance();
 		} else if (input.type === "test-failed" && this.#tests.delete(input.exponent)) {
-			// The exponent must not be skipped, so the search cannot continue.
+			// An exponent whose test has failed must not be skipped, so end the search.
 			this.#endWithoutPrime();
 		}
 		return this.#outputs;

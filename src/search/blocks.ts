@@ -4,7 +4,7 @@
 
 export interface Block {
 	readonly start: number;
-	/** Exclusive. */
+	/** The first exponent after the block. */
 	readonly end: number;
 }
 

@@ -79,7 +79,7 @@ export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
 	/** The published tests of each exponent, earliest first. */
 	readonly #tests = new Map<number, readonly PublishedTest[]>();
-	/** The exponents with a test or a factor, and the journal that had it first. */
+	/** Maps each exponent that has a test or a factor to the journal in which this node first saw one. */
 	readonly #withResult = new Map<number, JournalSummary>();
 	/** The number of results that did not fit into `#withResult`. */
 	#furtherResults = 0;
@@ -98,7 +98,7 @@ export class JournalSummaries {
 		return this.#byKey.get(key);
 	}
 
-	/** The latest batches with results from `from` to `to`, oldest first. */
+	/** The latest batches that have results for exponents between `from` and `to`, oldest first. */
 	latestResults(from: number, to: number): ResultBatch[] {
 		const isInRange = (exponent: number): boolean => exponent >= from && exponent <= to;
 		return this.#latest

@@ -1,5 +1,6 @@
-// The records that say which program ran a test with a proof. The search does not read them: they let any member report
-// the test to GIMPS under the right name. Nodes of earlier releases pass them on, and write none.
+// Encodes and decodes provenance records, the journal records that say which program ran a test and produced its proof.
+// The search does not read them: they let any member of a private network report the test to GIMPS under the right
+// program name. Nodes of earlier releases forward these records, but write none.
 import { isCount } from "../common/json-values.ts";
 import type { WireRecord } from "./record.ts";
 

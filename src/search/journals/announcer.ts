@@ -85,7 +85,8 @@ export class Announcer {
 	hurry(now: number): void {
 		const { partners, table } = this.#dependencies;
 		if (!this.#changed.has(table.own)) return;
-		// A partner that was sent the current checksum got this node's journal head in the same message.
+		// Skip the announcement if every partner was sent the current checksum, since that message also carries the head of
+		// this node's journal.
 		if (partners.active().every(({ sentChecksum }) => sentChecksum === table.checksum)) return;
 		this.#announcements.hurry(now);
 		if (now >= this.#announcements.dueAt) this.#announceChanges(now);
@@ -166,15 +167,18 @@ export class Announcer {
 	}
 
 	/**
-	 * Sends the partner the heads of all untrusted journals, which the checksum does not cover. One of them may be the
-	 * partner's own, whose head it needs if it has lost its database.
+	 * Sends the partner the heads of all untrusted journals, which the journal checksum does not cover. One of them may
+	 * be the partner's own, whose head it needs if it has lost its database.
 	 */
 	announceUntrusted(partner: PartnerState): void {
 		const untrusted = this.#dependencies.table.all().filter(({ trust }) => trust !== "trusted");
 		this.#sendHeads(partner, untrusted);
 	}
 
-	/** Sends the checksum, together with the head of this node's journal and the latest known forks. */
+	/**
+	 * Sends the checksum of all trusted journals, together with the head of this node's journal and the latest known
+	 * forks.
+	 */
 	#sendChecksum(to: readonly PartnerState[], extra: Pick<Have, "leases"> = {}): void {
 		const { own, checksum } = this.#dependencies.table;
 		for (const partner of to) partner.sentChecksum = checksum;

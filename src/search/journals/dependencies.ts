@@ -11,7 +11,7 @@ export interface JournalsDependencies extends Pick<SharedSearchDependencies, "ha
 	readonly ask: Ask;
 	/** How many journals the node stores. Default: MAX_JOURNALS. */
 	readonly capacity?: number;
-	/** Converts a time of this node to Unix milliseconds. */
+	/** Converts a time on this node's clock (the `now` of its inputs) to Unix milliseconds. */
 	readonly unixMs: (time: number) => number;
 	/**
 	 * Whether a trusted key has confirmed any result in the journal. When space runs out, unconfirmed journals are
@@ -25,7 +25,7 @@ export interface Common extends JournalsDependencies {
 	readonly partners: Partners;
 	/** The proof of each known fork, by key. */
 	readonly forks: Map<string, Fork>;
-	/** Verifies the signatures of batches, and makes room for them. */
+	/** Verifies the signatures of batches, and frees space for them in the journal table if necessary. */
 	readonly verify: (
 		batches: readonly Batch[],
 		onVerified: (now: number, answers: readonly VerifiedBatch[]) => void,
@@ -34,7 +34,10 @@ export interface Common extends JournalsDependencies {
 	readonly onJournalChanged: (now: number, journal: Journal) => void;
 }
 
-/** SharedSearch passes a SharedOutput on to its caller, and handles the others itself. */
+/**
+ * What the journal components emit. SharedSearch forwards a SharedOutput to its caller, and handles the other types
+ * itself.
+ */
 export type JournalsOutput =
 	| SharedOutput
 	/** A batch that arrived over this link was appended to its journal. */

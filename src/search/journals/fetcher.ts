@@ -13,8 +13,8 @@ import type { Common } from "./dependencies.ts";
 import type { PartnerState } from "./partners.ts";
 
 /**
- * The limit on batches that are requested from one link but have not arrived. At their largest, they fill three
- * quarters of its send queue.
+ * The most batches that may be outstanding (requested but not received) on one link. That many batches of maximum size
+ * fill three quarters of the link's send queue.
  */
 const MAX_IN_FLIGHT_PER_LINK = 24;
 /**
@@ -41,7 +41,10 @@ interface Request {
 	/** The number of the batch that is expected next. */
 	nextSeq: number;
 	lastSeq: number;
-	/** When the request was sent, or a batch arrived for it or for an earlier one on its link. */
+	/**
+	 * When the request last made progress: when it was sent, or when a batch arrived for it or for an earlier request on
+	 * the same link.
+	 */
 	activeAt: number;
 	/** Whether a partner announced more batches of the journal while the request was open. */
 	isMoreAnnounced: boolean;
@@ -52,7 +55,7 @@ interface Request {
 type Appended = HashedBatch & { readonly journal: Journal };
 
 interface Dependencies extends Pick<Common, "emit" | "onJournalChanged" | "partners" | "random" | "table" | "verify"> {
-	/** Hands the fork detector the batches that it has requested, and returns the others. */
+	/** Passes to the fork detector the batches that the detector requested, and returns the remaining batches. */
 	readonly withoutForkAnswers: (from: Partner, batches: readonly Batch[]) => readonly Batch[];
 	readonly investigateFork: (now: number, partner: PartnerState, key: string, seq: number) => void;
 	readonly isRecovering: () => boolean;
@@ -113,7 +116,7 @@ export class Fetcher {
 		this.#sendRequests(now);
 	}
 
-	/** When the request times out. A partly received line extends the deadline, because it may be the answer. */
+	/** When the request times out. A partly received message extends the deadline, because it may be the answer. */
 	#deadlineOf({ link, activeAt }: Request): number {
 		const lastSignAt = Math.max(activeAt, this.#receivingAt.get(link) ?? activeAt);
 		return Math.min(lastSignAt + WANT_TIMEOUT_MS, activeAt + SLOW_LINE_TIMEOUT_MS);
@@ -131,7 +134,8 @@ export class Fetcher {
 	onUnlinked(now: number, link: number): void {
 		for (const request of this.#requests.values()) {
 			if (request.link !== link) continue;
-			// A node may exit once it has sent its last batches, so those that have arrived are kept.
+			// Keep the request open for batches that have arrived and are still being verified, because their sender may have
+			// exited for good.
 			const isVerifying = request.nextSeq > (this.#dependencies.table.find(request.key)?.seq ?? 0) + 1;
 			if (isVerifying) Object.assign(request, { lastSeq: request.nextSeq - 1, isMoreAnnounced: true });
 			else this.#requeue(request);
@@ -202,7 +206,7 @@ export class Fetcher {
 			const sources = partners.withBatch(key, nextSeq);
 			if (sources.length === 0) continue;
 			if (!table.hasRoom(now, key)) {
-				// A trusted journal is only throttled, so it stays in the queue.
+				// Retry a trusted journal in a later round: its quota only limits how fast it may grow.
 				if (journal?.trust !== "trusted") continue;
 				this.#trustedQueue.add(key);
 				this.rounds.request(now);
@@ -280,8 +284,8 @@ export class Fetcher {
 	// Receiving batches
 
 	/**
-	 * Verifies and appends the batches that were requested on this link. Those that the fork detector requested go there;
-	 * the rest are ignored.
+	 * Handles a RESULT message: verifies and appends the batches that were requested on this link. Batches that the fork
+	 * detector requested are passed to it, and unrequested batches are ignored.
 	 */
 	onResult(now: number, from: Partner, batches: readonly Batch[]): void {
 		const expected: { readonly batch: Batch; readonly request: Request }[] = [];
@@ -318,8 +322,9 @@ export class Fetcher {
 		const appended = stillOpen.flatMap((request) => [...this.#appendChecked(now, request)]);
 		this.#sendRequests(now);
 		for (const { journal } of appended) onJournalChanged(now, journal);
-		// Evaluating a batch may make this node continue its own journal, which must be stored by then. It may also reject
-		// a key, which must be stored before the batch that shows why.
+		// The order matters. This node's own batches are stored before the "batch" output evaluates them, because
+		// evaluation may append to its journal. Other batches are stored afterwards, because evaluation may reject their
+		// key, and the rejection must reach the database before the offending batch.
 		this.#store(appended.filter(({ journal }) => journal === table.own));
 		for (const { journal, batch } of appended) emit({ type: "batch", journal, batch, link });
 		this.#store(appended.filter(({ journal }) => journal !== table.own));

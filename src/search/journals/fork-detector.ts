@@ -26,7 +26,7 @@ export class ForkDetector {
 
 	/**
 	 * Requests the partner's version of batch `seq`, or its proof of a fork if `seq` is 0. A request is not repeated as
-	 * long as it counts towards the limit.
+	 * long as it counts towards REQUESTS_PER_LINK.
 	 */
 	investigate(now: number, partner: PartnerState, key: string, seq: number): void {
 		const request = `${key} ${seq}`;

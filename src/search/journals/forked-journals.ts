@@ -40,9 +40,9 @@ export class ForkedJournals {
 	/** The keys whose stored branches have been read, or are being read. */
 	readonly #readKeys = new Set<string>();
 	#isReading = false;
-	/** The keys for which each partner has been asked. */
+	/** For each partner, the former keys whose forked journals have already been requested from it. */
 	readonly #askedKeys = new WeakMap<PartnerState, readonly string[]>();
-	/** The hashes of the heads of the downloaded branches. */
+	/** The hash of the last batch of each downloaded branch (version) of a forked journal. */
 	readonly #downloadedHeads = new Set<string>();
 	#download: Download | undefined;
 
@@ -50,7 +50,7 @@ export class ForkedJournals {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether a branch that is known to exist has not been read yet. */
+	/** Whether a known branch (version) of a former key's forked journal has yet to be read. */
 	get isBusy(): boolean {
 		return this.#isReading || this.#unreadKey !== undefined || (this.#download ?? this.#nextDownload()) !== undefined;
 	}
@@ -147,7 +147,8 @@ export class ForkedJournals {
 			emit({ type: "bad-signature", link: partner.link });
 			return this.#end(download);
 		}
-		// A partner that mixes branches could make one of them seem complete.
+		// Require an unbroken hash chain. By mixing batches of different branches, a partner could make a branch seem
+		// complete.
 		const isChain = hashes.every((hash, index) => hash === (received[index + 1]?.prev ?? download.hash ?? hash));
 		if (!isChain) return this.#end(download);
 		emit({ type: "former-batches", batches: received });

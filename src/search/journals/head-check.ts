@@ -26,7 +26,10 @@ interface Dependencies extends Pick<Common, "partners" | "table"> {
 export class HeadCheck {
 	readonly #dependencies: Dependencies;
 	isWaiting = false;
-	/** When the wait ends, unless a partner has further batches. */
+	/**
+	 * When this node stops waiting for its peers and may sign again. The wait is extended while a partner has batches of
+	 * this node's journal that are missing here.
+	 */
 	#endsAt = Number.POSITIVE_INFINITY;
 	#hasPartner = false;
 	#storedSeq = 0;
@@ -37,7 +40,10 @@ export class HeadCheck {
 		this.#dependencies = dependencies;
 	}
 
-	/** Starts the timer for the peers' answers, if the check is needed. Call this once batches can be fetched. */
+	/**
+	 * Starts waiting for the peers to report the last batch of this node's journal, if `isWaiting` is set. Call this once
+	 * batches can be fetched.
+	 */
 	start(now: number): void {
 		if (!this.isWaiting) return;
 		this.#storedSeq = this.#lastSeq = this.#dependencies.table.own.seq;
@@ -57,7 +63,7 @@ export class HeadCheck {
 		if (!this.isWaiting) onEnded(now, seq > this.#storedSeq);
 	}
 
-	/** How long to wait for the next batch. */
+	/** How much longer to wait for the next batch of this node's journal; 0 if no partner has announced one. */
 	#deliveryMs(now: number): number {
 		const { isReceiving, partners, table } = this.#dependencies;
 		const sources = partners.withBatch(table.own.key, table.own.seq + 1);

@@ -14,8 +14,8 @@ const MAX_UNTRUSTED_BYTES = 64 * 1_048_576;
 /** The storage quota of one untrusted key: roughly two million imported factors. */
 export const MAX_UNTRUSTED_BYTES_PER_KEY = 24 * 1_048_576;
 /**
- * Up to this size the journal of a trusted key may grow at any speed: a million records, for which a thousand
- * processors need days.
+ * Up to this size the journal of a trusted key may grow at any speed: about a million records, or days of work for a
+ * thousand CPUs.
  */
 const UNTHROTTLED_BYTES_PER_KEY = 64 * 1_048_576;
 /**
@@ -149,7 +149,10 @@ export class JournalTable {
 		this.#deleted.delete(entry.key);
 	}
 
-	/** Whether the key's quota allows another batch now. For a key without a journal, others can be evicted. */
+	/**
+	 * Whether the key's storage quota allows another batch now. A new key has room, because other journals can be evicted
+	 * for it, unless its own journal was deleted recently.
+	 */
 	hasRoom(now: number, key: string): boolean {
 		const journal = this.#byKey.get(key);
 		if (journal === undefined || journal.seq === 0) return now >= (this.#deleted.get(key)?.pausedUntil ?? now);
@@ -207,7 +210,10 @@ export class JournalTable {
 	}
 }
 
-/** What one journal adds to the checksum. It has 32 bits, so that the sum over all journals stays exact. */
+/**
+ * What one journal adds to the checksum of all trusted journals. It has 32 bits, so that the sum over all journals
+ * stays exact.
+ */
 function checksumOf({ seq, hash }: Journal): number {
 	return seq === 0 ? 0 : fnv1a(hash);
 }

@@ -49,7 +49,8 @@ export class Journals {
 	readonly #forkedJournals: ForkedJournals;
 	#mayBeBackup = false;
 	/**
-	 * The partner that disconnected last. `seq` is this node's last batch at that time, or null if the partner lacked it.
+	 * When the most recent partner disconnected. `seq` is the number of this node's last batch at that time, or null if
+	 * the partner had not received that batch.
 	 */
 	#lastPartner = { leftAt: Number.NEGATIVE_INFINITY, seq: null as number | null };
 	#deliveredToFormerPartners = 0;
@@ -137,7 +138,10 @@ export class Journals {
 		this.#headCheck.isWaiting = this.#mayBeBackup;
 	}
 
-	/** Restarts the wait of RECONNECT_MS, because no partner could reach this node while it slept. */
+	/**
+	 * Gives the last partner another RECONNECT_MS to reconnect, because it could not reach this node while the node was
+	 * asleep.
+	 */
 	waitForLastPartner(now: number): void {
 		if (Number.isFinite(this.#lastPartner.leftAt)) this.#lastPartner.leftAt = now;
 	}
@@ -162,7 +166,7 @@ export class Journals {
 		for (const fork of stored.forks) {
 			this.forks.set(fork.key, fork);
 			const journal = this.table.admit(0, fork.key);
-			// If the journal has batches, its stored size already includes the proof.
+			// If the journal has batches, its stored size already includes the fork proof.
 			if (journal?.seq === 0) this.table.addBytes(longAgo, journal, forkBytes(fork));
 		}
 		this.#forkedJournals.formerKeys = stored.formerKeys ?? [];
@@ -225,8 +229,8 @@ export class Journals {
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
 		if (partner?.isActive === true) {
-			// An exiting partner waits for the batches that it requested, but may not confirm them. So this node does not
-			// wait for it to return, but does not count the batches as delivered either.
+			// An exiting partner waits for the batches that it requested, but may leave without confirming them. If it was
+			// sent all batches, don't wait for it to reconnect. Only confirmed batches count as delivered, though.
 			const { key, seq } = this.table.own;
 			const hasAll = this.partners.hasOwnJournal(partner) || partner.heads.get(key) >= seq;
 			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
@@ -267,7 +271,7 @@ export class Journals {
 		for (const [key, seq, hashPrefix] of have.heads) {
 			const journal = table.find(key);
 			if (journal?.trust === "rejected" || this.forks.has(key)) continue;
-			// A trusted journal that is throttled waits in the queue.
+			// Queue a trusted journal even if its growth is being throttled: the fetcher will request it later.
 			const isWanted = journal?.trust === "trusted" || table.wantsBatch(now, key, seq);
 			if (seq > (journal?.seq ?? 0) && isWanted) fetcher.enqueue(key, from.link);
 			if (seq === journal?.seq && !journal.hash.startsWith(hashPrefix)) {
@@ -288,7 +292,7 @@ export class Journals {
 
 	/**
 	 * Verifies signatures, and makes room for the batches. An oversized batch counts as invalid, because the two batches
-	 * of a fork must fit on one line.
+	 * of a fork must fit into one message.
 	 */
 	#verify(batches: readonly Batch[], onVerified: (now: number, answers: readonly VerifiedBatch[]) => void): void {
 		this.#dependencies.ask({ type: "verify-batches", batches }, (now, { answers }) => {

@@ -16,7 +16,9 @@ type Table = Pick<JournalTable, "capacity" | "checksum" | "find" | "isNew" | "ow
 export interface PartnerState extends Partner {
 	/** Whether the peer has sent a HAVE, which shows that it takes part in the search. */
 	isActive: boolean;
-	/** The latest checksum of all trusted journals that the partner sent, and the latest that it was sent. */
+	/**
+	 * The latest checksum of all trusted journals received from the partner. `sentChecksum` is the latest one sent to it.
+	 */
 	checksum?: number | undefined;
 	sentChecksum?: number;
 	/**
@@ -24,7 +26,9 @@ export interface PartnerState extends Partner {
 	 * was sent count too.
 	 */
 	readonly heads: Heads;
-	/** The number of the last batch of this node's journal that the partner has said it has, and so has evaluated. */
+	/**
+	 * The number of the last batch of this node's journal that the partner has acknowledged, and has therefore evaluated.
+	 */
 	confirmedSeq: number;
 	/** The journal heads (last batch numbers) that this node has announced to the partner. */
 	readonly announcedHeads: Heads;
@@ -112,8 +116,8 @@ export class Partners {
 	}
 
 	/**
-	 * The active partners that have this batch of the key's journal. The older of two links to a peer is the last resort:
-	 * it may be dead, but it may also be the one that stays.
+	 * The active partners that have batch `seq` of the key's journal. If a peer has two links, the older one is returned
+	 * only when there is no other source: it may be dead, but it may also be the link that survives.
 	 */
 	withBatch(key: string, seq: number): PartnerState[] {
 		const hasBatch = ({ isActive, heads }: PartnerState): boolean => isActive && heads.get(key) >= seq;
@@ -154,8 +158,8 @@ class Heads {
 	}
 
 	/**
-	 * If `count` more unknown keys would not fit, removes the entries whose journals have since arrived, even if those
-	 * were deleted again.
+	 * Makes room in `#byUnknownKey` if `count` more keys would not fit. It removes the keys whose journals this node has
+	 * fetched in the meantime, including journals that it has deleted again.
 	 */
 	makeRoom(count: number, maxUnknownKeys: number): void {
 		this.#maxUnknownKeys = maxUnknownKeys;

@@ -8,8 +8,8 @@ import type { Common } from "./dependencies.ts";
 import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /**
- * The journal counts as complete after this long without a new batch. Waiting for an announced batch restarts the
- * period.
+ * This node's lost journal counts as fully recovered after this long without a new batch. Waiting for an announced
+ * batch restarts the period.
  */
 const QUIET_PERIOD_MS = 15_000;
 /**
@@ -31,9 +31,9 @@ export class Recovery {
 	readonly #dependencies: Dependencies;
 	/** Whether batches may be missing at the end of this node's journal. */
 	isNeeded = false;
-	/** Whether the key was given up because no peer answered. */
+	/** Whether this node has abandoned its key, because no peer could be asked for the lost journal. */
 	isGivenUp = false;
-	/** The start of the current quiet period; null until the first peer has answered. */
+	/** When the current wait of QUIET_PERIOD_MS for further batches began; null until the first peer has answered. */
 	#quietSince: number | null = null;
 	/** The number of the journal's last batch at the previous poll. */
 	#lastSeq = 0;
@@ -53,7 +53,10 @@ export class Recovery {
 		this.timerAt = now + POLL_INTERVAL_MS;
 	}
 
-	/** Notes how much of this node's journal the partners have announced. The first HAVE starts the quiet period. */
+	/**
+	 * Notes how much of this node's journal the partners have announced. The first HAVE starts the wait of
+	 * QUIET_PERIOD_MS.
+	 */
 	onHave(now: number): void {
 		if (!this.isNeeded) return;
 		this.#noteAnnouncements();
@@ -72,7 +75,7 @@ export class Recovery {
 	onTimer(now: number): void {
 		const { table, partners, isStorageWorking, onRecovered, emit } = this.#dependencies;
 		const { key, seq } = table.own;
-		// Time in which the node could fetch nothing does not count.
+		// Extend the deadlines by any time that the node spent suspended, since it could fetch nothing then.
 		const lostMs = now - this.timerAt > MAX_POLL_DELAY_MS ? now - this.timerAt : 0;
 		this.#waitingSince = Math.min(now, this.#waitingSince + lostMs);
 		if (this.#quietSince !== null) this.#quietSince = Math.min(now, this.#quietSince + lostMs);
@@ -89,7 +92,7 @@ export class Recovery {
 			return emit({ type: "store", change: { givenUpKey: key }, isDurable: true });
 		}
 		this.#noteAnnouncements();
-		// The quiet period counts only while a partner is connected.
+		// Without a connected partner, silence does not show that the journal is complete, so start the wait again.
 		if (partners.active().length === 0) {
 			this.#quietSince = null;
 			return this.start(now);

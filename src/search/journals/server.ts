@@ -10,7 +10,10 @@ import { forkBytes } from "./fork-detector.ts";
 
 /** The sustained upload limit for all partners together. Sending at this rate takes an eighth of one CPU core. */
 const BYTES_PER_MS = 2_000;
-/** A burst may be BYTES_PER_MS times this duration: enough for a new node that is missing a million records. */
+/**
+ * Uploads may exceed the rate limit in a burst of BYTES_PER_MS * BURST_MS bytes: enough for a new node that is missing
+ * a million records.
+ */
 const BURST_MS = 32_000;
 
 interface Requests {
@@ -29,7 +32,7 @@ export class Server {
 	readonly #busyLinks = new Set<number>();
 	/** Whether a disk read is in progress. Only one runs at a time. */
 	#isReading = false;
-	/** The rate limit is a leaky bucket, which will be empty at this time. */
+	/** When the leaky bucket that limits the upload rate will be empty. */
 	#bucketEmptyAt = Number.NEGATIVE_INFINITY;
 	/** When the rate limit allows the next answer; infinity if no request is waiting for it. */
 	timerAt = Number.POSITIVE_INFINITY;

@@ -152,7 +152,10 @@ export class Writer {
 		if (!this.isSaved) this.#dependencies.emit({ type: "store", change: this.#markSaved(now), isDurable: true });
 	}
 
-	/** Fixes the times of the pending records, and returns the change that stores them. */
+	/**
+	 * Timestamps the pending records that have no time yet, and returns the database change that stores all pending
+	 * records.
+	 */
 	#markSaved(now: number): SearchChange {
 		for (const pending of this.#pending) pending.time = this.#timeOf(now, pending);
 		this.#saved = [...this.#pending];

@@ -135,8 +135,8 @@ function evaluateMajorities(
 	if (ownTests.some(isInMajority)) return confirmedStateOf(winner);
 	if (ownTests.some(contradictsMajority)) return DISPUTED;
 
-	// Keys may have copied the residue from each other. For a long test they therefore count as a double check only if a
-	// trusted key has checked a proof.
+	// Agreeing keys may have copied the residue from each other. So a long test counts as double-checked only if a
+	// trusted key has checked its proof.
 	const proofs = entries.filter((entry) => isByProof(entry) && evaluator.isTrusted(entry));
 	const isProved = proofs.some((proof) => majorities.some((majority) => !differ(majority, proof)));
 	return isProved || evaluator.isShortTest(exponent) ? confirmedStateOf(winner) : stateOf(winner);

@@ -54,7 +54,10 @@ export class Chunk {
 	readonly states: Uint8Array;
 	/** How many exponents are in each state. */
 	readonly counts = new Uint16Array(STATE_NAMES.length);
-	/** An interval without UNCHECKED exponents. A node asks for the same interval after almost every input. */
+	/**
+	 * The interval that trySmallFactors() last covered, which therefore has no UNCHECKED exponents. It is cached because
+	 * the search passes the same interval after almost every input.
+	 */
 	#checked: Block | null = null;
 
 	constructor(start: number) {
@@ -250,7 +253,7 @@ function stateToStore(exponent: number, before: number, evaluated: number): numb
 	if (evaluated !== OPEN && evaluated !== DISPUTED && evaluated !== PRIME) return evaluated;
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;
 	if (before === OPEN || before === DISPUTED) return evaluated;
-	// It is not known whether there is a small factor. Finding out is put off for open exponents, because very many may
+	// The exponent has not been tried for small factors. Defer that work if it is open, because very many exponents may
 	// be reopened at once.
 	if (evaluated === OPEN) return UNCHECKED;
 	return hasSmallFactor(exponent) ? SMALL_FACTOR : evaluated;
@@ -277,8 +280,8 @@ function blocksOf(chunk: Chunk | undefined, start: number): (Block & { readonly 
 	if (chunk.openCount === 0) return chunk.resolvedCount === 0 ? [] : [{ start, end, isOpen: false }];
 	const blocks = [];
 	for (let block = blockOf(start); block.start < end; block = blockOf(block.end)) {
-		// By the order of the states, the highest one shows whether the block has any result or open exponent, and whether
-		// it is still open.
+		// States are numbered so that a block's highest state tells enough: from FACTORED up the block has a result or an
+		// open exponent, and from UNCHECKED up it is still open.
 		const maxState = Math.max(...chunk.states.subarray(chunk.index(block.start), chunk.index(block.end)));
 		if (maxState >= FACTORED) blocks.push({ ...block, isOpen: maxState >= UNCHECKED });
 	}

@@ -5,7 +5,10 @@ import type { ResidueRecord } from "../record.ts";
 
 export interface StoredAgenda {
 	readonly tests: readonly BegunTest[];
-	/** The work that this node has yielded to others since its last result, as a fraction of a test (begun-tests.ts). */
+	/**
+	 * The work that this node has lost since its last result by leaving its tests to other nodes, as a fraction of one
+	 * test (begun-tests.ts).
+	 */
 	readonly lostShare: number;
 	/** The exponents whose tests the user has dropped. */
 	readonly dropped?: readonly number[] | undefined;
@@ -13,7 +16,10 @@ export interface StoredAgenda {
 	/** The exponents in `checks` for which only a trusted key's proof may replace the test. */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
-	/** `coveredResidues` and `finalChecks` track the minimum and the final double checks (double-checks.ts). */
+	/**
+	 * `coveredResidues` and `finalChecks` store the fields `coveredResidues` and `final` of DoubleChecks
+	 * (double-checks.ts).
+	 */
 	readonly coveredResidues?: number | undefined;
 	readonly finalChecks?: readonly number[] | undefined;
 	/** The open disputes, with their times in Unix milliseconds. */
@@ -72,7 +78,7 @@ export interface BegunTest extends Test {
 	readonly done: number;
 	/** Set while the test is yielded to another key that reports more progress. */
 	readonly isLeft?: boolean | undefined;
-	/** When the test was first yielded, in Unix milliseconds. */
+	/** When this node first left the test to another node, in Unix milliseconds. */
 	readonly leftAt?: number | undefined;
 	/** Set once this node has answered another key's reservation with its own progress. */
 	readonly hasAnswered?: boolean | undefined;

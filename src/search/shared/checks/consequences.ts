@@ -1,5 +1,6 @@
-// What new results mean for the rest of the search. evidence.ts and review.ts collect this, and result-handler.ts acts
-// on it.
+// Consequences lists what has changed because of new test results: which exponents need no more tests, which signing
+// keys have become trusted or rejected, and which primes were verified. evidence.ts and review.ts fill it in, and
+// result-handler.ts acts on it.
 
 interface VerifiedPrime {
 	readonly exponent: number;
@@ -25,7 +26,7 @@ export class Consequences {
 	 * exponent.
 	 */
 	newResults = 0;
-	/** Set if this node's new result contradicts another key's. It is then written at once. */
+	/** Set if this node's new result contradicts another key's. The result is then written to the journal immediately. */
 	isEvidence = false;
 	/** An exponent for which one of this node's own residues is certainly wrong. */
 	ownMistake: number | null = null;

@@ -1,4 +1,6 @@
-// Chooses between a Lucas-Lehmer and a PRP test for a check, since only residues of the same kind can be compared.
+// Chooses between a Lucas-Lehmer and a PRP test when this node checks another node's result by testing the exponent
+// again. The choice matters because only residues (final values) of the same kind of test can be compared. Used by
+// ../work/next-test.ts.
 import type { KnownRecord } from "../../knowledge/table.ts";
 import type { TestKind } from "../events.ts";
 import type { Evidence } from "./evidence.ts";

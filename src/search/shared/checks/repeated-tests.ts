@@ -1,7 +1,8 @@
-// The residues that a test of this node has reproduced: they were known before it ended, from another key or from an
-// earlier test here. No journal shows that order, so the agenda stores this list. Such a residue is certain
-// (../../knowledge/evaluation.ts), and its exponent is not tested again. There are two kinds of test, so no exponent is
-// tested more than three times.
+// Remembers the residues (final values of tests) that this node has reproduced: its test ended with a residue that was
+// already known, from another key or from an earlier test here. Such a residue counts as certain
+// (../../knowledge/evaluation.ts), and its exponent is not tested again. With two kinds of test, no exponent is
+// therefore tested more than three times. Journals don't show which result came first, so ../agenda.ts stores this
+// list.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { type PackedRecord, packRecord } from "../../record.ts";
 import type { RepeatedTest } from "../stored-agenda.ts";

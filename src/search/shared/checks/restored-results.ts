@@ -57,11 +57,12 @@ export class RestoredResults {
 		for (const record of unwritten) evidence.addOwnResult(now, record);
 		for (const { exponent } of disputes.all) this.#contested.add(exponent);
 		review.run(now, [...this.#contested], this.#newlyTrusted);
-		// An earlier run has already logged the newly trusted keys.
+		// Don't report the newly trusted keys: an earlier run has already logged them.
 		review.consequences.trusted.length = 0;
 		postponed.deleteIf((exponent) => evidence.isResolved(exponent));
 		checks.limitRestoredPause(now);
-		// A prime that was found together with a mistake under an earlier key has not been reported.
+		// Report the primes among the unpublished results. If a prime was found just as a mistake retired the previous key,
+		// it has not been reported yet.
 		for (const { exponent } of unwritten.filter(claimsPrime)) {
 			const claimant = evidence.claimantOf(exponent);
 			review.consequences.primes.push({ exponent, isFound: claimant === undefined, claimant, isRestored: true });

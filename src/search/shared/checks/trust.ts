@@ -10,8 +10,8 @@ export const OWN = 0;
 
 /**
  * How many keys a node trusts before it has checked any result itself. Each check allows KEYS_PER_CHECK more, so a
- * newcomer to a network of 4,000 nodes needs 125. The limit exists because keys are free and residues can be copied:
- * only a result that this node checks afterwards shows real work.
+ * newcomer to a network of 4,000 nodes needs 125 checks. The limit exists because keys are free and residues can be
+ * copied: only a result that this node checks afterwards shows real work.
  */
 export const KEYS_WITHOUT_CHECK = 16;
 export const KEYS_PER_CHECK = 32;
@@ -77,7 +77,10 @@ export class Trust {
 		return [...this.#rejected];
 	}
 
-	/** The number of the key's results that trusted keys have confirmed. A key in `#waiting` always needs one more. */
+	/**
+	 * The number of the key's results that trusted keys have confirmed. For a key in `#waiting`, returns one less than is
+	 * needed for trust.
+	 */
 	confirmed(key: number): number {
 		return this.#waiting.has(key) ? CONFIRMATIONS_FOR_TRUST - 1 : this.confirmedExponents(key).size;
 	}
@@ -104,7 +107,8 @@ export class Trust {
 	addAgreements(later: number, earlier: readonly number[], exponent: number): number[] {
 		const trusted = earlier.filter((key) => this.isTrusted(key)).slice(0, MAX_PAIRS_PER_RESULT);
 		const untrusted = earlier.filter((key) => this.isUntrusted(key));
-		// The first trusted keys confirm everybody, so that copies cannot crowd out an honest key.
+		// The first few trusted keys with this residue are paired with every untrusted key, so that keys that copy the
+		// residue cannot crowd out an honest one.
 		const confirmsAll = this.isTrusted(later) && trusted.length < MAX_PAIRS_PER_RESULT;
 		const paired = [...trusted, ...(confirmsAll ? untrusted : untrusted.slice(0, MAX_PAIRS_PER_RESULT))];
 		if (later === OWN && earlier.length > 0 && paired.length === 0) this.#checkedExponents.add(exponent);

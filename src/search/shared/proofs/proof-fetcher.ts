@@ -13,11 +13,14 @@ import type { PartDependencies } from "../part-dependencies.ts";
 const MIN_BYTES_PER_MS = 16;
 /**
  * The rate limit for requesting proof pieces. A node drops PIECE messages on a link beyond a burst of 100 and 50 per
- * second (protocol/limits.ts). Requests and answers count together, so two nodes that download from each other get half
- * each.
+ * second (protocol/limits.ts). Requests and answers both count towards that limit, so two nodes that download from each
+ * other get half each.
  */
 const REQUEST_RATE = { intervalMs: 1_000 / 48, burstMs: 800 };
-/** A partner counts as downloading for this long after its latest request. */
+/**
+ * For this long after a partner requests a proof piece, it counts as downloading from this node, and the two directions
+ * share the link's rate limit.
+ */
 const SHARED_RATE_MS = 2_000;
 /** How many interrupted downloads stay on disk. The largest are kept. */
 const MAX_INTERRUPTED = MAX_CONCURRENT_PROOFS;
@@ -43,7 +46,7 @@ interface Download {
 	 * pieces of the others.
 	 */
 	isFromOneSource: boolean;
-	/** When the source was first asked, and for which byte. */
+	/** When the download from the current partner began. `firstByte` is the offset at which it began. */
 	startedAt: number;
 	firstByte: number;
 	/** When the latest piece was requested; null while the request waits for the rate limit. */
@@ -64,8 +67,8 @@ export class ProofFetcher {
 	/** When the partner on each link last requested a piece. */
 	readonly #askedAt = new Map<number, number>();
 	/**
-	 * When each running check began, by exponent, even if its download was aborted later. proofs.ts removes the entry
-	 * when the verdict arrives.
+	 * When each running proof check began, by exponent, even if its download was aborted later. proofs.ts removes the
+	 * entry when the verdict arrives.
 	 */
 	readonly awaitingVerdict = new Map<number, number>();
 	/** When the rate limit allows a request that is waiting for it. */
@@ -102,12 +105,12 @@ export class ProofFetcher {
 		};
 		this.#downloads.set(proof.exponent, download);
 		if (storedBytes !== proof.bytes) return this.#tryNextPartner(now, download);
-		// A restart has interrupted the check, which needs no partner to continue.
+		// The whole file was downloaded before the restart, so go straight to checking it.
 		download.receivedBytes = storedBytes;
 		this.check(now, proof);
 	}
 
-	/** Whether a partner has been found that has the file. */
+	/** Whether the partner currently asked for the exponent's proof file has delivered any of it. */
 	hasSource(exponent: number): boolean {
 		const download = this.#downloads.get(exponent);
 		return download !== undefined && download.receivedBytes > download.firstByte;
@@ -178,8 +181,8 @@ export class ProofFetcher {
 			if (source === undefined || !this.#isConnected(source) || isSlow || (isOverdue && !download.isDelivering)) {
 				this.#tryNextPartner(now, download);
 			} else if (requestedAt === null || isOverdue) {
-				// A node of an earlier release ignores the rate when it downloads from this one, so a piece can still be
-				// dropped.
+				// Repeat an overdue request once. A piece may have been dropped, because nodes of earlier releases ignore the
+				// link's rate limit when they download from this node.
 				if (isOverdue) download.isDelivering = false;
 				this.#requestPiece(now, download, source);
 			}

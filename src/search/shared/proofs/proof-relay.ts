@@ -69,7 +69,10 @@ export class ProofRelay {
 		return this.#running.has(exponent);
 	}
 
-	/** Fetches the proof file that the notice offers now, even if there is no room to keep it for long. */
+	/**
+	 * Immediately downloads the proof file that the notice offers, even if the disk quota leaves no room to keep it for
+	 * long.
+	 */
 	download(now: number, notice: Notice): void {
 		const offer = this.#read(now, notice);
 		if (offer === undefined || this.#running.has(offer.exponent)) return;
@@ -190,7 +193,7 @@ export class ProofRelay {
 
 	/**
 	 * Whether work on the offered proof may start now. Each key gets one slot, so that a slow one does not hold up the
-	 * others. Primes share a separate slot, since a check takes hours.
+	 * others. Proofs of primes share a separate slot, since a check takes hours.
 	 */
 	#hasFreeSlot({ exponent, hash, journal, primeResidue }: Offer): boolean {
 		const running = [...this.#running.values()];

@@ -35,7 +35,8 @@ export function nextTest(now: number, search: Search): Test | undefined {
 		nextCheck(now, search, { skipsDoubleChecks: isOwnTurn }) ??
 		nextOwnTest(now, search) ??
 		(isOwnTurn ? nextCheck(now, search, { skipsDoubleChecks: false }) : undefined);
-	// Any peer can trigger the other kinds of check, so they do not reset the count.
+	// Only a test from this node's own blocks resets the count of consecutive double checks, since any peer can trigger
+	// the other kinds of check.
 	if (test?.reason === "own-block") doubleChecks.inARow = 0;
 	else if (test?.reason === "double-check" && !isOwnTurn) doubleChecks.inARow++;
 	return test;
@@ -57,7 +58,8 @@ function nextCheck(
 				!evidence.isResolved(exponent) && scheduler.reservations.rivalsOf(now, exponent).length > 0;
 			if (skipsDoubleChecks || isLeftToOthers) continue;
 		}
-		// At the end of the range the worker is idle anyway, so it does not wait for a missing file.
+		// Run a final double check as a test if its proof file cannot be downloaded: at the end of the range the worker is
+		// idle anyway.
 		const isOverdue = evidence.checks.doubleChecks.final.includes(exponent) && proofs.isMissing(exponent);
 		if (proofs.checkInsteadOfTest(exponent, reason) && !isOverdue) continue;
 		evidence.checks.onTestStarted(now, check);
@@ -70,7 +72,8 @@ function nextOwnTest(now: number, search: Search): Test | undefined {
 	const { evidence, scheduler } = search;
 	const exponent = search.isSearching ? scheduler.next(now) : undefined;
 	if (exponent === undefined) return undefined;
-	// Only the disputed kind of test can decide a dispute.
+	// For a disputed exponent, run the kind of test (LL or PRP) whose residues conflict, since no other can decide the
+	// dispute.
 	return {
 		exponent,
 		reason: "own-block",

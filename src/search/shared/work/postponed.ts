@@ -6,8 +6,8 @@ import type { PartDependencies } from "../part-dependencies.ts";
 import type { Postponement } from "../stored-agenda.ts";
 
 /**
- * A test is postponed for this time plus the time of POSTPONE_TESTS tests. That is usually enough to find out whether
- * the key can be trusted.
+ * When an untrusted key publishes a residue, this node postpones its own test of the exponent for this time plus the
+ * time of POSTPONE_TESTS tests. That is usually enough to find out whether the key can be trusted.
  */
 export const POSTPONE_MS = 300_000;
 export const POSTPONE_TESTS = 15;
