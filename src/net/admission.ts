@@ -38,7 +38,10 @@ export class ConnectionGate {
 		return this.#bucket(`crowd ${source}`, nowMs, CROWD_CONNECTION_RATE).take(nowMs);
 	}
 
-	/** Counts a failed handshake against the strict rate limit, which in a private network applies only to failures. */
+	/**
+	 * Counts a failed handshake against the host's `inboundPerSecond` limit. In a private network, only failed handshakes
+	 * count towards that limit.
+	 */
 	onFailedHandshake(host: string, nowMs: number): void {
 		this.#strangerBucket(sourceOf(host), nowMs).take(nowMs);
 	}

@@ -40,13 +40,13 @@ type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 type Grouping = "source" | "network";
 
 /**
- * The fraction of all links that each criterion protects from eviction: being useful, being fast, and being the first
- * of a group.
+ * The fraction of all links that each criterion protects from eviction: being useful, being fast, and being the oldest
+ * link of a network or IP address.
  */
 const PROTECTED_FRACTION = 1 / 8;
 /**
- * The evicted link is a random one of this many newest candidates. So a flood mostly churns these slots, and an honest
- * link among them has a chance.
+ * The link to evict is picked at random among this many of the newest candidates. A connection flood then mostly
+ * displaces its own links, and a new honest link has a chance to survive.
  */
 const MAX_CANDIDATES = 16;
 
@@ -83,7 +83,8 @@ export class ConnectionSlots {
 		const isNetworkFull = hasItsShare && !isOnLan;
 		if (!isNetworkFull && all.length < slotCount) return {};
 
-		// A LAN may exceed the limit while slots are free. After that, its sources compete with each other.
+		// A LAN may exceed `linksPerNetwork` while slots are free. Once they are full, a newcomer from that LAN can only
+		// displace another link from the same LAN.
 		const rivals = hasItsShare ? sameNetwork : all;
 		// The only peer from its network skips the greylist, or a flood could lock it out by getting it evicted once.
 		const isLone = !isOnLan && sameNetwork.length === 0;
@@ -98,7 +99,8 @@ export class ConnectionSlots {
 			return { refusal: isNetworkFull && isVisitor === true ? "too many links of one network" : "too many links" };
 		}
 		this.remove(evicted.link);
-		// A silent link is not greylisted: it has not been introduced to other nodes, so it has nowhere else to go.
+		// Don't greylist a peer that was evicted before its first message. It has not been told about other nodes, so it
+		// has nowhere else to go.
 		if (!evicted.isSilent) this.#greylist.add(evicted.source, nowMs);
 		return { evicted: evicted.link };
 	}

@@ -12,7 +12,9 @@ export const GREYLIST_MS = 45_000;
 const MAX_SOURCES = 10_000;
 
 export class Greylist {
-	/** The first and the latest of each source's current series of attempts. */
+	/**
+	 * For each evicted IP address: the times of the first and the latest of its current series of reconnection attempts.
+	 */
 	readonly #attempts = new Map<string, { firstAtMs: number; latestAtMs: number }>();
 
 	add(source: string, nowMs: number): void {

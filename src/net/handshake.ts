@@ -25,7 +25,7 @@ const TLS_OPTIONS: SecureContextOptions = {
 let context: SecureContext | undefined;
 /** The length of a network key proof over the DHT: HANDSHAKE_BYTE followed by an HMAC-SHA256. */
 const PROOF_BYTES = 33;
-/** How long a peer has to prove the network key: two round trips to anywhere, plus a lost packet. */
+/** How long a peer has to prove the network key: two round trips to anywhere in the world, plus a lost packet. */
 const PROOF_TIMEOUT_MS = 5_000;
 /** The first byte of a TLS handshake. No line of JSON begins with it. */
 export const HANDSHAKE_BYTE = 0x16;
@@ -39,8 +39,8 @@ export type Direction = "dialled" | "accepted";
  */
 export const KEY_REQUIRED_BYTES = Buffer.from("\n\n\n");
 /**
- * What a node without a network key replies to a handshake. It is longer than a TLS record header and invalid as one,
- * so TLS fails immediately.
+ * What a node without a network key replies to a handshake. It is longer than a TLS record header and invalid as such a
+ * header, so TLS fails immediately.
  */
 export const NO_KEY_BYTES = Buffer.from("\n".repeat(8));
 

@@ -9,14 +9,18 @@ import { resolveName } from "../platform/dns.ts";
 interface LookupOptions {
 	/** Where this node listens. */
 	readonly bound: Address | undefined;
-	/** Where the peer that supplied the name is; null if no peer did. */
+	/**
+	 * Where the peer that supplied the host name is located (this machine, a private network or the internet); null if
+	 * the name did not come from a peer.
+	 */
 	readonly learnedFrom: Reach | null;
 	readonly signal: AbortSignal;
 }
 
 /**
- * Returns the IP addresses to try. For a name, it omits this node's own, and any that is nearer than the peer that
- * supplied the name: otherwise a peer on the internet could make this node connect to local services.
+ * Returns the IP addresses to try. For a name, it omits this node's own, and any that is more local (loopback or
+ * private) than the peer that supplied the name: otherwise a peer on the internet could make this node connect to local
+ * services.
  */
 export async function hostsToDial(
 	{ host: name, port }: Address,

@@ -20,17 +20,21 @@ export const READ_SLICE_MS = 1;
  */
 export const LINES_BETWEEN_CLOCK_READS = 16;
 
-/** The length of a pause as a multiple of the reading time before it: 1 ms of reading in 2.5 ms is 2/5 of a CPU. */
+/**
+ * After reading, links with heavy traffic pause for this multiple of the time spent reading. That allows 1 ms of
+ * reading in every 2.5 ms, or 2/5 of a CPU.
+ */
 export const PAUSE_FACTOR = 1.5;
 /** Replaces PAUSE_FACTOR during a sustained flood: 1 ms of reading in 8 ms. */
 export const FLOOD_PAUSE_FACTOR = 7;
 /**
- * The size of the leaky bucket that detects floods, as the time in which reading without pauses would fill it. The
- * initial sync of a million records takes less.
+ * The size of the leaky bucket that detects floods: this much uninterrupted reading would fill it. The initial sync of
+ * a million records takes less.
  */
 export const READ_BURST_MS = 1_500;
 /**
- * The longest pause that work other than reading can cause, because that work may have nothing to do with the peers.
+ * During a flood, CPU time spent outside reading also lengthens the pause between reads, but only up to this limit,
+ * because that work may have nothing to do with the peers.
  */
 const MAX_PAUSE_MS = 200;
 /** How often the process's CPU time is queried, which takes longer than processing a line. */
@@ -47,7 +51,7 @@ interface Cost {
 }
 /**
  * Added to the cost of a read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks
- * would stay light and use 2/5 of a CPU.
+ * would keep their high priority and use 2/5 of a CPU.
  */
 const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /**
@@ -57,12 +61,14 @@ const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 const PARTIAL_MESSAGE_COST: Cost = { ms: 0.25, bytes: 500 };
 const MIN_MESSAGE_BYTES = 64;
 /**
- * The most that one line is charged, twice what an expensive line takes. If a line takes longer, the excess probably
- * went to garbage collection or another process, and is not charged.
+ * The most processing time that a link is charged for one line, twice what an expensive line takes. Any excess probably
+ * went to garbage collection or another process.
  */
 const MAX_LINE_MS = 0.5;
 
-/** A link, as the scheduler sees it. The two times belong to the scheduler, and start at 0. */
+/**
+ * A link, as the scheduler sees it. `virtualTimeMs` and `heavyUntilMs` start at 0, and only the scheduler changes them.
+ */
 export interface Reader {
 	/** Processes one line, or fetches more bytes; returns false when nothing is left. */
 	readLine(): boolean;
@@ -79,8 +85,8 @@ export class ReadScheduler {
 	/** Links that have unprocessed bytes. */
 	readonly #waiting = new Set<Reader>();
 	/**
-	 * The highest virtual time at which a read has started. A link that was idle resumes from here, so it cannot save up
-	 * time.
+	 * The fair-queueing clock: the highest `virtualTimeMs` at which any link has started a read. A link that was idle
+	 * resumes from this value, so it cannot save up reading time.
 	 */
 	#virtualTimeMs = 0;
 	/** The current turn of reading; undefined between turns. */
@@ -100,7 +106,7 @@ export class ReadScheduler {
 	onReadable(reader: Reader): void {
 		if (this.#waiting.has(reader)) return;
 		const nowMs = performance.now();
-		// A new link starts out light, but with no allowance saved up.
+		// A new link starts with high priority ("light"), but with no byte allowance saved up.
 		reader.heavyUntilMs ||= nowMs;
 		reader.virtualTimeMs = Math.max(reader.virtualTimeMs, this.#virtualTimeMs);
 		const turnEndMs = this.#beginTurn(nowMs) + READ_TURN_MS;
@@ -120,8 +126,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * Begins a turn unless one is running, and returns its start. The turn ends when the event loop runs its immediates,
-	 * after polling the sockets.
+	 * Begins a turn of reading (see READ_TURN_MS) unless one is running, and returns its start. The turn ends when the
+	 * event loop runs its immediates, after polling the sockets.
 	 */
 	#beginTurn(nowMs: number): number {
 		this.#turn ??= { startMs: nowMs, end: setImmediate(() => this.#nextTurn()) };
@@ -151,7 +157,10 @@ export class ReadScheduler {
 		}, pauseMs);
 	}
 
-	/** Returns a light link if one is waiting, otherwise the link with the lowest virtual time. */
+	/**
+	 * Chooses the next link to read: a low-traffic ("light") link if one is waiting, otherwise the link that has had the
+	 * least reading time.
+	 */
 	#pickReader(nowMs: number): Reader | undefined {
 		let lowest: Reader | undefined;
 		for (const reader of this.#waiting) {
@@ -162,8 +171,8 @@ export class ReadScheduler {
 	}
 
 	/**
-	 * Reads from one link for a slice, or for the rest of the turn if no other link waits. Returns true if the link has
-	 * no more lines.
+	 * Reads from one link for READ_SLICE_MS, or for the rest of the turn if no other link waits. Returns true if the link
+	 * has no more lines.
 	 */
 	#serve(reader: Reader, nowMs: number, turnEndMs: number): boolean {
 		const othersWaiting = this.#waiting.size - Number(this.#waiting.has(reader));

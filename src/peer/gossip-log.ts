@@ -1,5 +1,5 @@
-// The peer's part of the log: the events of the core, one line for each new PRIME, and a summary at growing intervals.
-// Peers can send new PRIMEs at any rate, so those lines are rate-limited.
+// Writes the log lines for peer.ts: the events that the protocol and the search report, one line for each new PRIME,
+// and a summary at growing intervals. Peers can send new PRIMEs at any rate, so those lines are rate-limited.
 import { dropOldest } from "../common/drop-oldest.ts";
 import { isKnownMersenne } from "../common/known-primes.ts";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
@@ -46,11 +46,17 @@ interface Dependencies {
 	readonly status: () => ProtocolStatus;
 }
 
-/** The rate limit for gossip lines. The burst covers the greetings in a large class, and a flood adds 300 kB a day. */
+/**
+ * The rate limit for logging new PRIMEs. The burst covers the PRIMEs exchanged when a large class connects, and a flood
+ * adds 300 kB of log a day.
+ */
 const LINE_RATE: Rate = { burst: 100, perSecond: 1 / 60 };
-/** The number of rate-limited lines is logged this long after the first of them. */
+/** How long after the rate limit first suppresses a log line the number of suppressed lines is logged. */
 const WITHHELD_REPORT_MS = 60_000;
-/** How many logged PRIMEs are remembered, so that a greeting is not logged again when it is resent with signatures. */
+/**
+ * How many logged PRIMEs are remembered, so that a PRIME is not logged again when a new peer resends it with its
+ * signature.
+ */
 const MAX_REMEMBERED_PRIMES = 256;
 /**
  * The first interval between summary lines. It then doubles, so they are frequent at startup but total only 1 MB a
@@ -68,7 +74,10 @@ export class GossipLog {
 	#largestLogged = 2;
 	/** "ORIGINATOR MSG_ID" of the latest PRIMEs that were logged. */
 	readonly #logged = new Set<string>();
-	/** The pending log lines, each keyed by the last output that sends its PRIME, since the driver may hold that back. */
+	/**
+	 * The log lines for PRIMEs that have yet to be sent, keyed by the PRIME's last "send" output. The driver may delay
+	 * that output, and the line is written when it is performed.
+	 */
 	readonly #waiting = new WeakMap<AnyOutput, GossipEvents["gossip"]>();
 
 	constructor(dependencies: Dependencies) {
@@ -82,7 +91,7 @@ export class GossipLog {
 
 	/** Finds the new PRIMEs among the outputs for one input, before these are performed. */
 	decided(all: readonly AnyOutput[], now: number): void {
-		// The outputs of the search are of no interest here.
+		// The cast is safe, because the loop below skips the search's outputs.
 		const outputs = all as readonly NodeOutput[];
 		let own: number | undefined;
 		for (const output of outputs) {

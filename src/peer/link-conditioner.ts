@@ -29,8 +29,8 @@ export interface LinkConditions {
 export type ConditionerMessage =
 	| { readonly type: "conditions"; readonly conditions: LinkConditions }
 	/**
-	 * One step of a pause: releases the messages that were sent before this time (ms since 1970). The answers to them
-	 * wait for the next step.
+	 * Advances a paused cluster by one step: releases the messages that were sent before this time (ms since 1970). The
+	 * answers to them wait for the next step.
 	 */
 	| { readonly type: "step"; readonly before: number }
 	/**
@@ -38,7 +38,7 @@ export type ConditionerMessage =
 	 */
 	| { readonly type: "turn" };
 
-/** Reports to the cluster how many messages a pause holds. */
+/** Reports to the cluster how many outgoing messages this node is holding back while paused. */
 export interface HeldReport {
 	readonly type: "held";
 	readonly count: number;
@@ -59,7 +59,7 @@ interface Dependencies<Sent> {
 	readonly wake: () => void;
 }
 
-/** The shortest interval between two reports to the cluster. */
+/** The shortest interval between two reports of the number of held messages to the cluster. */
 const REPORT_DELAY_MS = 50;
 
 /** One copy of a message, to one peer. */

@@ -32,8 +32,8 @@ export class SystemClock implements Clock {
 	readonly now = (): number => performance.timeOrigin + performance.now();
 
 	/**
-	 * Replaces the previous timer. The driver calls this after every input, mostly with the same time. So the real timer
-	 * is set only if that changes, and once per turn of the event loop.
+	 * Replaces the previous timer. The driver calls this after every input, mostly with the same time. So setTimeout() is
+	 * called only if the time changes, and at most once per turn of the event loop.
 	 */
 	setTimer(time: number, wake: () => void): void {
 		if (this.#deadline?.time === time && this.#deadline.wake === wake) return;
@@ -69,8 +69,8 @@ export class SystemClock implements Clock {
 		// Round up: Node truncates the delay, and a timer that fires early would have to be set again.
 		const waitMs = Math.max(Math.min(Math.ceil(this.#deadline.time - this.now()), MAX_TIMER_MS), 0);
 		clearTimeout(this.#timer);
-		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that no peer looks silent
-		// whose message has already arrived.
+		// Node runs timers before it reads sockets. setImmediate() lets it read them first, so that a peer does not look
+		// silent when its message has already arrived.
 		this.#timer = setTimeout(() => setImmediate(() => this.#fire()), waitMs);
 	}
 

@@ -1,5 +1,6 @@
-// The one rule that names the finder of a prime. It is a total order on the candidates, so that the order in which a
-// node learns of them does not matter.
+// Decides who is credited with a prime when several nodes (candidates) claim to have found it. The protocol (keys.ts)
+// and the search's reports share this rule. It is a total order, so the order in which a node learns of the candidates
+// does not matter.
 import { isSigned, type PrimeMessage } from "./messages/kinds.ts";
 
 export interface Candidate {

@@ -92,6 +92,6 @@ export type Routine = (state: State) => readonly RoutineAction[];
 /**
  * Makes fields optional to write, but not "possibly undefined" to read, so that tests written without them and
  * functions that rely on them both compile. The compiler adds no `undefined` to a type that mentions `void`, and the
- * contradiction then reduces that part to `never`.
+ * impossible intersection around `void` then reduces to `never`.
  */
 type Omissible<Fields> = { [Name in keyof Partial<Fields>]: Fields[Name] | (void & { is: true } & { is: false }) };

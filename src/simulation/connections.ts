@@ -1,6 +1,7 @@
-// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge. Messages arrive in order
-// after a random delay, and are lost only if the connection is. A dial can be refused or time out, and either direction
-// between two hosts can be cut. The tests' simulator adds further failures.
+// Simulated TCP connections in virtual time, for the nodes of network.ts and for the judge, which tests users'
+// implementations of the protocol. Messages arrive in order after a random delay, and are lost only if the connection
+// is. A dial can be refused or time out, and either direction between two hosts can be cut. The tests' simulator adds
+// further failures.
 import type { SeededRandom } from "./random.ts";
 import type { Clock } from "./clock.ts";
 import type { LinkOpened } from "../protocol/events.ts";

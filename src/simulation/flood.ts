@@ -1,4 +1,5 @@
-// Follows one test broadcast through a simulated network until it has ended, and counts its copies.
+// Measures how a test broadcast (a "flood": one PRIME message that nodes forward until its ttl runs out) spreads
+// through a simulated network (network.ts). It counts the nodes reached, the copies sent and the duplicates.
 import { MAX_VALID_TTL } from "../protocol/base/limits.ts";
 import type { AnyMessage } from "../protocol/messages/kinds.ts";
 import type { ObservedMessage, SimulatedNode, Simulation } from "./network.ts";
@@ -39,7 +40,8 @@ export class FloodCounter {
 		this.#flood = flood;
 		from.feed({ type: "rumour", ttl });
 		simulation.advance(MIN_FLOOD_MS);
-		// A user's function may pass copies around forever. No copy whose ttl decreases lives this long.
+		// Stop waiting once no new node has been reached for longer than any valid ttl allows. A user's respond function
+		// may forward copies forever.
 		const isEndless = (): boolean => clock.now - flood.lastReachedAt > (MAX_VALID_TTL + 1) * connections.maxHopMs;
 		while (!isEndless() && connections.isInTransit((message) => this.#isCopy(message))) {
 			simulation.advance(connections.maxHopMs);

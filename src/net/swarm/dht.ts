@@ -68,7 +68,8 @@ interface DhtOptions {
  */
 export async function openDht({ package: Dht, host, port }: DhtOptions): Promise<() => Promise<void>> {
 	const bindAddress = isLoopback(host) ? "127.0.0.1" : "0.0.0.0";
-	// Each node also binds an ephemeral port, which must not be the fixed port of a later node.
+	// Reserve all fixed ports first. Each DHT node also binds an ephemeral port, which could otherwise be the fixed port
+	// of a later node.
 	const reservations: Socket[] = [];
 	for (let index = 0; index < NODE_COUNT; index++) reservations.push(await reservePort(port + index, bindAddress));
 	const nodes: HyperDHT[] = [];

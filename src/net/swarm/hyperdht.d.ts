@@ -63,7 +63,9 @@ declare module "hyperdht" {
 	interface ConnectOptions {
 		/** Called before hole punching, but not if both routers map each connection to a different port. */
 		readonly holepunch: () => boolean;
-		/** Nodes of the DHT that get the handshake before any search. The other node itself may be one. */
+		/**
+		 * The DHT nodes that are sent the handshake before any lookup. The list may include the target node itself.
+		 */
 		readonly relayAddresses?: readonly DhtAddress[];
 		/** The keys of candidate relays. hyperdht uses one of them. */
 		readonly relayThrough?: readonly Buffer[];
@@ -143,8 +145,7 @@ declare module "blind-relay" {
 	export class Server {
 		constructor(options: { readonly createStream: (options: object) => RawStream });
 		/**
-		 * Accepts a relay client. The result emits "pair" (isInitiator, token, stream) when both ends of a pair have
-		 * requested it. Each has its own stream at the relay.
+		 * Accepts a relay client. The result emits "pair" (isInitiator, token, stream) when both ends of a pair have requested it. Each end has its own stream at the relay.
 		 */
 		accept(stream: SecretStream, options: { readonly id: Buffer }): EventEmitter;
 	}

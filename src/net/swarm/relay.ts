@@ -62,7 +62,7 @@ export class Relay {
 		if (this.#listener?.dht !== dht) this.#listener = { dht, server: await this.#listen(dht) };
 		if (dht.destroyed) return;
 		const query = dht.announce(RELAY_TOPIC, this.#keyPair, this.#listener.server.relayAddresses);
-		// If too few nodes answer, the next call tries again.
+		// Ignore the failure if too few DHT nodes answer: the next announce() tries again.
 		await query.finished().catch(() => {});
 	}
 

@@ -52,7 +52,7 @@ export interface RendezvousOptions {
 
 /**
  * The preferred UDP port. hyperdht tries five ports from this one on, then any. `gimps-node dht` uses the four ports
- * below it by default, and may be started here later.
+ * below it by default, and may be started on this machine later.
  */
 const FIRST_PORT = 49_741;
 
@@ -79,7 +79,7 @@ export class Rendezvous {
 		const nodes = this.#dht?.toArray({ limit: MAX_REMEMBERED_NODES }) ?? [];
 		if (this.#dht !== undefined) await destroy(this.#dht);
 		if (this.#closing.signal.aborted) return;
-		// If all bootstrap nodes are on this machine, nothing is sent beyond it.
+		// If all bootstrap nodes are on this machine, bind to loopback so that no traffic leaves it.
 		const isLocal = bootstrap?.every(({ host }) => isLoopback(host)) === true;
 		const dht = new Dht({
 			seed,
@@ -102,7 +102,7 @@ export class Rendezvous {
 			return (relayThrough !== null && !dht.randomized) || !admits(host);
 		};
 		this.#server = dht.createServer({ firewall }, (stream) => onAccepted(stream, relayed.has(stream.remotePublicKey)));
-		// Fails without a network connection. The lookups then fail, too, and report it.
+		// Ignore a failure to listen, which happens without a network connection. The lookups then fail too, and report it.
 		await this.#server.listen().catch(() => {});
 	}
 
@@ -146,7 +146,7 @@ export class Rendezvous {
 		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a
 		// symmetric NAT at both ends.
 		let isPunching = false;
-		// Also try the fixed port, which is the only one that survives a restart of the peer.
+		// Also try FIRST_PORT, which is the only one that survives a restart of the peer.
 		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
 		const direct = { holepunch: () => (isPunching = true), relayAddresses };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };

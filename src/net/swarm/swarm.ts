@@ -20,8 +20,8 @@ import { pauseAfterSearch } from "./search-schedule.ts";
  */
 const DIAL_TIMEOUT_MS = 15_000;
 /**
- * A node that is left with too few links searches again after a random part of this time, since many may lose theirs at
- * the same moment.
+ * A node that is left with too few links searches the DHT again after a random delay of up to this long, since many
+ * nodes may lose their links at the same moment.
  */
 const MAX_SEARCH_JITTER_MS = 2_000;
 /**
@@ -143,8 +143,8 @@ export class Swarm {
 		this.#scheduleSearch(pauseAfterSearch(didAnswer, this.#needsLinks ? this.#searches : null, Math.random));
 		if (didAnswer) this.#options.onFound(keys.map(addressOfKey), this.#isOffline);
 		this.#isOffline = !didAnswer;
-		// Nodes on metered connections are not in the DHT, but they connect to others. A node with such a link is not
-		// alone.
+		// Warn only if there are no links either. Nodes on metered connections are not listed in the DHT, but may have
+		// connected to this one.
 		if (keys?.length === 0 && this.#linkCount === 0 && this.#searches === SEARCHES_BEFORE_WARNING) {
 			this.#options.onNobodyFound();
 		}

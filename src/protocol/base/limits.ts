@@ -1,8 +1,8 @@
 // The limits and intervals of the base protocol (docs/protocol/base.md). Some are the defaults of command-line options.
 
 /**
- * By default a node searches every 10 s and pings every 5 s. Every second it evicts the peers that have been silent for
- * more than 10 s.
+ * The default intervals of the periodic routines: a node searches every 10 s and pings every 5 s. Every second it
+ * evicts the peers that have been silent for more than 10 s.
  */
 export const GENERATE_INTERVAL_MS = 10_000;
 export const PING_INTERVAL_MS = 5_000;

@@ -21,7 +21,7 @@ export type Timing = Readonly<typeof TIMING>;
 
 export type Routine = "generate" | "ping" | "evict" | "catchUp";
 
-/** With generateEveryMs 0, a failed search is repeated within this time. */
+/** How soon a failed search is restarted if `generateEveryMs` is 0. */
 const SEARCH_RETRY_INTERVAL_MS = 1_000;
 
 export class Routines {

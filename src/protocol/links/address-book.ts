@@ -27,9 +27,12 @@ import { byLastDial, MAX_LEARNED_ADDRESSES, TcpAddresses } from "./tcp-addresses
 /** Whether there is a link to the node with this id, or to the DHT node with this address. */
 type IsLinked = (id: number | null, address: string) => boolean;
 
-/** With links to this many peers, a node stops redialling peers that are full. */
+/** With links to this many peers, a node stops redialling peers that refused it because they had too many links. */
 const ENOUGH_PEERS = 3;
-/** The pause after an unanswered probe of a lost peer. A probe costs about as much as one PING. */
+/**
+ * A node dials its lost peers one at a time ("probes"), and pauses this long after each unanswered dial. A probe costs
+ * about as much as one PING.
+ */
 export const TRY_INTERVAL_MS = 10_000;
 /**
  * A node that has lost a peer dials at least this many peers. If each dialled only one, the former neighbours of a
@@ -81,8 +84,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * If a probe is due, chooses the lost address that was dialled longest ago. Anybody can supply addresses, so those at
-	 * which a node has answered come first in every other probe.
+	 * Chooses a lost peer to dial, if such a probe is due: the one that was dialled longest ago. Anybody can supply
+	 * addresses, so every second probe prefers addresses at which a node has answered before.
 	 */
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
@@ -263,7 +266,8 @@ export class AddressBook {
 			const isTcp = "kind" in entry;
 			const source =
 				isTcp && entry.kind === "configured" ? "configured" : history.isRemembered ? "remembered" : "learned";
-			// With a duplicate id, the open link leads to the other node.
+			// After a "duplicate-id" failure the address is not connected: the open link with this id leads to a different
+			// node.
 			if (isLinked(id, address) && history.failure?.cause !== "duplicate-id") {
 				return { address, id, source, state: "connected", lastSeenAt: now + this.#clockLagMs(), failure: null };
 			}
@@ -310,7 +314,7 @@ export class AddressBook {
 
 	#addRestored(now: number, peer: StoredPeer): void {
 		const unixMs = now + this.#clockLagMs();
-		// The system clock may have been set back since the peer was stored.
+		// Clamp the time to the present, since the system clock may have been set back after the peer was stored.
 		const lastSeenAt = Math.min(peer.lastSeenAt ?? unixMs, unixMs);
 		const list = this.#listOf(peer.address);
 		list.addRestored(now, peer, unixMs - lastSeenAt);

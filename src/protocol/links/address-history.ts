@@ -1,4 +1,5 @@
-// What a node has observed at one address, over TCP or the DHT. address-book.ts keeps it up to date.
+// The connection history of one peer address (TCP or DHT): when the peer was last seen, and why the last dial failed.
+// address-book.ts keeps it up to date, and uses it for status reports and to forget dead addresses.
 import { type Cause, type Diagnosis, OFFLINE } from "./diagnosis.ts";
 
 /** An address whose node has not been seen for this long is forgotten when the next attempt fails. */
@@ -13,7 +14,7 @@ export class AddressHistory {
 	lastSeenAt: number | null = null;
 	/** Why the last attempt failed; null if it succeeded, or if there was none. */
 	failure: Diagnosis | null = null;
-	/** Whether an attempt in this run has got past the name lookup. */
+	/** Whether any dial of this address since startup has got past the DNS lookup. */
 	hasResolved = false;
 	/** The failure causes that were logged since the node was last seen, so that retries do not repeat them. */
 	readonly loggedCauses = new Set<Cause>();
@@ -25,8 +26,8 @@ export class AddressHistory {
 	}
 
 	/**
-	 * Whether the address can be forgotten. Being offline does not count, so a machine that starts without a network
-	 * after a long break keeps its addresses.
+	 * Whether the address can be forgotten. A failure because this machine is offline does not count, so a machine that
+	 * starts without a network after a long break keeps its addresses.
 	 */
 	hasExpired(unixMs: number): boolean {
 		return this.failure !== null && this.failure !== OFFLINE && unixMs - (this.lastSeenAt ?? unixMs) > EXPIRY_MS;

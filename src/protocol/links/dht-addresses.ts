@@ -17,8 +17,8 @@ export const MAX_DHT_CANDIDATES = 64;
 /** The most concurrent DHT dials. Connecting through routers (hole punching) is slow and fills their port tables. */
 export const MAX_PARALLEL_DHT_DIALS = 3;
 /**
- * How often a link is replaced: rarely enough to cost little, and often enough that no closed group of nodes lasts a
- * day.
+ * How often a node replaces one of its DHT links with a link to a random node: rarely enough to cost little, and often
+ * enough that no closed group of nodes lasts a day.
  */
 export const DHT_ROTATION_INTERVAL_MS = 600_000;
 /**
@@ -45,7 +45,8 @@ interface Entry {
 	udpAddress: string | null;
 	dialledAt: number;
 	/**
-	 * Whether a DHT search has found the node. If it has only connected to this one, it can be dialled only within a LAN.
+	 * Whether a DHT search has returned this peer. A peer that is known only from an inbound connection can be dialled
+	 * only within a LAN.
 	 */
 	wasFound: boolean;
 	/** When an idle node may be dialled next. */
@@ -121,8 +122,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * The lost peers that address-book.ts may try now. Those on the internet are left to the rotation, since each dial
-	 * there needs a search of the DHT, and many never return.
+	 * The lost LAN peers that address-book.ts may dial now. Lost internet peers are left to the periodic replacement of
+	 * links, since each such dial needs a DHT search, and many of them never return.
 	 */
 	lost(now: number): Entry[] {
 		return this.#inState("idle").filter((entry) => isLostInLan(entry) && now >= entry.dialledAt + MAX_REDIAL_DELAY_MS);
@@ -180,8 +181,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * When another dial may start. While links are missing, a few may run concurrently. With enough links, one starts at
-	 * each rotation.
+	 * When another dial may start. While links are missing, a few may run concurrently. With enough links, a dial starts
+	 * only when a link is due for replacement.
 	 */
 	#mayDialAt(): number {
 		const missingLinks = this.#linkLimits.min - this.#inState("inbound", "outbound").length;

@@ -10,7 +10,7 @@
 import { CONTENDER_TIMEOUT_MS } from "../limits.ts";
 import type { PeerLink } from "./peer-link.ts";
 
-/** The reason for closing a link whose peer id another link holds. */
+/** The close reason for a link that claims a peer id already in use on another link. */
 export const ID_IS_TAKEN = "its id is taken";
 
 export class DuplicateLinks {
@@ -32,7 +32,8 @@ export class DuplicateLinks {
 		const oldStandby = earlier.standby;
 		link.isContender = earlier.opened.direction === link.opened.direction && link.provedKey === null;
 		const diallerOf = ({ opened }: PeerLink): number => (opened.direction === "dialled" ? this.#ownId : peer);
-		// Move the peer to the end of the map, so that closeExpired() handles the pairs in the order in which they arose.
+		// Move the peer to the end of the map, so that closeExpired() handles pairs of duplicate links in the order in
+		// which they arose.
 		if (oldStandby === null) this.active.delete(peer);
 		if (link.isContender || diallerOf(earlier) < diallerOf(link)) this.#activate(earlier, link);
 		else this.#activate(link, earlier);
@@ -41,7 +42,7 @@ export class DuplicateLinks {
 
 	/**
 	 * Closes a peer's standby link once a message shows that the active link works. After simultaneous dials only the
-	 * lower id closes it, or each end might close a different link.
+	 * node with the lower id closes it, or each end might close a different link.
 	 */
 	onMessage(now: number, link: PeerLink): void {
 		const { standby } = link;
@@ -75,8 +76,8 @@ export class DuplicateLinks {
 	}
 
 	/**
-	 * Resolves pairs of links after CONTENDER_TIMEOUT_MS: if only one link has proved a key, closes the other. If the
-	 * active link has a contender and stayed silent, closes it.
+	 * Decides between two links to the same peer after CONTENDER_TIMEOUT_MS: if only one link has proved a key, closes
+	 * the other. Otherwise closes the active link if it has stayed silent since the second link claimed its peer id.
 	 */
 	closeExpired(now: number): void {
 		for (const active of this.active.values()) {

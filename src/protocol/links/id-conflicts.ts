@@ -25,7 +25,8 @@ export class IdConflicts {
 	 * message, if it did: then the node has dialled itself.
 	 */
 	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
-		// `sentOn` is reported when the reply arrives, because it has the address that was dialled.
+		// This node has dialled itself. Only mark the outbound end, `sentOn`: it knows the dialled address, and logs the
+		// warning when the reply reaches it.
 		if (sentOn !== undefined) return void (sentOn.diagnosis = SELF);
 		link.diagnosis ??= duplicateId(this.#ownId, "that node has the same id as this one");
 		const { address, direction } = link.opened;
@@ -70,7 +71,7 @@ export class IdConflicts {
 	}
 }
 
-/** The peer's address for messages. For an accepted connection it omits the source port, which is arbitrary. */
+/** The peer's address as shown in warnings. For an accepted connection it omits the source port, which is arbitrary. */
 function endpointOf({ opened: { direction, address, host } }: PeerLink): string {
 	return direction === "dialled" ? address : host;
 }

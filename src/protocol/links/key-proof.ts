@@ -105,8 +105,8 @@ const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz
  * The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53 and 54 are all set.
  */
 export function idOfKey(key: string): number {
-	// Nine characters are 54 bits, which a double rounds to 53. That causes the extra 1. It must stay, because peers
-	// compute the same id.
+	// Nine characters are 54 bits, which a double rounds to 53, so some ids come out 1 too high. Don't fix the rounding:
+	// peers must compute the same id.
 	let bits = 0;
 	for (let index = 0; index < 9; index++) bits = bits * 64 + BASE64URL_ALPHABET.indexOf(key.charAt(index));
 	return MIN_KEY_DERIVED_ID + Math.floor(bits / 4);

@@ -33,7 +33,9 @@ export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_R
 export const STABLE_LINK_MS = 15_000;
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
-/** A node that has enough peers redials a full peer after a random pause of one to two times this long. */
+/**
+ * A node that has enough peers redials a peer that had no free slot after a random pause of one to two times this long.
+ */
 export const FULL_PAUSE_MS = 600_000;
 /** A learned address at which another program has answered is left alone for this long. */
 export const NOT_A_NODE_PAUSE_MS = 600_000;
@@ -44,7 +46,10 @@ const MISCONFIGURED_PAUSE_MS = 2_500;
  * may correct the id.
  */
 const OWN_ID_PAUSE_MS = 20_000;
-/** A configured link replaces a learned one only after this time, because the peer may still reject it. */
+/**
+ * A link to a configured peer must last this long before a link to a learned peer is dropped in its favour, because the
+ * configured peer may still reject the connection.
+ */
 const PROBATION_MS = 3_000;
 /**
  * The pause before each rotation, in which a new node replaces its oldest learned link with a random one. There are
@@ -53,7 +58,10 @@ const PROBATION_MS = 3_000;
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** How long after its first link rotation (see ROTATION_PAUSES_MS) a node may still perform the remaining ones. */
 const ROTATION_PERIOD_MS = 45_000;
-/** With fewer learned links than this, none is dropped for a returning peer, as that could partition the network. */
+/**
+ * A node with fewer links to learned peers than this closes none of them when a lost peer reconnects, as that could
+ * partition the network.
+ */
 const MIN_LINKS_TO_DROP_ONE = 4;
 
 type State =
@@ -61,9 +69,12 @@ type State =
 	| "spare"
 	/** Like "spare", but this node has closed the link on purpose, and does not want it back. */
 	| "dropped"
-	/** The first dial is under way. It counts as a link. */
+	/** The first dial is under way. It counts towards the target number of links. */
 	| "dialling"
-	/** A dial after a loss is under way. It does not count as a link, so that others are dialled too. */
+	/**
+	 * A lost peer is being redialled. This does not count towards the target number of links, so other addresses are
+	 * dialled too.
+	 */
 	| "redialling"
 	/** A node has answered the dial. */
 	| "linked"
@@ -80,12 +91,15 @@ type Contact =
 	| "none"
 	/** The peer has been connected, but not by dialling this address. */
 	| "indirect"
-	/** A node answered a dial here, but before a restart, or it has since answered elsewhere. */
+	/**
+	 * A node has answered at this address, but either that was before a restart, or the node has since answered at
+	 * another address.
+	 */
 	| "outdated"
 	/** A node has answered a dial here, and `id` is what it sent. */
 	| "answered";
 
-/** When the list is full, addresses with the lowest rank are evicted first. */
+/** When the address list is full, addresses with the lowest rank are evicted first. */
 const CONTACT_RANK: Readonly<Record<Contact, number>> = { none: 0, indirect: 1, outdated: 2, answered: 2 };
 
 /**
@@ -135,7 +149,7 @@ export class TcpAddresses {
 	readonly #random: () => number;
 	/** The target number of links, from the latest call of takeDue(). */
 	#wantedLinks = Infinity;
-	/** The times of the latest dials to unproven addresses, oldest first. */
+	/** The times of the latest dials to addresses at which no node has ever answered, oldest first. */
 	#unprovenDials: readonly number[] = [];
 	/** The times at which this node has rotated a link (see ROTATION_PAUSES_MS). */
 	#rotations: number[] = [];
@@ -187,8 +201,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * If the list is full, removes the address with the least evidence, and of several the one whose node has been absent
-	 * longest. False if all are in use.
+	 * If the address list is full, removes the address least likely to lead to a node (CONTACT_RANK). Ties go to the one
+	 * whose node has been absent longest. Returns false if all addresses are in use.
 	 */
 	#makeRoom(): boolean {
 		const learned = this.#where(({ kind }) => kind === "learned");
@@ -236,7 +250,7 @@ export class TcpAddresses {
 			.map(({ address, id, state, contact }) => ({
 				address,
 				id: id!,
-				// A restart ends all links, so the linked peers are lost by then.
+				// Store connected peers as lost too, because a restart ends all links.
 				...(["linked", "inbound", "lost", "redialling"].includes(state) && { isLost: true }),
 				...((contact === "none" || contact === "indirect") && { contact }),
 			}));
@@ -264,7 +278,8 @@ export class TcpAddresses {
 			}
 			if (entry.isInUse || now < entry.dueAt) continue;
 			if (entry.state === "full") entry.state = "spare";
-			// What others say about the node at a configured address may be false, so it expires.
+			// Let the id at a configured address expire unless its node has answered there. An id learned from other peers
+			// may be false.
 			const isIdDoubtful = entry.kind === "configured" && entry.contact !== "answered";
 			if (isIdDoubtful && now - entry.dialledAt >= RECENT_MS) entry.id = null;
 			if (isLinked(entry.id, entry.address)) {
@@ -287,8 +302,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Chooses all configured candidates, then learned ones until there are enough links, and then one for a rotation.
-	 * Those that were dialled longest ago come first.
+	 * Chooses the addresses to dial: all configured candidates, then learned ones until there are enough links, least
+	 * recently dialled first. If nothing else is needed, it may pick a random address to replace an old link.
 	 */
 	#choose(now: number, candidates: readonly Entry[]): string[] {
 		const addresses: string[] = [];
@@ -348,7 +363,7 @@ export class TcpAddresses {
 		return this.#unprovenDials.length < MAX_UNPROVEN_DIALS_PER_MINUTE || now - this.#unprovenDials[0]! >= 60_000;
 	}
 
-	/** The lost learned addresses whose pause is over. Call this after takeDue(). */
+	/** The learned addresses of lost peers whose redial delay has passed. Call this after takeDue(). */
 	lost(now: number): Entry[] {
 		return this.#where(({ kind, state, dueAt }) => kind === "learned" && state === "lost" && dueAt <= now);
 	}
@@ -365,8 +380,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The oldest learned links beyond the target. While a configured peer is missing there are none, because any of them
-	 * may be what holds the network together.
+	 * The addresses of the oldest links to learned peers in excess of `target`. Returns none while a configured peer is
+	 * missing, because any of these links may be holding the network together.
 	 */
 	surplus(now: number, target: number): string[] {
 		const count = this.#where(({ state }) => state === "linked").length - target;
@@ -422,9 +437,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Records which node answered at an address. Nodes known only from gossip are probed as a fallback, in case no former
-	 * peer leads back to them. Once one of them answers, that part of the network is reachable, so the others need no
-	 * probe.
+	 * Records which node answered at an address. If it is a lost node known only from gossip, the other such nodes are no
+	 * longer probed. They are only a fallback for reaching their part of the network, and one answer shows that it is
+	 * reachable.
 	 */
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);
@@ -459,8 +474,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Sets the state of an address and of its node's other unused learned addresses, where it would otherwise still count
-	 * as lost.
+	 * Sets the state of an address, and of the same node's other unused learned addresses. Otherwise those would still be
+	 * redialled as lost.
 	 */
 	#setStateOfNode(entry: Entry, state: "spare" | "dropped"): void {
 		const others = this.#where(({ id, kind, isInUse }) => id === entry.id && kind === "learned" && !isInUse);
@@ -475,7 +490,7 @@ export class TcpAddresses {
 		const isFull = cause === "full";
 		const wasStable = cause !== "unresolved" && now - entry.dialledAt >= STABLE_LINK_MS;
 		if (!isFull && wasStable) entry.absentSince = now;
-		// A link to the other node with that id must not count as one to this address.
+		// Forget the duplicate id, or a link to the other node with that id would make this address seem connected.
 		if (cause === "duplicate-id" && entry.kind === "configured") entry.id = null;
 		if (entry.isInUse) entry.state = isFull ? "full" : "lost";
 		entry.dueAt = now + (isFull ? (1 + this.#random()) * FULL_PAUSE_MS : this.#redialDelayMs(now, entry));
@@ -490,7 +505,8 @@ export class TcpAddresses {
 		const cause = entry.history.failure?.cause;
 		if (entry.kind === "learned" && cause === "not-a-node") return NOT_A_NODE_PAUSE_MS;
 		if (entry.kind === "learned" && !isRecentPeer(now, entry)) {
-			// A stopped node dials its peers when it starts, but nothing announces the end of a partition.
+			// Retry sooner if the failure suggests a network partition. A stopped node dials its peers when it restarts, but
+			// nothing announces the end of a partition.
 			const mayBePartitioned = entry.contact !== "none" && (cause === "timeout" || cause === "unreachable");
 			return mayBePartitioned ? minMs : maxMs;
 		}
