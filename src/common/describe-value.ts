@@ -1,4 +1,4 @@
-// Quotes a value that a JavaScript program has passed, for an error message.
+// Formats an arbitrary JavaScript value for an error message, such as an invalid argument passed to the library.
 import { excerpt } from "./printable-name.ts";
 
 const MAX_ITEMS = 5;

@@ -9,7 +9,10 @@ const MAX_TEXT_LENGTH = 4_096;
 
 export type Schema<Value> = v.GenericSchema<unknown, Value>;
 export type Parsed<Of extends v.GenericSchema> = v.InferOutput<Of>;
-/** A value as this version writes it: deeply read-only, and without the "unknown" of oneOf(). */
+/**
+ * The type of a schema's values as this version writes them: deeply read-only, and without the "unknown" that oneOf()
+ * produces when parsing.
+ */
 export type Written<Of extends v.GenericSchema> = Known<Parsed<Of>>;
 type Known<T> = T extends "unknown" ? never : { readonly [Key in keyof T]: Known<T[Key]> };
 type ObjectOf<Entries extends v.ObjectEntries> = Parsed<v.ObjectSchema<Entries, undefined>>;

@@ -1,5 +1,6 @@
-// Chooses a member's display name for `status`, `results`, the log and the dashboard. Anyone can sign any name, so a
-// name that could be mistaken for another member's is followed by the start of its key. This module does no I/O.
+// Chooses the display name of a member (a node of the shared search, identified by its public key) for `status`,
+// `results`, the log and the dashboard. Anyone can sign any name, so a name that could be mistaken for another member's
+// is followed by the start of its key. This module does no I/O.
 import { defaultName } from "./node-names.ts";
 
 interface Member {

@@ -8,7 +8,7 @@ export const MAX_MODULUS = 30e9;
  * exact.
  */
 const SPLIT = 2 ** 17;
-/** A power below this can be squared without reducing it. */
+/** A value below this can be squared exactly without first reducing it by the modulus. */
 const NO_REDUCTION_BELOW = 4_096;
 
 /**

@@ -1,5 +1,5 @@
 // Smooths the remaining time that is shown to users. Each estimate predicts an end time, and the result is based on an
-// exponential moving average of those.
+// exponential moving average of these end times.
 
 const MAX_AVERAGING_SECONDS = 60;
 
@@ -9,7 +9,8 @@ export class RemainingTime {
 
 	/** Takes the latest estimate of the remaining time, and returns the smoothed one. All times are in seconds. */
 	update(now: number, estimate: number): number {
-		// Near the end the average covers less time. Otherwise it would show 0 s while there is still work to do.
+		// Average over a shorter period as the work nears its end. Otherwise the display would reach 0 s while there is
+		// still work to do.
 		const averageSeconds = Math.min(MAX_AVERAGING_SECONDS, 1 + estimate / 2);
 		const weight = this.#updatedAt === null ? 1 : 1 - Math.exp((this.#updatedAt - now) / averageSeconds);
 		this.#smoothedEnd += weight * (now + estimate - this.#smoothedEnd);
@@ -25,8 +26,9 @@ const MIN_ESTIMATES = 3;
 const MAX_RATIO = 2;
 
 /**
- * Decides whether an estimate is worth showing. On a busy machine, the first ones can be hundreds of times too long, so
- * a long estimate counts as settled only after those of the last 15 s have agreed within a factor of two.
+ * Decides whether an estimate of the remaining time is worth showing. On a busy machine, the first ones can be hundreds
+ * of times too long, so a long estimate counts as settled only after the estimates of the last 15 s have agreed within
+ * a factor of two.
  */
 export class EstimateCheck {
 	isSettled = false;

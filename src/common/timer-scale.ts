@@ -3,7 +3,10 @@
 
 let scale = 1;
 
-/** Sets the factor for this process, before any node starts. Anything but a number between 0 and 1 means real time. */
+/**
+ * Sets the factor by which scaled() shortens timers in this process. Call this before any node starts. Any value that
+ * is not between 0 and 1 means real time.
+ */
 export function setTimerScale(factor: number): void {
 	scale = factor > 0 && factor < 1 ? factor : 1;
 }

@@ -37,7 +37,7 @@ export async function writeAtomically(
 		for await (const piece of pieces) await file.writeFile(piece);
 		await sync(file);
 	} catch (error) {
-		// On a full disk the temporary file would use space that other files need.
+		// Remove the temporary file, which on a full disk would take space that other files need.
 		await rm(temporary, { force: true });
 		throw error;
 	} finally {
@@ -51,7 +51,7 @@ export async function writeAtomically(
 /** Removes a folder with its files, all or none. Anything that a killed process leaves behind has a temporary name. */
 export async function removeAtomically(folder: string): Promise<void> {
 	const temporary = `${folder}.${process.pid}.tmp`;
-	// The folder may be missing, or on Windows have a file that is open.
+	// If the rename fails, remove the folder under its own name. It may be missing or, on Windows, contain an open file.
 	const path = await rename(folder, temporary).then(
 		() => temporary,
 		() => folder,
@@ -74,7 +74,7 @@ export function writeAtomicallySync(path: string, content: string | Uint8Array, 
 	try {
 		rmSync(temporary, { force: true });
 		writeFileSync(temporary, content, { mode: like?.mode ?? mode, flush: isDurable });
-		// The system may have removed permissions from the mode (umask).
+		// Set the mode again, because the umask may have removed permissions.
 		if (like !== undefined) chmodSync(temporary, like.mode);
 		if (like !== undefined && like.uid !== process.getuid?.()) chownSync(temporary, like.uid, like.gid);
 		renameSync(temporary, path);

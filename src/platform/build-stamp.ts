@@ -8,7 +8,9 @@ import { attempt } from "../common/attempt.ts";
 const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 export const SOURCES: readonly string[] = ["src", "package.json", "package-lock.json"];
 
-/** The path of the file with a step's hash. Its modification time is when the inputs were hashed. */
+/**
+ * The path of the file with the hash of a build step's inputs. Its modification time is when the inputs were hashed.
+ */
 export function stampOf(step: string): string {
 	return `${ROOT}dist/.built-${step}`;
 }
@@ -33,7 +35,10 @@ export function warnIfBuildIsStale(): void {
 	}
 }
 
-/** Compares the sources with the stamp. Hashing would slow down every command, so file times are compared first. */
+/**
+ * Whether the sources differ from the hash that the last build recorded. Hashing would slow down every command, so file
+ * times are compared first.
+ */
 function isProgramStale(): boolean {
 	const stamp = stampOf("program");
 	const { mtimeMs } = statSync(stamp);

@@ -126,7 +126,10 @@ class Helper {
 		if (this.#child.connected) this.#child.send({ name, options: lookupOptions() });
 	}
 
-	/** Ends the helper process. If it has failed, this process takes over its lookups, unless both are being stopped. */
+	/**
+	 * Ends the DNS helper process. Its unfinished lookups are repeated in this process, unless it was ended by SIGINT or
+	 * SIGTERM, which means that this process is being stopped too.
+	 */
 	#end(signal: NodeJS.Signals | null = null): void {
 		if (!helpers.delete(this)) return;
 		clearTimeout(this.#idleTimer);

@@ -40,8 +40,8 @@ function codeOf({ code, errno }: NodeJS.ErrnoException): string | undefined {
 }
 
 /**
- * Returns one line that names the path or the parent at fault, if known. Pass `path` if the error may lack it, and
- * `isFolder` if a folder is needed there.
+ * Explains a file system error in one line, naming the path or parent folder at fault if known. Pass `path` if the
+ * error may lack it, and `isFolder` if a folder is needed there.
  */
 export function explainFileError(error: unknown, path: string | undefined = pathOf(error), isFolder = false): string {
 	const { message } = error as Error;

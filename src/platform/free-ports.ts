@@ -17,8 +17,8 @@ export function createPortAllocator(
 	const reservations: Server[] = [];
 	return {
 		/**
-		 * Reserves a row and returns its first port. The caller can use all ports of the row except the last. Rejects if no
-		 * row is free.
+		 * Reserves `rowLength` consecutive ports and returns the first. The caller can use all of them except the last.
+		 * Rejects if no such range is free.
 		 */
 		row: async (): Promise<number> => {
 			for (let tried = 0; tried < rows; tried++) {

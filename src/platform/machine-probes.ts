@@ -90,7 +90,7 @@ function firstRunning(programs: readonly string[]): string | undefined {
 /** The names or paths of all programs that are running. */
 function runningPrograms(): string[] {
 	if (process.platform === "win32") {
-		// Wine writes this list in UTF-16.
+		// Strip NUL characters, because Wine's tasklist writes UTF-16.
 		const list = outputOf("tasklist", "/fo", "csv", "/nh").replaceAll("\0", "");
 		return Array.from(list.matchAll(/^"([^"]*)"/gm), ([, name = ""]) => name);
 	}
@@ -134,7 +134,7 @@ function isLinuxOnBattery(folder: string): boolean {
 		return { type: read("type"), status: read("status"), isOnline, isPeripheral: read("scope") === "Device" };
 	});
 	if (supplies.some(({ type, isOnline }) => type !== "Battery" && isOnline)) return false;
-	// Devices such as a mouse have batteries too.
+	// Ignore the batteries of peripherals, such as a mouse.
 	return supplies.some(
 		({ type, status, isPeripheral }) => type === "Battery" && status === "Discharging" && !isPeripheral,
 	);

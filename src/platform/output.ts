@@ -15,7 +15,7 @@ import { type LossEvents, lineWriter } from "./line-file.ts";
 
 /** The limit on buffered messages: a few seconds of a busy node's debug log. */
 const MAX_WAITING_BYTES = 8 * 2 ** 20;
-/** At exit, the reader has this long to consume the remaining output. */
+/** At exit, the terminal or pipe has this long to accept the remaining output. */
 const FINAL_FLUSH_MS = 500;
 /** The bounds of the delay before a blocked write is retried. It doubles while the reader takes nothing. */
 const RETRY_DELAY_MS = { min: 1, max: 200 };
@@ -34,7 +34,7 @@ export function protectOutput(): void {
 	const { stdout, stderr } = process;
 	for (const stream of process.platform === "win32" ? [] : [stdout, stderr]) {
 		if (isFile(stream)) continue;
-		// Two queues for one terminal would mix up the order of the lines.
+		// Share one queue if stdout and stderr go to the same place. Two queues would mix up the order of the lines.
 		const shared = identityOf(stream) === identityOf(stdout) ? queues.get(stdout) : undefined;
 		queues.set(stream, shared ?? new WriteQueue(stream));
 	}
@@ -178,7 +178,7 @@ class WriteQueue {
 			Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_DELAY_MS.min);
 			this.#writeWhatFits();
 		}
-		// Later listeners of "exit" may still print.
+		// Forget the retry timer, so that anything printed by later "exit" listeners is written immediately.
 		this.#timer = undefined;
 	}
 

@@ -28,7 +28,7 @@ export function needsOwnSession(nice: number): boolean {
 
 /**
  * Sets the priority of this process or a child, from 0 (normal) to 19 (lowest). A refusal is ignored: usually only root
- * may raise the priority of a process, although everybody may raise that of a session to normal.
+ * may raise a process's priority, although any user may raise a session's priority back to normal.
  */
 export function trySetPriority(nice: number, pid: number = process.pid): void {
 	attempt(() => setPriority(pid, nice), undefined);

@@ -34,13 +34,17 @@ export const copyFile = fenced(promises.copyFile);
 export const rename = fenced(IS_WINDOWS ? withRetries(promises.rename) : promises.rename);
 export const rm = fenced(IS_WINDOWS ? withRetries(promises.rm) : promises.rm);
 
-/** Creates a folder and its parents if they are missing, but never in the place of an absent disk. */
+/**
+ * Creates a folder and its parents if they are missing. Throws if the path is in a locked data folder whose disk has
+ * disappeared, instead of recreating that folder.
+ */
 export function ensureFolder(path: string): void {
 	if (fencesAround(path).length === 0) return void fs.mkdirSync(path, { recursive: true });
 	const exists = fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 	checkFences(path);
 	if (exists) return;
-	// One level at a time, because the disk may disappear at any moment.
+	// Create one level at a time. If the disk disappeared just now, a recursive mkdir would recreate the whole path
+	// without it.
 	ensureFolder(dirname(path));
 	try {
 		fs.mkdirSync(path);

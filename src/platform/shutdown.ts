@@ -22,8 +22,8 @@ const SLOW_EXIT_MS = 3_000;
 const CLEAN_UP_MS = 10_000;
 
 /**
- * Sets the default reactions to the end of the parent process, the terminal, or the reader of the output. Called once,
- * at the start.
+ * Installs the default handlers for when the parent process exits, the terminal closes, or the output pipe breaks.
+ * Called once at startup.
  */
 export function installProcessHandlers(): void {
 	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits with the parent,
@@ -38,8 +38,8 @@ export function installProcessHandlers(): void {
 	}
 	protectOutput();
 	if (survivesHangUp) process.on("SIGHUP", () => {});
-	// By default Node opens its debugger on SIGUSR1, and anyone who can connect to that can run code. The command `work`
-	// has its own handler.
+	// Ignore SIGUSR1. By default Node opens its debugger on that signal, and anyone who can connect to that can run code.
+	// The command `work` has its own handler.
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 }
 

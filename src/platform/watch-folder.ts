@@ -16,7 +16,8 @@ export function watchFolder(folder: string, suffix: string, onChange: () => void
 	const onEvent = (_type: string, name: string | null): void => {
 		if (name === null || name.endsWith(suffix)) onChange();
 	};
-	// By default, Linux allows each user only 128 watching processes (inotify instances).
+	// Fall back on polling if watch() fails. By default, Linux allows each user only 128 watching processes (inotify
+	// instances).
 	const watcher = attempt<FSWatcher | undefined>(() => watch(folder, { persistent: false }, onEvent), undefined);
 	watcher?.on("error", poll);
 	if (watcher === undefined || !isOnLocalDisk(folder)) poll();

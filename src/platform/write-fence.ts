@@ -1,8 +1,8 @@
-// Keeps a process from writing to a folder unless it can see that the folder is still its own. The folder's lease
-// (storage/folder-lease.ts) is a file with a random token of its holder. Before each write, the functions of
-// retrying-files.ts read that file, and fail unless they find the token. No clock is used, because none can be trusted
-// to show that the process or its machine was suspended. A write that was under way at the suspension cannot be
-// stopped, nor can one to a file that is open.
+// A write fence keeps a process from writing to a folder unless it can see that the folder is still its own. The
+// folder's lease (storage/folder-lease.ts) is a file with a random token that identifies its holder. Before each write,
+// the functions of retrying-files.ts read that file, and fail unless they find the token. No clock is used, because
+// none can be trusted to show that the process or its machine was suspended. A write that was under way at the
+// suspension cannot be stopped, nor can one to a file that is open.
 //
 // Another token means that another host has taken the folder, for good. A lease that cannot be read means only that the
 // folder is out of reach: its disk may come back.
@@ -44,8 +44,8 @@ export class FenceError extends Error {
 const fences = new Map<string, { readonly fence: Fence; readonly look: () => Tenure }>();
 
 /**
- * Registers a fence. The lease holder passes its own `look` function, so that it learns of a change as soon as a write
- * detects one.
+ * Registers a fence, which guards writes to its folder. `look` checks whether this process still holds the folder. The
+ * lease holder passes its own function, so that it learns of a change as soon as a write detects one.
  */
 export function addFence(fence: Fence, look: () => Tenure = () => readTenure(fence)): void {
 	fences.set(fence.leaseFile, { fence, look });
@@ -97,7 +97,9 @@ export async function untilInReach(folder: string, signal?: AbortSignal): Promis
 	}
 }
 
-/** Runs the action, and repeats it after each outage of the folder that has made it fail. */
+/**
+ * Runs the action. If it fails because the folder's disk is unreachable, waits for the disk to return and tries again.
+ */
 export async function retryAfterOutage<T>(
 	folder: string | null,
 	signal: AbortSignal | undefined,

@@ -67,8 +67,8 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 }
 
 /**
- * Deletes the lock file of a hung host, whose lock a file server may keep until that host reboots. The lease alone then
- * decides who gets the folder, as on disks whose locks do not reach other hosts.
+ * Deletes the lock file of a hung host, whose lock a file server may keep until that host reboots. The lease file
+ * (folder-lease.ts) alone then decides who gets the folder, as on disks whose locks do not reach other hosts.
  */
 async function removeLockOfHungHost(folder: string, signal: AbortSignal | undefined): Promise<void> {
 	const isHung = isLocked(folder) === true && (await isSilent(folder, signal));
@@ -92,10 +92,11 @@ async function lockOnce(folder: string, options: LeaseOptions): Promise<FolderLo
 		if (database?.isOpen) database.close();
 		throw explainLockError(error, folder);
 	}
-	// If another host has taken the folder over, this fails, which preserves the new holder's pid file.
+	// If another host has taken the folder over, rmSync() refuses to write there, so the new holder's pid file is
+	// preserved.
 	const removePidFile = (): void => attempt(() => rmSync(pidFile, { force: true }), undefined);
-	// The lease outlasts a sudden exit, since compute processes may still be saving. The reference to the database also
-	// keeps it from being garbage-collected, which would release the lock.
+	// On a sudden exit, keep the folder's lease, since compute processes may still be saving. This callback also keeps
+	// `database` from being garbage-collected, which would release the lock.
 	const cancelAtExit = atExit(() => {
 		removePidFile();
 		database.close();

@@ -20,8 +20,8 @@ const LOG_HEADER_BYTES = 32;
 const MAX_ATTEMPTS = 10;
 
 /**
- * Copies the main file, and then the log. Unless the log was reset in between, it contains every page that changed in
- * the main file meanwhile, so the copy is consistent. Throws StorageError.
+ * Copies the main database file, and then its write-ahead log. Unless the log was reset in between, it contains every
+ * page that changed in the main file meanwhile, so the copy is consistent. Throws StorageError.
  */
 export function copyDatabase(from: string, to: string): void {
 	try {
@@ -44,8 +44,8 @@ export function copyDatabase(from: string, to: string): void {
 }
 
 /**
- * Replaces the files of a database with copies, after a takeover of its folder. If the old holder wakes up, then
- * whatever SQLite still writes, even when it closes, goes to files that are gone.
+ * Replaces the database's files with copies, after this process has taken the folder over from another host. If the
+ * process on that host wakes up, anything that its SQLite still writes, even on closing, goes to the deleted originals.
  */
 export function detachDatabase(path: string): void {
 	if (!existsSync(path)) return;
@@ -54,7 +54,8 @@ export function detachDatabase(path: string): void {
 		copyDatabase(path, copy);
 		const suffixes = ["", "-wal"].filter((suffix) => existsSync(copy + suffix));
 		for (const suffix of suffixes) syncFileSync(copy + suffix);
-		// The main file goes first: SQLite leaves the log alone once it sees that file replaced.
+		// Replace the main file first: once the old holder's SQLite sees that file replaced, it leaves the write-ahead log
+		// alone.
 		for (const suffix of suffixes) renameSync(copy + suffix, path + suffix);
 		rmSync(`${path}-shm`, { force: true });
 		syncFolderSync(dirname(path));

@@ -48,8 +48,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		try {
 			if (store.needsSync) store.sync();
 		} catch (error) {
-			// Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next write fails too, and its
-			// caller reports that.
+			// Retry the fsync later. Nothing is lost yet, and nobody waits for a reply. If the disk stays full, the next
+			// write fails too, and its caller reports that.
 			handleError(folder, error);
 			syncTimer = setTimeout(sync, SYNC_DELAY_MS);
 		}

@@ -136,8 +136,8 @@ function openForWriting(path: string): OpenedDatabase {
 			`PRAGMA fullfsync = ON; PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL; PRAGMA journal_size_limit = ${MAX_WAL_BYTES}`,
 		);
 		migrate(database, noteLossSql);
-		// Earlier versions did not write the `lostKey` note. Their losses show as a renamed damaged file beside a database
-		// without batches of our own.
+		// Earlier versions did not record a lost database in the `lostKey` note, so add the note if there are signs of a
+		// loss: a renamed damaged file, and none of this node's batches in the database.
 		const hasOwnJournal = query(database, "SELECT 1 FROM journals WHERE key = ? AND seq > 0", key).length > 0;
 		if (!hasOwnJournal && readdirSync(folder).some((name) => name.startsWith(`${basename(path)}.damaged-`))) {
 			database.exec(noteLossSql);
@@ -160,8 +160,8 @@ function replaceDamaged(path: string): { readonly movedTo: string; readonly batc
 		using database = openForWriting(newPath).database;
 		const store = new Store(database);
 		const { batchCount, isComplete } = salvage(path, store, ownKeyIn(dirname(path)));
-		// If the node has a key, openForWriting() has noted a loss. We clear that note if salvage() found its journal
-		// complete.
+		// If the node has a key, openForWriting() has marked its journal as lost. Clear that mark if salvage() recovered
+		// the whole journal.
 		if (isComplete) database.exec(`INSERT OR REPLACE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '')`);
 		store.sync();
 		store.close();
@@ -195,7 +195,8 @@ export function readState(database: DatabaseSync): StoredState {
 	const journals = Array.from(
 		rowByRow<[string, number, string, number, string | null]>(database, sql),
 		([key, seq, hash, bytes, text]) => {
-			// The next batch will contain this hash, and a wrong one would make the journal invalid for good.
+			// Verify the last batch's hash. The next batch will contain it, and a wrong hash would make the journal
+			// permanently invalid.
 			if (text !== null && hashText(text) === hash && isBatchOf(text, key, seq)) return { key, seq, hash, bytes };
 			throw new StorageError("damaged", `the database is damaged: the last batch of ${key} is lost`);
 		},

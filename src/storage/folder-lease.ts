@@ -31,7 +31,9 @@ import {
 import { StorageError } from "./types.ts";
 
 export const HEARTBEAT_MS = 5_000;
-/** How long a folder's lease holder may be silent before it has probably ended: two missed heartbeats. */
+/**
+ * After this long without a heartbeat (two missed ones), the process that holds a folder's lease has probably ended.
+ */
 const SILENCE_MS = 2.5 * HEARTBEAT_MS;
 /**
  * A silent holder loses its lease after this time: long enough for a busy host, but less than a scheduler takes to
@@ -43,9 +45,15 @@ const LEASE_MS = 30_000;
  * last one wins (Fischer's algorithm), and a write of the old holder can finish meanwhile.
  */
 const SETTLE_MS = 2_000;
-/** How long a holder waits for a folder that is out of reach. A file server can restart meanwhile. */
+/**
+ * How long the process that holds a folder's lease waits for the folder when it becomes unreachable: long enough for a
+ * file server to restart.
+ */
 const OUTAGE_MS = 600_000;
-/** How long a holder waits if the disk is reachable, but the folder or its lease file has been deleted. */
+/**
+ * How long the process that holds a folder's lease waits before giving up if the disk is reachable, but the folder or
+ * its lease file has been deleted.
+ */
 const DELETION_MS = 20_000;
 const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
 const WATCH_INTERVAL_MS = 250;
@@ -84,7 +92,8 @@ export interface LeaseOptions {
 	/** Called once if the lease holder's heartbeat has stopped. `seconds` is the time until this process takes over. */
 	readonly onWait?: ((holder: string, seconds: number) => void) | undefined;
 	/**
-	 * Called once when a requeued Slurm job starts waiting for a live holder. Without this callback, the job is refused.
+	 * Called once when a requeued Slurm job starts waiting for another running process to release the folder. Without
+	 * this callback, the job is refused.
 	 */
 	readonly onBusy?: ((reason: string) => void) | undefined;
 	/** Called when the folder goes out of reach, with the seconds until it counts as lost. */
@@ -96,9 +105,9 @@ export interface LeaseOptions {
 }
 
 export interface Lease {
-	/** Whether the folder was taken from a holder that may still wake up. */
+	/** Whether the folder was taken over from an unresponsive process, which may only be suspended. */
 	readonly isTakenOver: boolean;
-	/** Ends the heartbeat, and removes the file unless it belongs to somebody else by now. */
+	/** Ends the heartbeat, and removes the lease file unless it belongs to somebody else by now. */
 	readonly release: () => void;
 }
 
@@ -146,7 +155,7 @@ export function forgetLostLease(folder: string): void {
 
 /** Waits up to OUTAGE_MS for a previously locked folder to reappear, then rejects with StorageError. */
 export async function untilFolderIsBack(folder: string, { onAway, onBack, signal }: LeaseOptions): Promise<void> {
-	// The folder itself may be an empty mount point.
+	// Look for the lock file, because the folder itself may exist as an empty mount point.
 	const isThere = (): boolean => existsSync(join(folder, "lock.sqlite"));
 	if (isThere()) return;
 	onAway?.(OUTAGE_MS / 1_000);
@@ -179,15 +188,16 @@ export async function isSilent(folder: string, signal?: AbortSignal): Promise<bo
 }
 
 /**
- * Whether the holder could be running although the system's lock is free here. If not, its lease was left by a crash or
- * a power cut of this host, or came with a copy of the folder.
+ * Whether the process named in the lease file could still be running, even though the operating system's lock on the
+ * folder is free on this host. If not, the lease was left by a crash or power cut on this host, or was copied with the
+ * folder.
  */
 function isBeyondLock(holder: Place, here: Place): boolean {
 	const isLocalDisk = holder.isLocalDisk && here.isLocalDisk;
 	const isSameMount = holder.boot === here.boot && holder.device === here.device;
 	if (!isLocalDisk && !isSameMount) return true;
 	const isCopy = holder.folderInode !== here.folderInode;
-	// A local disk has one kernel, whose lock all containers obey, whatever their host names are.
+	// Host names don't matter on a local disk: all containers that use it share one kernel, and so obey the same lock.
 	const isOtherHost = !isLocalDisk && holder.host !== here.host;
 	return !isCopy && (isOtherHost || holder.lockInode !== here.lockInode);
 }
@@ -258,7 +268,8 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 		if (look() === "held") {
 			// The disk may have been remounted since the last check.
 			if (currentDevice() !== device) reportReturn();
-			// If this keeps failing, another host may take the folder, which the fence then notices.
+			// Ignore a failed heartbeat. If it keeps failing, another host may take the folder over, which the check before
+			// each write detects.
 			attempt(() => renew(fence.leaseFile, { ...self, device, beats: ++beats, time: Date.now() }), undefined);
 		} else if (tenure === "out-of-reach" && missedBeats++ * scaled(HEARTBEAT_MS) >= patienceMs()) {
 			lose(opened.showsDeletion() ? "or its lock.lease was deleted" : STAYED_AWAY);
@@ -315,7 +326,7 @@ function create(file: string, self: Holder): boolean {
 	} catch (error) {
 		if (!isSystemError(error)) throw error;
 		if (error.code === "EEXIST") return false;
-		// On a full disk the file is there, but empty, and would make the next start wait.
+		// Remove the empty lease file that a full disk leaves behind, or the next start would wait for it to expire.
 		if ("syscall" in error && error.syscall === "write") rmSync(file, { force: true });
 		throw error;
 	}

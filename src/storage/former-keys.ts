@@ -1,4 +1,5 @@
-// Finds the keys that a node has retired. identity.ts keeps each as identity.pem.REASON-TIME.
+// Lists the signing keys that a node has used and retired, so that results published under them can still be recognized
+// as its own. identity.ts keeps each retired key in the node's folder as identity.pem.REASON-TIME.
 import { createPublicKey } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
@@ -11,8 +12,8 @@ export function readFormerPublicKeys(folder: string): string[] {
 }
 
 /**
- * The keys that were retired since the node's last wrong result. That result may have come from any earlier key,
- * because a new key takes over the results of a forked one.
+ * The keys that were retired since the node's last wrong result. Older keys are excluded because any of them may have
+ * produced that result: a new key republishes the results of a key whose journal has forked.
  */
 export function readKeysSinceLastMistake(folder: string): string[] {
 	const names = namesByAge(folder).filter((name) => /\.(copied|forked|given-up|mistaken)-/.test(name));

@@ -112,7 +112,7 @@ function toKeyError(path: string, error: unknown): StorageError {
 
 function readIdentity(path: string): Identity {
 	const pem = readFileSync(path);
-	// OpenSSL's own messages do not help users.
+	// Discard OpenSSL's error message, which would not help users.
 	const privateKey = attempt(() => createPrivateKey(pem), undefined);
 	const jwk = privateKey?.export({ format: "jwk" });
 	if (privateKey === undefined || jwk?.crv !== "Ed25519") {

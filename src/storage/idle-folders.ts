@@ -1,4 +1,5 @@
-// Lists the folders of nodes, and tells whether a process uses a folder.
+// Lists the node-ID folders in a data directory, and checks whether a process, on this host or another, is using such a
+// folder.
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -13,7 +14,7 @@ export function nodeFoldersIn(dataDir: string): string[] {
 }
 
 /**
- * Whether a process is using the folder. Also true if one on another host has crashed, since only waiting for its
+ * Whether a process is using the folder. Also true if a process on another host has crashed, since only waiting for its
  * heartbeat would reveal that.
  */
 export function isInUse(folder: string): boolean {

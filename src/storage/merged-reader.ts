@@ -25,7 +25,7 @@ export class MergedReader {
 	/** The keys of the nodes whose databases are read. `mistakenKeys` are their keys that have signed a wrong result. */
 	readonly ownKeys = new Set<string>();
 	readonly mistakenKeys = new Set<string>();
-	/** The keys that any of the nodes trusts, has rejected, or has seen a fork of. */
+	/** The keys that any of the nodes trusts. `rejectedKeys` and `forkedKeys` likewise combine the lists of all nodes. */
 	readonly trustedKeys = new Set<string>();
 	readonly rejectedKeys = new Set<string>();
 	readonly forkedKeys = new Set<string>();

@@ -36,8 +36,8 @@ export function salvage(
 		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
-		// Stored factors are normally not verified again, because the notes list the keys that lied. If the notes are
-		// damaged, check the factors here.
+		// Stored factors are normally not verified again, because the table "notes" lists the keys that lied. If that table
+		// is damaged, check the factors here.
 		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
 		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
 		batchCount++;
@@ -51,9 +51,9 @@ export function salvage(
 		const head = heads.get(String(key)) ?? EMPTY_JOURNAL;
 		return head.seq === seq && head.hash === hash;
 	};
-	// The note `lostKey` names the key if the damaged database was itself still recovering.
+	// `lostKey` equals this node's key if the node was still recovering its journal after an earlier loss.
 	const hadNoEarlierLoss = lostKey !== ownKey && areNotesIntact;
-	// If no row has the key, the damage may be in that very row.
+	// If no row has this node's key, the key itself may be damaged, so require every journal to be complete.
 	const own = journals.rows.filter(([_id, key]) => key === ownKey);
 	const isWhole = (own.length > 0 ? own : journals.rows).every(isCopiedToItsEnd);
 	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && isWhole };

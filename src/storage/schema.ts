@@ -215,11 +215,15 @@ export function readSmallTables(
 	};
 }
 
-/** Joins the rows of the table "peers" with the note that has their details and the other nodes. */
+/**
+ * Merges the rows of the table "peers" with the "peer-details" entry of the table "notes", which holds further fields
+ * and the peers that have no row.
+ */
 function withDetails(rows: readonly Row[], details: readonly StoredPeer[]): StoredPeer[] {
 	const overTcp = rows.flatMap(([address, id, seconds]) => {
 		if (typeof address !== "string" || typeof id !== "number") return [];
-		// Up to 1.5.0 the column held the time of the last write, which is an upper bound.
+		// Up to release 1.5.0, `last_good_at` held the time of the last write, which is an upper bound for when the peer
+		// was seen.
 		const lastSeenAt = Math.round(1_000 * Number(seconds));
 		const peer = details.find((each) => each.address === address && each.id === id) ?? { address, id };
 		return isCount(lastSeenAt) ? { ...peer, lastSeenAt } : peer;
