@@ -1,6 +1,7 @@
 // --service and remove-service with a real systemd, and all commands of docs/hunting/club.md.
-import { readFileSync } from "node:fs";
-import { beforeEach, expect, test } from "vitest";
+import { globSync, readFileSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { afterAll, beforeAll, beforeEach, expect, test } from "vitest";
 import { ROOT } from "../../helpers/daemon-process.ts";
 import { TUNED } from "../../daemon/compute/cards/tuned.ts";
 import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine.ts";
@@ -13,14 +14,34 @@ const HUNTING_COMMANDS = ["planning", "club"]
 	.flatMap((page) => readFileSync(`${ROOT}docs/hunting/${page}.md`, "utf8").match(/^gimps-node .*/gm)!)
 	.map((line) => line.replaceAll(/\d{9}/g, EXPONENT));
 
+const skipReason = systemdSkipReason();
 let machine: SystemdMachine;
-beforeEach(async ({ skip, onTestFinished }) => {
-	const reason = systemdSkipReason();
-	if (reason !== undefined) skip(reason);
+beforeAll(async () => {
+	if (skipReason !== undefined) return;
 	machine = new SystemdMachine();
-	onTestFinished(() => machine.close());
 	await machine.boot();
 });
+afterAll(() => machine?.close());
+beforeEach(({ skip, onTestFinished }) => {
+	if (skipReason !== undefined) skip(skipReason);
+	onTestFinished(resetMachine);
+});
+
+/** Removes all services, their data and their logs, without relying on the program under test. */
+async function resetMachine(): Promise<void> {
+	await outputOf("member", "systemctl --user stop 'gimps*'");
+	await outputOf("root", "systemctl stop 'gimps*'; loginctl disable-linger member; journalctl --rotate");
+	const leftovers = [
+		"{root,home/member}/{*,.*}",
+		"{var/lib,etc/systemd/system,etc/systemd/system/*.wants}/gimps*",
+		"var/log/journal/*/*@*",
+	];
+	for (const path of globSync(leftovers, { cwd: machine.root })) {
+		rmSync(join(machine.root, path), { recursive: true, force: true });
+	}
+	await outputOf("member", "systemctl --user daemon-reload; systemctl --user reset-failed");
+	await outputOf("root", "systemctl unmask --no-reload polkit; systemctl daemon-reload; systemctl reset-failed");
+}
 
 async function outputOf(user: "root" | "member", script: string, expectedCode = 0): Promise<string> {
 	const { code, out } = await machine.run(user, script);
@@ -28,15 +49,16 @@ async function outputOf(user: "root" | "member", script: string, expectedCode = 
 	return out;
 }
 
-/** Root looks, so that the member does not log in. */
-const eventually = (script: string) => expect.poll(() => outputOf("root", script), { interval: 500 });
+/** Root looks, so that the member does not log in. Each `status` starts a Node process, so it is polled less often. */
+const eventually = (script: string) =>
+	expect.poll(() => outputOf("root", script), { interval: script.includes("status") ? 2_500 : 500 });
 const MEMBER_LOG = "journalctl --output=cat --identifier=gimps-node";
 const MEMBER_STATUS = "setpriv --reuid=member gimps-node status --data-dir /home/member/gimps-data";
 
 test("an ordinary user follows the club's guide, hunts after a boot, and stays away after leaving", async () => {
 	const commands = [...HUNTING_COMMANDS];
-	const next = (): Promise<string> =>
-		outputOf("member", `GIMPS_NODE_NICE=0 GIMPS_NODE_DHT_BOOTSTRAP=127.0.0.1:49737 ${commands.shift()}`);
+	const variables = "GIMPS_NODE_NICE=0 GIMPS_NODE_THROTTLE=30 GIMPS_NODE_DHT_BOOTSTRAP=127.0.0.1:49737";
+	const next = (): Promise<string> => outputOf("member", `${variables} ${commands.shift()}`);
 	expect(await outputOf("root", "gimps-node dht --service")).toContain("It starts at boot, as root");
 	const listed = JSON.stringify({
 		exponent: Number(EXPONENT),
@@ -159,7 +181,7 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 		eventually("setpriv --reuid=member env HOME=/home/member gimps-node status --data-dir /disk/data || true");
 	const latestEvent = () => eventually("tail -n 1 /home/member/prpll/events");
 	const disk = "mount -t tmpfs -o size=64m,uid=member disk";
-	await outputOf("root", `mkdir /disk /var/disk; chown member /disk; ${disk} /disk`);
+	await outputOf("root", `mkdir /disk /var/copy; chown member /disk; ${disk} /disk`);
 	await setFault("slow");
 	// Our engine would need minutes for its self-test, so it gets the record of one that it has passed.
 	const record = `const path = "/home/member/card", { size, mtimeMs } = fs.statSync(path);
@@ -181,13 +203,14 @@ exec /opt/bin/node /opt/program/test/daemon/compute/cards/stand-in-main.ts PRPLL
 
 	// A tmpfs does not outlive the boot, so its content is copied.
 	await outputOf("member", "systemctl --user stop gimps-node");
-	await outputOf("root", "cp -a /disk/data /var/disk");
+	await outputOf("root", "cp -a /disk/data /var/copy");
 	await setFault("no device");
 	await machine.reboot();
 	await eventually(MEMBER_LOG).toContain("its key and data are missing from /disk/data");
 	await status().toContain("its key and data are missing from /disk/data: mount that folder's disk");
 	expect(await outputOf("root", "ls /disk")).toBe("");
-	await outputOf("root", `${disk} /run/late --mkdir; cp -a /var/disk/data /run/late; mount --bind /run/late /disk`);
+	await outputOf("root", `${disk} /run/late --mkdir; cp -a /var/copy/data /run/late; mount --bind /run/late /disk`);
+	await eventually(MEMBER_LOG).toContain("No device found");
 	await status().toMatch(/PRPLL is paused[^]*No\s+device\s+found/);
 	await setFault("slow");
 	await latestEvent().toBe(`resumed ${CARD_EXPONENT}\n`);
