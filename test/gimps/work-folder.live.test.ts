@@ -11,7 +11,7 @@ import { WorkFolder } from "../../src/gimps/work-folder.ts";
 import { diskSkipReason } from "../helpers/small-disk.ts";
 import { until } from "../helpers/until.ts";
 import { SEED } from "../helpers/seed.ts";
-import { isLong } from "../helpers/long.ts";
+import { isFullSweep } from "../helpers/long.ts";
 import { seeded } from "../engine/reference.ts";
 import { skipFor } from "../helpers/skip.ts";
 
@@ -19,7 +19,7 @@ const skipReason = diskSkipReason();
 
 const RECORDER = fileURLToPath(new URL("recorder.ts", import.meta.url));
 const AID = "0123456789ABCDEF0123456789abcdef";
-const MAX_KILLS = isLong ? 20 : 8;
+const MAX_KILLS = isFullSweep ? 20 : 8;
 
 describe("a folder with work", () => {
 	let folder = "";

@@ -249,12 +249,12 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	});
 
 	it("replaces a cancelled test, which goes first again once resumed", async () => {
-		const p = 1_257_787;
+		const p = 756_839;
 		const isEnded = (k?: string): boolean => k === idOf(p) && existsSync(join(folder, `p${p}.stat`));
-		await serve({ work: [prp(p), prp(2_976_221)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
+		await serve({ work: [prp(p), prp(859_433)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
 		start();
-		await until("the replacement runs", () => existsSync(join(folder, "p2976221.stat")));
-		expect(await status()).toMatch(/^leftover M1257787 uses [\d.]+ .iB .* delete .*gimps-data.tests.M1257787-prp/m);
+		await until("the replacement runs", () => existsSync(join(folder, "p859433.stat")));
+		expect(await status()).toMatch(/^leftover M756839 uses [\d.]+ .iB .* delete .*gimps-data.tests.M756839-prp/m);
 		expect(read("worktodo.txt")).toContain(
 			`; dropped by the server (work no longer needed): PRP=${idOf(p)},1,2,${p},-1,99,0,3,1\n`,
 		);

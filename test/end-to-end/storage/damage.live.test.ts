@@ -3,7 +3,7 @@
 // start, and does not change the file.
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { afterEach, expect, test } from "vitest";
+import { afterAll, expect, test } from "vitest";
 import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
@@ -11,7 +11,7 @@ import { storedBatches } from "../../helpers/stored-batches.ts";
 import { until } from "../../helpers/until.ts";
 
 const bed = new TestBed();
-afterEach(() => bed.close());
+afterAll(() => bed.close());
 
 /** All files in the folder and its subfolders. */
 function files(folder: string): string[] {
@@ -19,7 +19,7 @@ function files(folder: string): string[] {
 	return all.filter((file) => file.isFile()).map(({ parentPath, name }) => join(parentPath, name));
 }
 
-test(
+test.concurrent(
 	"a node with a truncated database and damaged saves keeps its identity and its published results; without its key it does not start",
 	{ tags: "long" },
 	async () => {
@@ -65,7 +65,7 @@ test(
 	},
 );
 
-test(
+test.concurrent(
 	"a node without peers that lost its database continues with a new key, and completes its range",
 	{ tags: ["long"] },
 	async () => {

@@ -16,8 +16,9 @@ export function provedTest(exponent: number, power: number): { proof: Buffer; re
 	const parts: Buffer[] = [Buffer.from(`PRP PROOF\nVERSION=2\nHASHSIZE=64\nPOWER=${power}\nNUMBER=M${exponent}\n`)];
 	let digest: Buffer = Buffer.alloc(0);
 	const append = (residue: bigint): bigint => {
-		parts.push(littleEndian(residue, Math.ceil(exponent / 8)));
-		digest = hash("sha3-256", Buffer.concat([digest, parts.at(-1)!]), "buffer");
+		const bytes = littleEndian(residue, Math.ceil(exponent / 8));
+		parts.push(bytes);
+		digest = hash("sha3-256", Buffer.concat([digest, bytes]), "buffer");
 		return residue;
 	};
 
