@@ -1,11 +1,15 @@
 // Finds the mistakes in --host, --http-host and --advertise that let a node start, but keep other machines from
-// reaching it. They show only in the address that the system has really bound.
+// reaching it. The daemon checks at startup, once it is listening, because only the address that was actually bound
+// reveals them.
 import { isIPv4, isIPv6 } from "node:net";
 import { isLoopback, isName, parseAddress } from "../common/address.ts";
 import { resolveName } from "../platform/dns.ts";
 import type { NodeConfig } from "./config/options.ts";
 
-/** Returns a sentence for each mistake, with its remedy. `bound` is the address of the node's TCP port. */
+/**
+ * Returns a warning for each misconfigured address option, with its remedy. `bound` is the address of the node's TCP
+ * port.
+ */
 export async function addressWarnings(
 	config: Pick<NodeConfig, "host" | "advertise" | "http" | "http-host">,
 	bound: string,
@@ -18,7 +22,8 @@ export async function addressWarnings(
 		["--host", config.host, bound],
 		["--http-host", httpHost, httpBound],
 	] as const)
-	// Debian's /etc/hosts gives a machine's own name the address 127.0.1.1.
+	// Warn if a host name resolves to loopback. Debian's /etc/hosts, for example, maps the machine's own name to
+	// 127.0.1.1.
 	{
 		if (!isLoopback(host) && isLoopback(address)) {
 			warnings.push(`${host} is ${address} here, which is a loopback address; pass ${option} 0.0.0.0`);

@@ -1,5 +1,5 @@
-// Waits for conditions on a node, such as "the search is done". Conditions change only when the core gets an input, so
-// they are checked after each input. A timer runs only while a condition is true.
+// Waits for conditions on a node, such as "the search is done". Conditions change only when the node's state machine
+// (the core) gets an input, so they are checked after each input. A timer runs only while a condition is true.
 import { setTimeout as sleep } from "node:timers/promises";
 import type { CoreDriver } from "../search/core/create-driver.ts";
 

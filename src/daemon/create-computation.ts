@@ -1,6 +1,6 @@
-// Builds the parts of a daemon that compute, and the handlers through which the core uses them: `tests` runs the
-// primality tests, `proofs` keeps the files that prove long tests, and `lists` are imported results of the GIMPS
-// project.
+// Builds the parts of a daemon that compute, and the handlers through which its state machine (the core) uses them:
+// `tests` runs the primality tests, `proofs` keeps the files that prove long tests, and `lists` are imported results of
+// the GIMPS project.
 import { join } from "node:path";
 import type { NodeConfig } from "./config/options.ts";
 import type { Engine } from "../engine/engine.ts";

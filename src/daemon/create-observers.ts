@@ -1,4 +1,6 @@
-// Builds the parts that watch a node's peers for its reports: their labels, clones and unstable connections.
+// Builds the components that observe a node's peers for `status` and the dashboard. They track display names (labels),
+// machines that run with a copy of the same key (clones), and connections that keep dropping. create-node.ts calls
+// this.
 import { fieldsOf } from "../common/loose-json.ts";
 import type { Core } from "../search/core/core.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";

@@ -8,11 +8,11 @@ import { createAddressChooser, ownAddresses, ownIpv6Addresses } from "../platfor
 import type { NodeConfig } from "./config/options.ts";
 
 /**
- * How often this machine's address is checked. That is sooner than links time out, so their replacements advertise the
- * new address.
+ * How often this machine's IP address is checked for changes. It is shorter than the link timeout, so that
+ * reconnections advertise the new address.
  */
 export const ADDRESS_CHECK_INTERVAL_MS = 4_000;
-/** A slow name server delays the start by at most this time. */
+/** The timeout for DNS lookups at startup, so that a slow name server cannot delay the node for long. */
 const LOOKUP_WAIT_MS = 3_000;
 
 /**
@@ -45,7 +45,8 @@ async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {
 	return answers.some((found) => {
 		const remote = found.filter(({ address }) => !isLoopback(address));
 		if (remote.length > 0) return remote.every(({ family }) => family === 6);
-		// On Debian, a machine's own name resolves to loopback, so we cannot see what it resolves to on other machines.
+		// On Debian, a machine's own name resolves to loopback, which hides what it resolves to elsewhere. In that case,
+		// listen on IPv6 only if all our IPv6 addresses are private.
 		return found.length > 0 && own.every((address) => reachOf(address) === "private");
 	});
 }
@@ -63,7 +64,7 @@ export function createAddressCheck(
 	let current = parseAddress(advertise ?? "")?.host;
 	return () => {
 		if (followsOwnAddress !== true) return;
-		// A node may dial over IPv6 although it listens only on IPv4.
+		// Ignore the IPv6 addresses of outgoing links if the node listens only on IPv4.
 		const host = choose(new Set([...inUse()].filter((each) => boundHost === "::" || !each.includes(":"))));
 		if (host === undefined || host === current) return;
 		current = host;

@@ -1,5 +1,5 @@
-// A node's folder is named after its port or id, so another --port starts a new node. This finds the work that its user
-// may have left behind in that way.
+// A node's folder is named after its port or id, so another --port starts a new node. This file finds unfinished tests
+// in the old node's folder, so that the new node can warn about them at startup.
 import { readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../common/attempt.ts";

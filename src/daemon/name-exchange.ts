@@ -34,7 +34,10 @@ export class NameExchange implements WireExtension {
 	readonly #dependencies: Dependencies;
 	readonly #run = randomBytes(6).toString("base64url");
 	readonly #links = new Map<number, Link>();
-	/** By peer id: the only link that may name the peer, so that a later link with the same id cannot rename it. */
+	/**
+	 * For each peer id, the one link that is allowed to set that peer's name, so that a later link with the same id
+	 * cannot rename it.
+	 */
 	readonly #holders = new Map<number, Link>();
 
 	constructor(dependencies: Dependencies) {

@@ -1,4 +1,4 @@
-// Loads the parts of a daemon that only some options need, so that other nodes start without them.
+// Lazily loads the code for --join and --respond, so that nodes without those options start faster.
 import type { DhtPackage } from "hyperdht";
 import { parseAddress } from "../common/address.ts";
 import { type NodeConfig, PUBLIC_NETWORK } from "./config/options.ts";
@@ -40,7 +40,8 @@ function swarmOptions(
 ): SwarmOptions {
 	const { quiet } = config;
 	const isPublicNetwork = name === PUBLIC_NETWORK && config["network-key"] === null;
-	// A relay forwards data between nodes that cannot reach each other. --quiet is for metered connections.
+	// A relay forwards data between nodes that cannot reach each other. That is on by default in the public network,
+	// except with --quiet, which is for metered connections.
 	const isRelay = config.relay ?? (isPublicNetwork && !quiet);
 	const hint = "nodes find each other only with the same --join name and the same network key (--network-key)";
 	return {
@@ -58,7 +59,7 @@ function swarmOptions(
 	};
 }
 
-/** Keeps errors in the user's function from ending the node, and reloads its file when that changes. */
+/** Keeps errors in the user's --respond function from ending the node, and reloads its file when that changes. */
 export async function protectRespond(
 	config: NodeConfig,
 	respond: Respond | undefined,
@@ -68,6 +69,6 @@ export async function protectRespond(
 	if (respond === undefined) return undefined;
 	const { guarded, withReloading } = await import("./respond/respond-file.ts");
 	if (config.respond !== null) return withReloading(respond, config.respond, { write: emit }, isStopping, config.given);
-	// A caller of the library may give a function that has no file.
+	// The function was passed through the library API, so there is no file to reload.
 	return guarded(respond, "the respond option", (problem) => emit("respond-failed", problem));
 }

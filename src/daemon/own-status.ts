@@ -1,5 +1,5 @@
-// Publishes what this node is doing (search/member-status.ts) whenever that changes. Only a node of a private network
-// does so, or one whose owner has given it a name.
+// Publishes this node's status, such as "working" or "paused" (search/member-status.ts), to the other nodes whenever it
+// changes. Only a node of a private network does so, or one whose owner has given it a name.
 import { isDeepStrictEqual } from "node:util";
 import { type Rate, TokenBucket } from "../common/token-bucket.ts";
 import type { NodeConfig } from "./config/options.ts";
@@ -8,7 +8,8 @@ import type { MemberStatus } from "../search/member-status.ts";
 import type { DaemonNode } from "./create-node.ts";
 
 /**
- * How often the status is checked for changes. It must be shorter than an idle node's delay after `gimps-node leave`.
+ * How often the status is checked for changes. It must be shorter than LEAVE_DELAY_MS, so that an idle node publishes
+ * "leaving" before it exits.
  */
 export const OWN_STATUS_INTERVAL_MS = 500;
 /**
@@ -60,7 +61,8 @@ export class OwnStatus {
 	get #activity(): MemberStatus["activity"] {
 		const { core, isPaused, recent } = this.#dependencies;
 		if (core.isLeaving) return "leaving";
-		// A job does not publish "finished", because delivering that record to its peers would delay its exit.
+		// A batch job (--exit-when-done) does not publish "finished", because delivering that record to its peers would
+		// delay its exit.
 		if (this.#role !== "job" && recent.latest("range-settled") !== undefined) return "finished";
 		return isPaused() ? "paused" : "working";
 	}

@@ -1,6 +1,6 @@
-// Keeps in the database what a restart must know about the peers: where they are, and how much of this node's journal
-// they have. A node that knows of peers asks them before it signs again, which saves its key if it was restored from a
-// backup (search/journals/head-check.ts).
+// Periodically stores the peers' addresses, and how much of this node's journal (its signed log of results) they have.
+// After a restart, a node asks its known peers for its latest batch before it signs a new one. Otherwise a node
+// restored from a backup could sign conflicting batches, and lose its key (search/journals/head-check.ts).
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { attempt } from "../common/attempt.ts";

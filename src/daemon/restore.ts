@@ -1,5 +1,5 @@
-// Interprets what the node's database contained at the start: the state with which the core resumes, and whether the
-// node may still use its key.
+// Interprets what the node's database contained at the start: the state with which the node's state machine (the core)
+// resumes, and whether the node may still use its key.
 import type { RestoredCore } from "../search/core/events.ts";
 import type { PrimeMessage } from "../protocol/messages/kinds.ts";
 import { parseMessage } from "../protocol/messages/parse.ts";
@@ -14,7 +14,7 @@ export function restoreCore(stored: StoredState, ownKey: string, formerKeys: rea
 	// `standing` lists the trusted and the rejected keys. `lostKey` is our key if an earlier database was lost: peers
 	// must then send us our own results.
 	const { primes, peers, standing, lostKey, ...search } = stored;
-	// Any database that has been used could be a restored copy.
+	// Treat any previously used database as a possible restored backup, which may lack the node's latest results.
 	const mayBeBackup = stored.journals.length > 0 || stored.lease !== null || peers.length > 0;
 	return {
 		node: { primes: primes.map((prime) => ({ ...prime, message: parsePrimeMessage(prime.message) })), peers },

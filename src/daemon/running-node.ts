@@ -1,6 +1,6 @@
 // Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it again if its key can
-// no longer sign or its disk was mounted again, and stops it on request, at the end of its range, or when it has lost
-// its folder.
+// no longer sign or its disk was mounted again, and stops it on request, at the end of its range, or when it loses
+// access to its data folder.
 import type { NodeConfig } from "./config/options.ts";
 import type { NodeState } from "./state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";
@@ -102,7 +102,7 @@ export function runNode(
 	};
 	const stopped = supervise()
 		.catch((error: unknown) => {
-			// The node was stopped while it waited for its folder.
+			// A stop request that interrupts the wait for the data folder's lock is not an error.
 			if (stopping.signal.aborted && error === stopping.signal.reason) return stopRequested;
 			throw error;
 		})

@@ -1,7 +1,7 @@
-// Finds the results and proofs of this node that no peer has, so that an owner who leaves does not delete their only
-// copy. peer-memory.ts remembers how much of the journal a peer has confirmed as stored, and proof-files.ts marks such
-// proofs. What was only sent does not count. In a club the peers that had a copy may have gone since, so the members
-// who remain count too.
+// Finds results and proofs that exist only on this node, so that its owner is warned before leaving and deleting the
+// folder. Data counts as delivered only once a peer has confirmed storing it: peer-memory.ts tracks that for results,
+// and proof-files.ts for proofs. In a club (a private network), the peers that held a copy may have left since, so
+// findOfClub() also considers which members remain.
 import { resolve } from "node:path";
 import { isComputedByOthers } from "../gimps/result.ts";
 import type { ProofFiles } from "./compute/proofs/proof-files.ts";
@@ -74,11 +74,12 @@ export class SoleCopies {
 		const others = machines.filter(({ trust }) => trust !== "own");
 		const isLeaving = ({ status }: Machine): boolean => status?.activity === "leaving";
 		const remaining = others.filter((machine) => machine.isPresent && !isLeaving(machine));
-		// A node without workers collects all results and proofs.
+		// No warning is needed while a relay (a node without workers) remains, because it collects all results and proofs.
 		if (others.length === 0 || remaining.some(({ status }) => status?.role === "relay")) return null;
 		const isAlone = remaining.length === 0;
 		const hasOnlyOwnResults = others.every(({ tests, factors }) => tests + factors === 0);
-		// find() covers this case, since a member who is merely switched off keeps what it was sent.
+		// If all results are this node's own, find() already reports the undelivered ones. Members who are merely offline
+		// still have the rest.
 		if (isAlone && hasOnlyOwnResults && !others.every(isLeaving)) return null;
 		const holders = new Set(remaining.map(({ key }) => key));
 		const isKeptElsewhere = (exponent: number): boolean => {
@@ -104,7 +105,7 @@ export class SoleCopies {
 		let seq = peerMemory.deliveredSeq + 1;
 		while (seq <= lastSeq) {
 			const count = Math.min(MAX_BATCHES_PER_WANT, lastSeq + 1 - seq);
-			// The database reports its own failures.
+			// Ignore a read error here, because the database already logs it.
 			const read = await database.batches([[this.#key, seq, count]]).catch(() => null);
 			if (read === null || read.batches.length === 0) break;
 			results.push(...read.batches.flatMap(recordsOf).filter((record) => !isComputedByOthers(record)));

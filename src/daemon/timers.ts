@@ -1,4 +1,4 @@
-// The periodic work of a daemon outside its core: statistics, the progress log, and cleaning up.
+// The periodic work of a daemon outside its state machine: statistics, the progress log, and cleaning up.
 import type { DaemonNode } from "./create-node.ts";
 import { ADDRESS_CHECK_INTERVAL_MS } from "./lan.ts";
 import { createProgressLog } from "./logging/progress-log.ts";

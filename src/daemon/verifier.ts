@@ -1,5 +1,6 @@
-// Verifies Ed25519 signatures for the core, in Node's thread pool: of single messages, of batches of results, and of
-// leases (reservations of exponents). Each request gets exactly one reply, as an input of the core with the same id.
+// Verifies Ed25519 signatures for the node's state machine (the core), in Node's thread pool: of single messages, of
+// batches of results, and of leases (reservations of exponents). Each request gets exactly one reply, as an input of
+// the core with the same id.
 import type { Handlers } from "../peer/driver.ts";
 import type { Input, SignatureOutput } from "../search/core/events.ts";
 import { byteLength, batchText } from "../search/batch.ts";

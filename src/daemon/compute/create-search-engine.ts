@@ -1,4 +1,4 @@
-// Chooses the engine for a node's search. The code for other programs is loaded only with --program.
+// Chooses the engine for a node's search. The code for running external GIMPS programs is loaded only with --program.
 import type { NodeConfig } from "../config/options.ts";
 import { createEngine } from "../../engine/create-engine.ts";
 import type { Emit } from "../logging/events.ts";

@@ -1,5 +1,5 @@
-// Runs the primality tests that the core requests on the engine (pools of compute processes), and feeds the results
-// back to the core. There are two kinds:
+// Runs the primality tests that the core (the node's state machine) requests on the engine (pools of compute
+// processes), and feeds the results back to the core. There are two kinds:
 // - test(): a test of the node's own search. It may take days, and can be cancelled; a cancelled
 //   test is never answered.
 // - check(): the test of a claim, which is a peer's announcement that an exponent gives a prime. It
@@ -23,12 +23,13 @@ import { outcomeOf } from "./test-outcome.ts";
 import type { SearchEngine, SearchOptions } from "./search-engine.ts";
 
 /**
- * The time limit for testing a claim. The core requests only checks that should be short (secondsPerCheck), but the
- * estimate may be wrong, or the machine busy.
+ * The time limit for testing a prime that a peer has announced. The core requests only checks that should be short
+ * (secondsPerCheck), but the estimate may be wrong, or the machine busy.
  */
 const CLAIM_TIMEOUT_MS = 300_000;
 /**
- * Tests at least this long are listed before their first progress report. Shorter ones report within about a second.
+ * Tests at least this long appear in GET /state even before their first progress report. Shorter ones report within
+ * about a second.
  */
 const MIN_SLOW_START_TEST_SECONDS = 3_600;
 
@@ -52,7 +53,7 @@ interface Dependencies {
 	readonly isCompositeHere: (exponent: number) => boolean;
 	/** Called when a test of the search has ended with a residue, not with a factor. */
 	readonly onResidue: (exponent: number, outcome: ResidueOutcome) => void;
-	/** Called with each result of the engine, before the core gets the part that is published. */
+	/** Called with each full test result, before its publishable part is passed to the core. */
 	readonly onResult?: (result: TestResult) => void;
 	readonly onFailure: (name: "search-failed" | "check-failed", error: Error) => void;
 }
@@ -117,7 +118,10 @@ export class EngineAdapter {
 		}
 	}
 
-	/** Deletes the leftover proofs of superseded exponents, unless a test is still storing them. */
+	/**
+	 * Deletes leftover proof files of exponents that no longer need this node's test, unless a running test is still
+	 * using them.
+	 */
 	removeSupersededProofs(isSuperseded: (exponent: number) => boolean): Promise<void> {
 		const isInUse = (exponent: number): boolean => this.#runs.values().some((test) => test.exponent === exponent);
 		return this.#dependencies.proofs.removeNew((exponent) => isSuperseded(exponent) && !isInUse(exponent));
@@ -162,7 +166,8 @@ export class EngineAdapter {
 		let result: TestResult;
 		let proof: Proof | undefined;
 		try {
-			// Assigned before the first await, so that a claim of the same exponent can wait for this result.
+			// Assigned before the first await, so that #testClaim() can reuse this result if a peer announces the same
+			// exponent.
 			test.result = this.#compute(test, kind, isConfirmation);
 			result = await test.result;
 			const checksum = checksumOfResult(result);
@@ -191,13 +196,13 @@ export class EngineAdapter {
 		this.#dependencies.onResult?.(result);
 		const outcome = outcomeOf(result, proof);
 		if (outcome.kind !== "factor") onResidue(exponent, outcome);
-		// The result of a cancelled test is not published, so no node will ask for its proof.
+		// Discard the proof of a cancelled test. Its result is not published, so no node will ask for the proof.
 		if (!this.#removeIfCurrent(test)) {
 			if (proof !== undefined) proofs.drop(proof.hash);
 			return this.#removeUnusedProof(exponent);
 		}
 		const hasLeftFiles = proof !== undefined || searchEngine.resumableKinds(exponent).length > 0;
-		// The second run of a prime needs the save of the first.
+		// Mark the test's files for deletion, except for a prime, whose confirmation run needs the save file.
 		if (hasLeftFiles && !result.prime) this.#answered.add(exponent);
 		feed({ type: "tested", exponent, outcome });
 	}
@@ -237,7 +242,8 @@ export class EngineAdapter {
 		if (isConfirmation) {
 			return run({ kind: kind ?? "PRP", factorFirst: false, ...(searchEngine.programs && { isConfirmation }) });
 		}
-		// An earlier run may have ended before it could delete the last save.
+		// Before a retest, delete the previous test's final save file, which may remain if the node stopped right after
+		// that test.
 		if (isCompositeHere(exponent)) this.#answered.add(exponent);
 		if (this.#answered.has(exponent)) await this.forget([exponent]);
 		const plan = await this.#chooseKindAndProof(exponent, kind);
@@ -263,11 +269,12 @@ export class EngineAdapter {
 	): Promise<Pick<SearchOptions, "kind" | "proof" | "planProof">> {
 		const { config, searchEngine, proofs } = this.#dependencies;
 		const seconds = searchEngine.estimateSeconds(exponent);
-		// Another program's result counts only with a proof, however short its test is.
+		// Always plan a proof for an external program's test, however short, because its result is not accepted without
+		// one.
 		if (requestedKind !== "LL" && searchEngine.programs?.accept(exponent) === true) {
 			return { kind: "PRP", planProof: (minPower) => proofs.plan(exponent, seconds, minPower) };
 		}
-		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the estimate is only a
+		// Proofs are for other nodes, so a node that searches alone makes none. After a restart the time estimate is only a
 		// guess, so a proof in progress is always continued.
 		const isProofUseful = config.search === "shared" && (seconds > config["prove-above"] || proofs.isBegun(exponent));
 		const preferredKind: TestKind = config.kind === "prp" || (config.kind === "auto" && isProofUseful) ? "PRP" : "LL";
@@ -288,8 +295,8 @@ export class EngineAdapter {
 			this.testsDone++;
 			return { verdict: passesLucasLehmer(exponent) ? "prime" : "composite", outcome: null };
 		}
-		// If the search is testing the same exponent, we use its result, unless that test is cancelled or fails, or is
-		// still waiting for a worker.
+		// If the search is already running a test of this exponent, wait for its result. If that test fails or is
+		// cancelled, run a new one below.
 		const underWay = [...this.#searchTests.values()].slice(0, searchEngine.parallel);
 		const searchResult = await underWay.find((each) => each.exponent === exponent)?.result?.catch(() => undefined);
 		if (searchResult !== undefined) return { verdict: searchResult.prime ? "prime" : "composite", outcome: null };

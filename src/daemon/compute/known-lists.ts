@@ -66,7 +66,7 @@ export class KnownLists {
 		while (!this.#isStopped) {
 			await this.read();
 			if (performance.now() >= publishAt) await this.#publish().catch((error: Error) => this.#onFailure(error));
-			// A pending timer would keep a stopped node in memory.
+			// Abort the sleep on stop(), because a pending timer would keep a stopped node in memory.
 			await sleep(POLL_INTERVAL_MS, undefined, { ref: false, signal: this.#stopping.signal }).catch(() => {});
 		}
 	}
@@ -170,16 +170,16 @@ export class KnownLists {
 	}
 
 	/**
-	 * Publishes the factors of all lists that this node has not published yet, from the beginning of its own range up,
-	 * and then those below.
+	 * Publishes the imported factors that this node has not published yet: first for exponents from --from upwards, then
+	 * for lower ones.
 	 */
 	async #publish(): Promise<void> {
 		const { config, hasRoom, key } = this.#options;
 		const store = this.#store;
 		const newestList = this.#lastListId;
 		if (store === null || !hasRoom() || store.lastImportPublishedBy(key) === newestList) return;
-		// Nodes that share the lists take turns. The later ones skip the factors that they have received from the first one
-		// by then.
+		// The lock makes nodes that share known.sqlite publish one at a time, so later nodes can skip the factors already
+		// received from the first.
 		using lock = store.lockPublishing();
 		if (lock === null) return;
 		if ((await this.#publishBetween(config.from - 1, Infinity)) && (await this.#publishBetween(0, config.from - 1))) {

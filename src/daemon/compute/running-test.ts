@@ -35,16 +35,16 @@ export function testingState(
 	purpose: "search" | "claim",
 ): TestingState | null {
 	if (stageProgress === undefined && overallProgress === undefined) return null;
-	// The search for small factors has only an overall report. Clients divide by `iterations`, so we give the number of
-	// squarings that will follow.
+	// Trial factoring reports only overall progress. API clients divide by `iterations`, so default it to the number of
+	// squarings in the upcoming test.
 	const { iteration, iterations, msPerIteration } = stageProgress ?? {
 		iteration: 0,
 		iterations: exponent,
 		msPerIteration: 0,
 	};
 	const eta = stageProgress === undefined ? overallProgress!.secondsToGo : secondsLeftIn(stageProgress);
-	// A small exponent has only reports on its stage, which then stand for the whole test. "confirmation" is the second
-	// run that a prime needs.
+	// Tests of small exponents report no overall progress, so it is derived from the progress of the current stage.
+	// "confirmation" is the second run that a prime needs.
 	const stage = stageProgress?.isConfirmation === true ? "confirmation" : (stageProgress?.kind as Stage);
 	const overall: Omit<OverallProgress, "exponent"> = overallProgress ?? {
 		stage,

@@ -1,4 +1,5 @@
-// The engine that runs a node's search: our own, or with --program one that also runs other programs.
+// The interface of the engine that runs a node's primality tests. It is implemented by the built-in engine and, with
+// --program, by cards/program-engine.ts, which also runs external GIMPS programs.
 import type { Engine, ProofOptions, TestOptions, TestResult } from "../../engine/engine.ts";
 
 export interface SearchEngine extends Engine {

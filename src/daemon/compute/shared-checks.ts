@@ -1,7 +1,7 @@
-// When a peer announces a prime, the other nodes test it. In a cluster, all nodes would start a compute process of 20
-// MB for that at the same moment. So they send short tests to the cluster's main process instead, which runs them in
-// one shared process (cluster/shared-checks.ts). This is the node's side. Outside a cluster it just passes each test to
-// the node's own engine.
+// When a peer announces a prime, the other nodes test it. In a local cluster (`gimps-node cluster`), all nodes would
+// start a compute process of 20 MB for that at the same moment. So they send short tests to the cluster's main process
+// instead, which runs them in one shared process (cluster/shared-checks.ts). This is the node's side. Outside a cluster
+// it just passes each test to the node's own engine.
 import { once } from "node:events";
 import type { Engine, TestOptions, TestResult } from "../../engine/engine.ts";
 
@@ -57,7 +57,7 @@ export class SharedChecks {
 	 */
 	async #testHere(exponent: number, options: TestOptions = {}): Promise<TestResult> {
 		const result = await this.#ownEngine.test(exponent, options);
-		// If deleting fails, the save is deleted later with other superseded ones.
+		// Ignore a failure, because the cleanup of obsolete save files deletes this one later.
 		await this.#ownEngine.forgetFinishedTests(exponent).catch(() => {});
 		return result;
 	}

@@ -1,4 +1,5 @@
-// Turns a result of the engine into the part of it that the search publishes.
+// Converts the engine's full test result into a TestOutcome: the factor or residue that the search publishes to other
+// nodes.
 import type { ResidueResult, TestResult } from "../../engine/engine.ts";
 import { VERSION } from "../../platform/version.ts";
 import type { Provenance } from "../../search/provenance.ts";

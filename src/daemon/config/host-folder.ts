@@ -8,7 +8,10 @@ import { path } from "./values.ts";
 
 export const DEFAULT_DATA_DIR = "gimps-data";
 
-/** Returns a machine's own data folder. The host's domain is omitted, because it may change with the network. */
+/**
+ * Returns this host's subfolder of the default data folder. The host's domain is omitted, because it may change with
+ * the network.
+ */
 export function hostFolder(host = hostname()): string {
 	return join(DEFAULT_DATA_DIR, `host-${encodeURIComponent(host.toLowerCase().replace(/\.\D.*/, ""))}`);
 }

@@ -1,4 +1,5 @@
-// The weekly schedule of --hours, such as "22-6" or "mon-fri 18:30-07:00,sat-sun". Pure.
+// Parses and evaluates the weekly schedule of --hours, such as "22-6" or "mon-fri 18:30-07:00,sat-sun". A node pauses
+// outside these hours (control/pauses.ts). The caller supplies the current time.
 
 const DAY_NAMES = ["Monday", "Tuesday", "Wednesday", "Thursday", "Friday", "Saturday", "Sunday"];
 const DAY_MINUTES = 24 * 60;

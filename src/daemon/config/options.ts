@@ -29,7 +29,7 @@ export const IN_CLUSTER_VARIABLE = "GIMPS_CLUSTER";
 const { lineLimitBytes, linkQueueLimitBytes, reservedOutboundLinks } = DEFAULT_LIMITS;
 export const LOG_FORMATS = ["json", "pretty", "pino"] as const;
 const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as const;
-/** The network that --join without a name joins. */
+/** The name of the network to join if --join is passed without a value. */
 export const PUBLIC_NETWORK = "public";
 export const MAX_CLUSTER_NODES = 64;
 /**

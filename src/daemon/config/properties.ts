@@ -1,5 +1,5 @@
-// Reads the options of a table from a JavaScript object, as the library receives them. The values go through the same
-// parsers as the texts of a command line, and errors name them in camel case.
+// Parses the options object that a caller passes to the library, using an option table (see options.ts). The values go
+// through the same parsers as command-line arguments, but error messages spell option names in camel case.
 import { didYouMean } from "../../common/closest-match.ts";
 import { describeValue } from "../../common/describe-value.ts";
 import { excerpt } from "../../common/printable-name.ts";

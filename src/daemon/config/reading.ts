@@ -22,7 +22,7 @@ interface Option<T> {
 	readonly localFallback?: () => string | undefined;
 	/** Set for boolean options, which need no value on the command line. */
 	readonly isFlag?: true;
-	/** The value, as text, if the command line has the option without one. */
+	/** The value to use if the option is passed without one, as in a bare --join. */
 	readonly bareValue?: string;
 	/** Joins the values of a repeated option, or of a list in the config file. Default: a comma. */
 	readonly separator?: string;
@@ -88,8 +88,8 @@ export function gatherOptions(
 }
 
 /**
- * Parses the secrets that the environment holds, by the names of their options. A file that the command line or the
- * environment names takes precedence. No error shows a secret.
+ * Parses secrets, such as the HTTP password, from environment variables, and returns them by option name. A secret's
+ * file takes precedence if the command line or the environment names one. No error shows a secret.
  */
 export function readSecrets(
 	table: Options,
@@ -129,8 +129,8 @@ export function readConfig<Table extends Options>(
 		const { source, text } = gathered.get(name) ?? { source: `--${name}`, text: localFallback?.() ?? fallback };
 		const parser = source === environmentName(name) ? readVariable : read;
 		values[name] = text === undefined ? null : parseOption(parser, { source, text });
-		// The values of a repeated option are joined with commas. That suits a list, but would silently change a name or a
-		// path.
+		// Reject a repeated option that takes a single string, because joining its values with commas would silently change
+		// a name or a path.
 		if (Array.isArray(commandLine[name]) && typeof values[name] === "string") {
 			throw new UsageError(`--${name} was passed more than once: remove all but one`);
 		}
@@ -189,7 +189,7 @@ function readConfigFile(
 			`--config: "${nested}" in ${path} must be a string, a number, true, false, or a flat list of these`,
 		);
 	}
-	// Programs that generate config files often write null for options that are not set.
+	// Skip null values, which programs that generate config files often write for unset options.
 	const entries = Object.entries(value).filter(([, option]) => option !== null);
 	return Object.fromEntries(entries.map(([name, option]) => [name, toText(option, table[name]!.separator) ?? ""]));
 }
@@ -218,8 +218,8 @@ function variablesOf(optionNames: readonly string[]): Set<string> {
 
 /**
  * Reads an option's environment variable. Wrapper scripts pass optional settings on as NAME=${NAME}, so an empty
- * variable for a path counts as unset. A data folder, a key and a password are not optional in that sense: their
- * parsers refuse it.
+ * variable for a path counts as unset. The exceptions are the data folder, the key file and the password file, for
+ * which an empty value is an error.
  */
 function variableOf(environment: NodeJS.ProcessEnv, name: string, option: Option<unknown>): string | undefined {
 	const text = fromEnvironment(environment, name);
@@ -243,7 +243,7 @@ export function ignoredVariables(environment: NodeJS.ProcessEnv, optionNames: re
 		if (SERVICE_ADDRESS.test(text)) return name;
 		if (variables.has(name)) return [];
 		const rest = name.slice(PREFIX.length);
-		// A misspelt variable for the password would leave the dashboard open.
+		// Also catch misspellings of the password variable, which would leave the dashboard unprotected.
 		const candidates = [...optionNames, "http-password"];
 		const suggestion = SERVICE_VARIABLE.test(rest)
 			? undefined

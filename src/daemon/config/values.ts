@@ -15,7 +15,7 @@ import { logicalCores } from "../../platform/resources.ts";
 /** Thrown if an option names a file with invalid content. The message is complete, and includes the file name. */
 export class ContentError extends Error {}
 
-/** The limit for config and key files, which have a few hundred bytes. */
+/** The size limit for config and key files, which normally have a few hundred bytes. */
 const MAX_FILE_MIB = 1;
 
 export interface Parser<Value> {
@@ -92,7 +92,8 @@ export const path = parser("string | URL", (given): string => {
 	const text = textOf(given, "a path");
 	const unquoted = withoutQuotes(text);
 	if (unquoted.trim() === "") throw new Error("must be a path");
-	// Earlier releases created a folder literally called ~, and its data must still be found.
+	// Use an existing path as it is. Earlier releases created a folder literally called ~, and its data must still be
+	// found.
 	if (existsSync(unquoted)) return unquoted;
 	if (/^~[^/\\]/.test(unquoted)) {
 		throw new Error("must begin with / or ~/, because only a shell can expand ~USER");
@@ -104,7 +105,8 @@ export const path = parser("string | URL", (given): string => {
  * Removes quotes around the whole text. Docker's --env-file and cmd.exe, unlike a shell, make them part of the value.
  */
 export function withoutQuotes(text: string): string {
-	// Earlier releases created folders with the quotes in their names, and their data must still be found.
+	// Keep the quotes if such a path exists. Earlier releases created folders with the quotes in their names, and their
+	// data must still be found.
 	return existsSync(text) ? text : text.replace(/^(["'])(.*)\1$/s, "$2");
 }
 

@@ -41,7 +41,10 @@ export interface Answer {
 	readonly work?: unknown;
 }
 
-/** A request as sent over the control channel. `expiresAt` is in Unix milliseconds, on the node's clock. */
+/**
+ * A request as sent over the control channel. `expiresAt` is in Unix milliseconds, on the node's clock. The node
+ * ignores the request after that time.
+ */
 type SentRequest = Request & { readonly expiresAt: number };
 
 export const say = (...lines: readonly string[]): Answer => ({ lines });

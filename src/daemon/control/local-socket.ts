@@ -1,7 +1,8 @@
-// Carries requests and answers through a socket of this host, which needs no space on any disk. The socket is not in
-// the data folder, whose path may be too long for one, and which users copy. So every user can connect, and a request
-// must contain a secret. That is the name of an empty file, SECRET.socket, in a folder that only the owner can open. A
-// request may also upgrade its connection to HTTP, which is how `gimps-node dashboard` reads a node.
+// The socket transport of the control channel (channel.ts), between CLI commands and a node on the same host. It needs
+// no disk space. The socket is not in the data folder, whose path may be too long for one, and which users copy. So
+// every user can connect, and a request must contain a secret. The secret is stored as the name of an empty file,
+// SECRET.socket, in a folder that only the owner can open. A request may also upgrade its connection to HTTP, which is
+// how `gimps-node dashboard` reads a node.
 import { hash, randomUUID } from "node:crypto";
 import { readdirSync } from "node:fs";
 import { connect, createServer, type Socket } from "node:net";
@@ -58,7 +59,8 @@ export function serveSocket(channel: string, handle: Handler, serveHttp?: HttpHa
 	const server = createServer((socket) => void serve(socket)).on("error", () => {});
 	server.maxConnections = MAX_CONNECTIONS;
 	attempt(() => {
-		// Without `exclusive`, a worker of node:cluster would have its primary listen.
+		// `exclusive` makes this process own the socket. In a node:cluster worker, the primary process would otherwise
+		// listen for it.
 		server.listen({ path: address, exclusive: true }).unref();
 		writeFileSync(join(channel, secret + SUFFIX), "");
 	}, undefined);
@@ -87,7 +89,7 @@ export async function upgradeSocket(channel: string, signal: AbortSignal): Promi
 	const connection = await openSocket(channel, signal).catch(() => undefined);
 	if (connection === undefined) throw new Error("it is not running");
 	const { socket, secret } = connection;
-	// Releases that cannot upgrade answer the empty request with a refusal.
+	// Include an empty request, so that an older node without HTTP upgrades answers with a refusal.
 	socket.write(`${JSON.stringify({ secret, request: {}, upgrade: "http" })}\n`);
 	const answer = await readLine(socket, MAX_REQUEST_LENGTH);
 	if (answer === UPGRADED) return socket;

@@ -29,7 +29,10 @@ export interface Occupant extends Found {
 	readonly host: string | undefined;
 	/** The Slurm job that used the folder last. */
 	readonly job: Job | undefined;
-	/** True for a stopped job that may yet wait in the queue, since Slurm cannot be asked from here. */
+	/**
+	 * True if the occupant's Slurm job is not running, and Slurm cannot be queried from this host to see whether it is
+	 * queued.
+	 */
 	readonly mayBeQueued: boolean;
 }
 
@@ -74,8 +77,8 @@ export async function findOccupants(place: Place, options: Options = {}): Promis
 }
 
 /**
- * Finds the Slurm array jobs that were submitted for this place but have no folder yet. `unplaced` lists jobs whose
- * folder cannot be inferred from a sibling job or from their command.
+ * Finds the Slurm array jobs that were submitted for this data folder but have no folder yet. `unplaced` lists jobs
+ * whose folder cannot be inferred from a sibling job or from their command.
  */
 export async function findUnstartedJobs(
 	{ "data-dir": dataDir }: Place,

@@ -10,9 +10,9 @@ import { slurmJob } from "../../platform/slurm.ts";
 import { watchFolder } from "../../platform/watch-folder.ts";
 import { isOutOfReach } from "../../platform/write-fence.ts";
 
-/** How often the options for pauses are checked, if any is given. */
+/** How often the conditions for an automatic pause, such as --hours, are checked if any is configured. */
 const CHECK_INTERVAL_MS = 10_000;
-/** How long the answer to the command pause waits for the work to be saved. */
+/** How long `gimps-node pause` waits for running tests to be saved before it gets its answer. */
 const SAVE_WAIT_MS = 5_000;
 
 interface PauseDependencies {
@@ -84,7 +84,7 @@ export function createPauses(
 		const pause = ++pauseCount;
 		saving = onPause();
 		const isSaved = (await saving) === undefined;
-		// In the meantime this pause may have ended, and another one begun.
+		// Log only if this pause is still in effect. It may have ended during the save, and another may have begun.
 		if (reason !== undefined && pause === pauseCount) {
 			log(isSaved ? "paused and saved" : "paused, but the work since the last save was lost (see above)");
 		}
@@ -111,7 +111,7 @@ export function createPauses(
 			check();
 			const hasOptions = hours !== null || busyLoad !== null || onBattery || programs.length > 0;
 			if (hasOptions) timer = setInterval(check, CHECK_INTERVAL_MS);
-			// A command that cannot reach this process leaves the marker instead.
+			// Watch the `paused` marker file, which the CLI changes directly when it cannot reach this process.
 			stopWatching = watchFolder(dataDir, "paused", () => {
 				if (isPauseWanted() !== isUserPause) check();
 			});
@@ -140,7 +140,8 @@ export function createPauses(
 		/** Starts or ends the user's pause. */
 		toggle: (): void => {
 			const isPausing = !isPauseWanted();
-			// Slurm's usual warning before a time limit is SIGUSR1. The pause that it starts must end with the job.
+			// In a Slurm job, don't persist the pause. SIGUSR1 is Slurm's usual warning before a time limit, so the next job
+			// must start unpaused.
 			const isForThisJob = isPausing && slurmJob() !== undefined;
 			if (isForThisJob) unstoredRequest = true;
 			const refusal = isForThisJob ? undefined : storeRequest(isPausing);

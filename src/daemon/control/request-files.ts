@@ -1,6 +1,6 @@
-// Carries requests and answers as files in a folder: a command writes ID.request, and the node replaces that with
-// ID.answer. This reaches a node on another host or in another container, and it is the only way that version 1.1.0
-// knows. It needs free space on the disk.
+// The file transport of the control channel (channel.ts): a CLI command writes ID.request, and the node replaces that
+// with ID.answer. This reaches a node on another host or in another container, and it is the only transport that
+// version 1.1.0 supports. It needs free space on the disk.
 import { randomUUID } from "node:crypto";
 import { closeSync, fchmodSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -20,7 +20,7 @@ export type Handler = (request: unknown) => Promise<unknown>;
 export function serveFiles(channel: string, handle: Handler): () => void {
 	const serve = async (file: string): Promise<void> => {
 		const answer = await handle(attempt(() => take(file), undefined));
-		// If this fails, the command reports that it got no answer.
+		// Ignore a failure to write the answer file. The CLI command then reports that it got no answer.
 		if (answer !== undefined) attempt(() => put(file.replace(/request$/, "answer"), answer), undefined);
 	};
 	return watchFolder(channel, ".request", () => {
@@ -54,8 +54,8 @@ function put(file: string, value: unknown): void {
 	const descriptor = openSync(part, "wx");
 	try {
 		try {
-			// The node must be able to read root's requests, whatever root's umask. The folder's permissions keep other users
-			// out.
+			// Make the file world-readable regardless of the umask, so that the node can read a request from root. The
+			// folder's permissions keep other users out.
 			attempt(() => fchmodSync(descriptor, 0o644), undefined);
 			writeFileSync(descriptor, JSON.stringify(value));
 		} finally {

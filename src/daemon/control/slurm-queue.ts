@@ -43,7 +43,7 @@ export function storeJob(folder: string, { id, index, workDir }: Job): void {
 	);
 }
 
-/** The job that used the folder last; undefined if that was not a job. */
+/** Returns the Slurm job that last used the folder; undefined if the last run was outside Slurm. */
 export function lastJobIn(folder: string): Job | undefined {
 	const job: Job = Object(attempt(() => JSON.parse(readTextSync(join(folder, JOB_FILE))), undefined));
 	return typeof job.id === "string" ? job : undefined;
@@ -54,7 +54,7 @@ export function lastJobIn(folder: string): Job | undefined {
  * from here.
  */
 export async function queuedJobs(): Promise<QueuedJob[] | undefined> {
-	// Jobs would be missing without --all if their partition is hidden, and with filters like SQUEUE_ACCOUNT.
+	// Drop filter variables such as SQUEUE_ACCOUNT, and pass --all for hidden partitions, so that squeue omits no jobs.
 	const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith("SQUEUE_")));
 	const args = ["--me", "--all", "--noheader", "--array", "--states=PD,R,S,CF,CG,RQ,RH", "--format=%F|%K|%Z\t%o"];
 	const options = { env, timeout: SQUEUE_TIMEOUT_MS, maxBuffer: 2 ** 26 };
@@ -71,7 +71,7 @@ export async function queuedJobs(): Promise<QueuedJob[] | undefined> {
 
 /**
  * Whether `queued` continues the work of `last`. A requeued job keeps its id. An array that was submitted again has a
- * new one, but the same directory.
+ * new id, but the same directory.
  */
 export function continues(queued: Job, last: Job): boolean {
 	if (queued.index !== last.index) return false;

@@ -1,4 +1,5 @@
-// Finds the address of the browser behind a request, to which limits and bans apply.
+// Finds the IP address of the client that sent an HTTP request, even behind a proxy. Limits and bans apply to that
+// address.
 import type { IncomingMessage } from "node:http";
 import { isIP } from "node:net";
 import { isLoopback, parseHost } from "../../common/address.ts";

@@ -14,8 +14,8 @@ export class ConnectionLimit {
 	}
 
 	/**
-	 * Counts a new connection. If that is one too many, it closes the newest connection of the address that has the most,
-	 * which may be this one, and returns false.
+	 * Registers a new connection. If the limit is exceeded, it returns false and closes the newest connection from the
+	 * busiest address, which may be `socket` itself.
 	 */
 	add(socket: Socket): boolean {
 		const source = sourceOf(parseHost(socket.remoteAddress ?? "") ?? "");

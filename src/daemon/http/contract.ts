@@ -23,7 +23,8 @@ export interface ClusterState {
 	 */
 	readonly is_paused: boolean;
 	/**
-	 * The number of messages that the pause holds back; null if the cluster is not paused, or no node has reported yet.
+	 * The number of messages that are held back while the cluster is paused; null if the cluster is not paused, or no
+	 * node has reported yet.
 	 */
 	readonly under_way: number | null;
 	/** Pairs of nodes between which no message arrives, the lower id first. */
@@ -50,7 +51,9 @@ export interface AssignmentState {
 			readonly status: string;
 			readonly is_bonus: boolean;
 		}[];
-		/** The error with its file and line, or else the rule to work on next. */
+		/**
+		 * The feedback's headline: an error with its file and line, or else the rule that the student should work on next.
+		 */
 		readonly heading: string;
 		readonly is_error: boolean;
 		readonly details: readonly { readonly label: string; readonly text: string }[];
@@ -91,7 +94,7 @@ export interface Student {
 	readonly next: string;
 	/** For a student in a browser: whether each rule on the student's page holds. Empty for a program. */
 	readonly rules: readonly boolean[];
-	/** The student's best score in the challenge, in messages per prime; 0 for none. */
+	/** The student's best score in the exercise page's challenge, in messages per prime; 0 for none. */
 	readonly score: number;
 	/** How the program ended, with the last lines that it wrote to stderr; "" while it runs. */
 	readonly last_words: string;
@@ -120,8 +123,8 @@ export interface ClusterControl {
 	pause(): void;
 	resume(): void;
 	/**
-	 * While paused: delivers the messages that were sent, but not the answers to them. If there are none, suspended
-	 * timers that are due run.
+	 * Advances a paused cluster by one step: delivers the held messages, but not the replies to them. If no message is
+	 * held, it runs the timers that are due.
 	 */
 	step(): void;
 	/** Kills a node. Like start(), add(), cut() and mend(), it returns false if it had no effect. */

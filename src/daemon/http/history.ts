@@ -50,7 +50,9 @@ export class History {
 	readonly #listeners = new Set<(change: HistoryPart) => void>();
 	/** The revision in each node's last answer. The next request asks only for what has changed since then. */
 	readonly #revisions = new Map<WatchedNode, number>();
-	/** Each node's last reset and its key. A change of either means that it has started over. */
+	/**
+	 * The latest reset and the public key that each node has reported. A change of either means that it has started over.
+	 */
 	readonly #runs = new Map<WatchedNode, { readonly reset: number | undefined; readonly key: string | undefined }>();
 	readonly #closing = new AbortController();
 	readonly #closed: Promise<void>;
@@ -116,7 +118,8 @@ export class History {
 			(await this.#fetch<SeenFinds>(node, `finds?after=${revision}&since_reset`));
 		const now = Date.now() / 1_000;
 		if (answer === null || !Array.isArray(answer.finds) || node.id === null) return;
-		// Requests overlap, and a late answer must not bring back what a reset has discarded.
+		// Ignore an outdated answer from an overlapping request, because it could restore primes that a reset has
+		// discarded.
 		const latest = this.#revisions.get(node) ?? 0;
 		if (latest !== revision && answer.revision < latest) return;
 		const hasStartedOver = this.#hasStartedOver(node, answer.reset);
@@ -125,8 +128,8 @@ export class History {
 
 		const changedKeys = new Set(hasStartedOver ? this.#finds.forget(node.id) : []);
 		for (const raw of [...answer.finds, ...listOf(answer.rumours)]) {
-			// A time that the offset would move into the future was recorded before the node's clock fell behind, so it needs
-			// no correction.
+			// Skip the clock correction if it would move a timestamp into the future: that timestamp predates the change in
+			// the node's clock.
 			const isFromBeforeChange = Number(fieldsOf(raw)["agreed"]) + node.clockOffset > now + CLOCK_TOLERANCE_SECONDS;
 			const seen = readSeenFind(raw, isFromBeforeChange ? 0 : node.clockOffset);
 			const key = seen && this.#finds.add(node.id, seen);
@@ -180,8 +183,8 @@ export class History {
 		for (const line of text.split("\n")) {
 			attempt(() => {
 				const find = readFind(JSON.parse(line));
-				// A cluster with other ids may have used this folder. Its primes are omitted, so that the page shows when our
-				// nodes find them.
+				// Skip primes recorded by an earlier cluster with different node ids, so that the dashboard shows when the
+				// current nodes find them.
 				if (find !== null && this.#nodes.list.some(({ id }) => id === null || id in find.agreed)) {
 					this.#finds.restore(find);
 				}
@@ -207,8 +210,8 @@ export class History {
  */
 function updateClockOffset(node: WatchedNode, nodeTime: number, requestedAt: number, answeredAt: number): void {
 	const offset = Math.min(Math.max(nodeTime, requestedAt), answeredAt) - nodeTime;
-	// A small change is ignored: with a slightly different timestamp, a message that we already have would look like a
-	// new one.
+	// A small change of the offset is ignored: with a slightly different timestamp, a message that we already have would
+	// look like a new one.
 	const hasChanged = Math.abs(offset - node.clockOffset) > CLOCK_TOLERANCE_SECONDS;
 	if (hasChanged) node.clockOffset = Math.abs(offset) > CLOCK_TOLERANCE_SECONDS ? offset : 0;
 }

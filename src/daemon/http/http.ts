@@ -13,7 +13,8 @@ import { PasswordCheck, SECONDS_PER_GUESS } from "./password-check.ts";
 import { refuseSharedPort, urlOf } from "./server-url.ts";
 
 /**
- * node:http is loaded without `import`, which would read every export, and `WebSocket` among them loads all of fetch().
+ * Avoids `import`, which reads every export of node:http. Reading its `WebSocket` export would load the whole fetch()
+ * implementation.
  */
 const http = process.getBuiltinModule("node:http");
 
@@ -27,10 +28,7 @@ const HEADERS_TIMEOUT_MS = 10_000;
 const TIMEOUT_CHECK_INTERVAL_MS = 2_000;
 /** A connection on which no data moves for this long is closed, for example because the client has stopped reading. */
 const IDLE_TIMEOUT_MS = 15_000;
-/**
- * Pipelined requests that may wait for their turn, on all connections together. A connection that sends another is
- * closed.
- */
+/** The limit on queued pipelined requests, across all connections. A connection that exceeds it is closed. */
 const MAX_WAITING_REQUESTS = 2_048;
 
 export interface HttpRequest {
@@ -147,7 +145,7 @@ export function createServer(
 		shouldUpgradeCallback: wantsWebSocket,
 	});
 	const connections = new ConnectionLimit(options.maxConnections ?? MAX_CONNECTIONS);
-	// Runs after the listener of node:http, which handles the errors of the socket.
+	// It is safe to close the socket here, because node:http's own listener has already attached an error handler.
 	server.on("connection", (socket) => {
 		if (!connections.add(socket)) options.onRefused?.();
 	});
@@ -168,7 +166,8 @@ export function createServer(
 	server.on("upgrade", (incoming: IncomingMessage, socket: Duplex, head: Buffer) => {
 		// From here on node:http no longer handles errors of this socket, and an unhandled one would end the process.
 		socket.on("error", () => {});
-		// Node before 24.9 ignores shouldUpgradeCallback.
+		// Answer other upgrade requests as plain HTTP. They arrive here on Node before 24.9, which ignores
+		// shouldUpgradeCallback.
 		if (!wantsWebSocket(incoming)) return void handle(incoming, lastResponseTo(incoming));
 		const request = parseRequest(incoming);
 		// Browsers let any website open a WebSocket to any address, so the origin is checked as for a POST request.
@@ -203,7 +202,7 @@ function lastResponseTo(incoming: IncomingMessage): ServerResponse {
 	try {
 		response.assignSocket(socket);
 	} catch {
-		// The answer to an earlier, pipelined request still uses the connection.
+		// Close the connection, because the response to an earlier pipelined request still occupies the socket.
 		socket.destroy();
 	}
 	return response;
@@ -225,7 +224,7 @@ function onRequestInTurn(
 		incoming.once("close", () => waiting.delete(incoming));
 		response.once("socket", () => {
 			waiting.delete(incoming);
-			// Lets peers and other clients have their turn between two answers.
+			// Yield to the event loop between responses, so that peers and other clients are served too.
 			setImmediate(() => void handle(incoming, response));
 		});
 	});
@@ -233,8 +232,7 @@ function onRequestInTurn(
 
 function writeResponse(response: ServerResponse, { status = 200, headers, body }: HttpResponse): void {
 	response.statusCode = status;
-	// HTTP/1.1 keeps connections open without this header, and some simple proxies wrongly forward it to their own
-	// clients.
+	// Omit the Connection header: HTTP/1.1 keeps connections open without it, and some simple proxies wrongly forward it.
 	response.removeHeader("connection");
 	const securityHeaders = { "x-content-type-options": "nosniff", "cross-origin-resource-policy": "same-origin" };
 	for (const [name, value] of Object.entries({ ...securityHeaders, ...headers })) response.setHeader(name, value);
@@ -249,7 +247,7 @@ export function refuseUpgrade(socket: Duplex, status: string): void {
 }
 
 function parseRequest({ method = "GET", url = "/", headers }: IncomingMessage): HttpRequest {
-	// Requests through a proxy may contain the whole URL.
+	// Strip the scheme and host, which a request through a proxy may include.
 	const [path = "", ...query] = url.replace(/^https?:\/\/[^/?]*/i, "").split("?");
 	return { method, path: path.split("/").slice(1), query: query.length === 0 ? "" : `?${query.join("?")}`, headers };
 }
@@ -280,8 +278,8 @@ export function refusal(
 }
 
 /**
- * Whether an Origin header belongs to this server. A proxy replaces the Host header, or removes its port. So a page at
- * an allowed name counts as this server's own, unless the header shows that it is on another port of that name.
+ * Whether an Origin header belongs to this server. A proxy replaces the Host header, or removes its port. So an origin
+ * in `allowedHosts` is accepted too, unless the Host header has the same name with a different port.
  */
 function isOwnOrigin(origin: string, host = "", { allowedHosts = [] }: Omit<ServerOptions, "port">): boolean {
 	const originHost = /^https?:\/\/([^/]+)$/i.exec(origin)?.[1]?.toLowerCase();

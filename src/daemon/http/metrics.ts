@@ -99,8 +99,8 @@ function perTest(value: (test: TestingState) => number): (state: NodeState) => V
 const UNMEASURED = /^nodejs_eventloop_lag_\w+\{.*\} (?:NaN|Nan|9223372036(?:\.\d+)?)\n/gm;
 
 /**
- * The metrics of the process, such as its memory. All nodes in it share them, because their observers cannot be
- * stopped, and would keep a node's own registry, and with it the node, alive forever.
+ * Process-wide metrics, such as memory use, shared by all nodes in this process. Their collectors cannot be stopped, so
+ * a registry per node would keep stopped nodes in memory forever.
  */
 const processMetrics = new Registry();
 collectDefaultMetrics({ register: processMetrics });

@@ -12,8 +12,8 @@ import type { createNodeMetrics } from "./metrics.ts";
 
 const MAX_EVENT_CLIENTS = 64;
 /**
- * A client's backlog limit, which is far larger than the state and the message log of a node, which a new client
- * receives all at once.
+ * The limit on unread data per /events client. It far exceeds the node's state and message log, which a new client
+ * receives in one burst.
  */
 const MAX_UNREAD_BYTES = 2 * 1024 * 1024;
 const STATE_POLL_INTERVAL_MS = 1_000;
@@ -73,8 +73,8 @@ export class NodeApi {
 					),
 				);
 			case "metrics": {
-				// Loaded at the first scrape: the library takes a while to load, and from then on it monitors the event loop,
-				// which costs a little.
+				// Import the Prometheus library only at the first scrape: it takes a while to load, and from then on it
+				// monitors the event loop, which costs a little.
 				this.#metrics ??= import("./metrics.ts").then((module) => module.createNodeMetrics(this.view));
 				const metrics = await this.#metrics;
 				return { headers: { "content-type": metrics.contentType }, body: await metrics.text() };

@@ -134,7 +134,8 @@ export class WatchedNodes {
 		if (typeof name === "string") node.name = name;
 		if (typeof key === "string") node.key = key;
 		const isTaken = this.list.some((other) => other.id === id);
-		// The next node in the same folder may have another id, for example with --lan.
+		// Let the id change for a node that is watched through its data folder, because it may restart with another id, for
+		// example with --lan.
 		const mayChange = node.id === null || node.connect !== undefined;
 		if (mayChange && typeof id === "number" && Number.isSafeInteger(id) && !isTaken) node.id = id;
 	}

@@ -50,7 +50,7 @@ const SIMULATION_POLICY = contentPolicy({
 	worker: "blob:",
 });
 
-/** Valid file names. None of them leads out of the folder. */
+/** Matches the file names that may be served, which excludes path traversal. */
 const PAGE_FILE = /^(?:assets\/)?\w[\w.-]*$/;
 
 /**
@@ -74,7 +74,7 @@ export async function readPageFile(path: string, acceptsGzip: boolean): Promise<
 	if (found?.isFile() !== true) {
 		return path === "" ? text(`The dashboard is not built yet: ${howToBuild()}\n`, 503) : null;
 	}
-	// The tag is weak, because it is the same with and without compression.
+	// The ETag is weak, because it is the same with and without compression.
 	const etag = `W/"${found.size}-${found.mtimeMs}"`;
 	const headers = {
 		"referrer-policy": "no-referrer",

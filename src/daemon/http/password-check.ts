@@ -16,8 +16,8 @@ const REPORTS = { burst: 20, perSecond: 1 / 10 };
 interface Client {
 	readonly guesses: TokenBucket;
 	/**
-	 * The hashes of the client's latest wrong passwords. Repeating one is free, so that a monitor with an outdated
-	 * password does not lock out the browser on the same machine.
+	 * The hashes of the client's latest wrong passwords. Repeating one does not count as a guess, so that a monitor with
+	 * an outdated password does not lock out the browser on the same machine.
 	 */
 	wrong: readonly string[];
 	reportedAt?: number;

@@ -102,8 +102,8 @@ export class Dashboard {
 	/** Lists the browsers that most recently joined as nodes (--visitors). Set by the code that opens their page. */
 	visitors: () => readonly Host[] = () => [];
 	/**
-	 * The port of the --visitors page (see HttpOptions.visitors). A class changes it if the port that it wanted is in
-	 * use.
+	 * The port of the --visitors page (see HttpOptions.visitors). `gimps-node class` changes it if the port that it
+	 * wanted is in use.
 	 */
 	visitorsPort: number | null | undefined;
 	readonly nodes: WatchedNodes;
@@ -178,14 +178,14 @@ export class Dashboard {
 	/** Answers /PORT/ENDPOINT. Only known endpoints are forwarded, and only to known nodes. */
 	async #answerForNode(request: HttpRequest, id: number, endpoint: string): Promise<HttpResponse> {
 		if (!isNodeEndpoint(endpoint)) return json({ error: `no such method: ${endpoint}` }, 404);
-		// Checked before forwarding: any website can send GET requests, and a user's own node might accept a command by
-		// GET.
+		// Check the HTTP method before forwarding: any website can send GET requests, and a user's own node might accept a
+		// command by GET.
 		const wrongMethod = wrongMethodResponse(request, endpoint);
 		if (wrongMethod !== null) return wrongMethod;
 		const node = await this.nodes.find(id);
 		if (node === undefined) return json({ error: `no such node here: ${id}` }, 404);
 		const response = await (node.api?.answer(request, endpoint) ?? proxy(request, node, endpoint));
-		// A user has started a test broadcast, and is waiting to see it.
+		// Poll the node immediately after a test broadcast starts, because the user is waiting to see it.
 		if (endpoint === "rumour" && response.status === 200) void this.history.update(node);
 		return response;
 	}
@@ -202,7 +202,7 @@ export class Dashboard {
 	 */
 	#sendEvents(stream: EventStream): () => void {
 		const { cluster } = this.#options;
-		// A queued list is never replaced, because it must stay ahead of the events of the nodes that it adds.
+		// Send node lists without `replaces`, because each list must arrive before the events of the nodes that it adds.
 		const sendNodes = (): void => stream.send("nodes", this.#listNodes());
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {
@@ -269,7 +269,7 @@ async function proxy(
 
 type ClusterCommand = keyof typeof CLUSTER_COMMANDS;
 
-/** The error message for each command that can have no effect. */
+/** The error message to return when a cluster command has had no effect, by command. */
 const NO_EFFECT: Readonly<Partial<Record<ClusterCommand, (a: number, b: number) => string>>> = {
 	kill: (node) => `node ${node} in this cluster is not running`,
 	start: (node) => `this cluster has no node ${node} waiting to be started`,

@@ -37,7 +37,10 @@ export async function urlOf(host: string, { address, port }: Omit<AddressInfo, "
 	return `http://${formatAddress({ host: urlHost, port })}`;
 }
 
-/** Replaces 127.0.0.1 by localhost, unless browsers would then open another program. */
+/**
+ * Replaces 127.0.0.1 by localhost, unless another program listens on the same port of ::1, where browsers might
+ * connect.
+ */
 export async function withLocalhost(url: string): Promise<string> {
 	const port = /^http:\/\/127\.0\.0\.1:(\d+)$/.exec(url)?.[1];
 	return port === undefined ? url : urlOf("localhost", { address: "127.0.0.1", port: Number(port) });

@@ -19,7 +19,7 @@ import { waitForBuiltFile } from "../../platform/built-files.ts";
 import { contentPolicy, readPageFile } from "./page-files.ts";
 import type { WatchedNode } from "./nodes.ts";
 
-/** Files of the built page that visitors get. */
+/** Matches the static files that may be served to visitors. */
 const PUBLIC_FILES = /^(join\.html|favicon\.svg|LICENSES\.txt|pyodide\.js|assets\/[\w.-]+)$/;
 /**
  * The squaring code for primality tests in the browser, in the variant for all processors. The path works from both
@@ -68,7 +68,7 @@ export interface VisitorsOptions {
 	readonly publicUrl: string | null;
 	/** Host names to accept besides this machine's own and that of the public URL. */
 	readonly allowedHosts?: readonly string[];
-	/** Tells the operator that a proxy seems to be set up wrongly. Each hint is given only once. */
+	/** Tells the operator that a proxy seems to be set up wrongly. It is called only once for each distinct hint. */
 	readonly warn: (hint: string) => void;
 	readonly network: () => Omit<NetworkInfo, "visitors" | "is_class">;
 	/** Connects a browser's WebSocket to the node with this id. */
@@ -178,7 +178,8 @@ export function forwardUpgrade(
 ): void {
 	const node = new URL(url);
 	const forwarded = connect(Number(node.port), node.hostname, () => {
-		// The node accepts WebSockets from its own origin only. This server has checked the real one.
+		// Rewrite Host and Origin, because the node accepts WebSockets only from its own origin. This server has already
+		// checked the browser's real origin.
 		const headers = {
 			...request.headers,
 			...password?.headers,

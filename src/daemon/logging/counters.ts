@@ -1,4 +1,5 @@
-// What a daemon counts. /metrics has a counter for each row of the table.
+// The table of a daemon's counters, such as messages sent and tests done. GET /metrics serves each as a Prometheus
+// counter.
 
 /**
  * The counters of a daemon. Each row has the name in /metrics (after "gimps_node_"), the help text, and the label if

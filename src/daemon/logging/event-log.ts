@@ -6,7 +6,9 @@ import type { EventBus, EventName } from "./events.ts";
 import { LOG_LINES } from "./log-lines.ts";
 import { labelFields, LogNames } from "./log-names.ts";
 
-/** The limit for each kind of line that is marked isRateLimited. Further lines are only counted. */
+/**
+ * The rate limit for each kind of log line that log-lines.ts marks as `isRateLimited`. Further lines are only counted.
+ */
 const MAX_LINES_PER_MINUTE = 100;
 /**
  * The log events about connections, and their higher rate limit: a healthy node reconnects to each peer a few times

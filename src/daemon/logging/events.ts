@@ -1,6 +1,6 @@
 // The events of a running node, with their fields, and the bus that delivers them. The log
 // (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of the protocol and
-// the search are declared there; this file adds those of the daemon around them.
+// the search are declared in src/protocol and src/search; this file adds those of the daemon around them.
 import type { KernelReport, WarningKind } from "../../engine/engine.ts";
 import type { MessageEntry } from "./observations.ts";
 import type { Output } from "../../search/core/events.ts";
@@ -50,7 +50,7 @@ interface DaemonEvents {
 	readonly "test-taken-over": { readonly exponent: number; readonly member: string };
 	/** The node has finished its tests in progress after `gimps-node leave`, and is about to stop. */
 	readonly left: NoFields;
-	/** The node exits, and no peer is known to have these results and proofs. `what` names them. */
+	/** The node is exiting with results or proofs that no peer is known to have. `what` lists them for the user. */
 	readonly "only-copy": Hint & { readonly results: number; readonly proofs: number; readonly what: string };
 	/** Two running nodes have the id `peer`, which is derived from their key. */
 	readonly "clone-found": Hint & { readonly peer: number };
@@ -58,9 +58,12 @@ interface DaemonEvents {
 	readonly "open-to-all": Hint & { readonly host: string };
 	/** A process on another host has locked the node's folder, and shows no sign of life. */
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
-	/** Another host has taken the node's folder over. The node stops next. */
+	/** Another host has taken over the node's data folder, so the node is about to stop. */
 	readonly "folder-lost": { readonly reason: string };
-	/** The folder cannot be read. The node writes nothing meanwhile, and stops after `seconds_to_go`. */
+	/**
+	 * The node's data folder has become unreachable. The node suspends its writes, and stops unless the folder is back
+	 * within `seconds_to_go`.
+	 */
 	readonly "folder-away": { readonly folder: string; readonly seconds_to_go: number };
 	readonly "folder-back": { readonly folder: string };
 	/** This machine has a new address, which the node advertises from now on. */
@@ -128,7 +131,10 @@ interface DaemonEvents {
 	readonly "keeping-recovered": { readonly lost: number };
 
 	readonly "respond-reloaded": NoFields;
-	/** For each routine, whether the node runs the version in the --respond file or its own. */
+	/**
+	 * For each periodic routine (pinging and evicting peers), whether the node runs the version in the --respond file or
+	 * its own.
+	 */
 	readonly "routines-chosen": {
 		readonly send_pings_to_everyone: "file" | "node";
 		readonly evict_stale_peers: "file" | "node";

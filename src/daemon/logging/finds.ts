@@ -60,7 +60,7 @@ export class Finds {
 		const after: SeenFind = {
 			exponent,
 			finder: finder ?? before.finder,
-			// A reset or a change of the finder reports the prime again. The first time counts.
+			// Keep the first acceptance time, because a node reports the prime again after a reset or a change of finder.
 			agreed: before.agreed ?? agreed,
 			tested: tested || before.tested,
 			messages: isFull ? before.messages : [...before.messages, ...messages.filter(isNew)].slice(0, MAX_MESSAGES),

@@ -1,5 +1,5 @@
 // The table of all log lines, by the name of the event. Each has a fixed text for the JSON log, on which programs rely,
-// and a sentence for the terminal. The fixed texts use some older words: page (a signed batch of results), ledger (the
+// and a sentence for the terminal. The fixed texts use some older terms: page (a signed batch of results), ledger (the
 // database), fault (a protocol violation), rumour (a test broadcast), settled (resolved), keep (store), table (the
 // DHT), known (trusted).
 import type { EventName } from "./events.ts";
@@ -24,7 +24,7 @@ interface LogLine {
 	readonly sentence: string | ((fact: (field: string) => string) => string);
 	/** The sentence's colour on the terminal. By default it follows from the level. */
 	readonly tone?: Tone;
-	/** Peers can cause this line at any rate, so event-log.ts limits it. */
+	/** Set if peers can trigger this log line at will, so that event-log.ts rate-limits it. */
 	readonly isRateLimited?: true;
 	/** The counter of /metrics that this event increments. */
 	readonly counter?: PlainCounter;
@@ -38,7 +38,7 @@ function withLevel<Lines extends Rows>(level: LogLine["level"], lines: Lines): R
 }
 
 export const LOG_LINES = {
-	// Details, such as single messages
+	// Debug level: details, such as individual messages.
 	...withLevel("debug", {
 		"message-received": {
 			sentence: (fact) =>
@@ -49,7 +49,7 @@ export const LOG_LINES = {
 		"connection-refused": { sentence: "refused a connection from {host}: {reason}" },
 		kernels: { sentence: "is using the kernels {kernels}" },
 		"claim-queued": { sentence: "will check whether 2^{exponent} - 1 is prime, as {originator} claims" },
-		// No longer written. It stays because earlier releases documented it.
+		// This event is no longer emitted. Its entry remains because earlier releases documented it.
 		"claim-dropped": { sentence: "has too many claims to check, and ignored 2^{exponent} - 1 from {originator}" },
 		"unknown-type": {
 			text: "unknown message type",
@@ -60,7 +60,7 @@ export const LOG_LINES = {
 		"page-written": { counter: "pages_written", sentence: "signed batch {seq} of its journal, with {records} results" },
 		"page-taken": { counter: "pages_taken", sentence: "stored batch {seq} of key {key}, with {records} results" },
 	}),
-	// The node's state changed
+	// Info level: changes of the node's state.
 	...withLevel("info", {
 		listening: {
 			tone: "news",
@@ -185,7 +185,7 @@ export const LOG_LINES = {
 			sentence: "is relaying messages between nodes that cannot connect to each other: {hint}",
 		},
 	}),
-	// A peer violated the protocol, or the operator should act
+	// Warning level: protocol violations by peers, and problems that the operator should act on.
 	...withLevel("warn", {
 		"first-fault": {
 			text: "fault",
@@ -293,7 +293,7 @@ export const LOG_LINES = {
 		},
 		"log-withheld": { text: "lines withheld", sentence: 'suppressed {lines} more "{of}" lines' },
 	}),
-	// Something failed here
+	// Error level: failures of this node.
 	...withLevel("error", {
 		"search-failed": { sentence: "had an error in its search: {err}" },
 		"check-failed": { sentence: "had an error in a check: {err}" },

@@ -1,6 +1,7 @@
-// Adds the names of members to log lines, next to the keys and node ids that the lines have: `member` for `key`, and
-// `peer_name`, `originator_name` and `finder_name`. It learns them from the events. Labels, which `status` and the
-// dashboard show too, are added as `peer_label`, `sent_to_labels` and so on.
+// Adds readable node names to log lines, for event-log.ts. A line with a public `key` gets the field `member`, and one
+// with a node id gets `peer_name`, `originator_name` or `finder_name`. The names are learned from the node's events.
+// Labels such as "5001 Cole", which `status` and the dashboard show too, are added as `peer_label`, `sent_to_labels`
+// and so on.
 import { dropOldest } from "../../common/drop-oldest.ts";
 import { MAX_READABLE_ID, memberNames } from "../../common/member-names.ts";
 import type { EventBus, EventName, NodeEvents } from "./events.ts";

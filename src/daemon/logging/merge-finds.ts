@@ -12,7 +12,7 @@ import type { MessageEntry, SeenFind } from "./observations.ts";
 export interface Find {
 	/** The prime's exponent, or TEST_BROADCAST_EXPONENT for a test broadcast. */
 	readonly exponent: number;
-	/** The finder, or the node that started the test broadcast. */
+	/** The id of the node that found the prime, or started the test broadcast. */
 	readonly finder: number;
 	readonly msg_id: number;
 	/** When the prime was found. If the finder has not reported that, the earliest time that another node reported. */
@@ -63,7 +63,8 @@ export function mergePrime(record: FindRecord): Find | null {
 	// as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
-	// A faulty node may credit a forwarder, and repeat that with ttl 0. So nodes that really announced it come first.
+	// Prefer nodes that actually announced the prime, because a faulty node may credit a mere forwarder, and repeat that
+	// with ttl 0.
 	const messages = [...record.reports.values()].flatMap((report) => report.messages);
 	const announcers = namedFinders.filter((id) =>
 		messages.some(
@@ -80,7 +81,8 @@ export function mergePrime(record: FindRecord): Find | null {
 		.toSorted((a, b) => a.timestamp - b.timestamp)[0];
 	const hops = first === undefined ? [] : hopsOf(record, announcementKey(first));
 	const earliest = Math.min(...hops.map(sentAt), ...accepted.map(({ at }) => at));
-	// A finder that was reset accepts its own prime again, long after the announcement.
+	// A finder that was reset accepts its own prime again, long after announcing it. In that case, use the earliest
+	// reported time.
 	const acceptedAt = accepted.find(({ node }) => node === finder)?.at ?? earliest;
 	const isRelearned = first !== undefined && acceptedAt - first.timestamp > MAX_FORWARD_DELAY_SECONDS;
 	return {
@@ -124,8 +126,8 @@ function hopsOf(record: FindRecord, announcement: string): Hop[] {
 	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
 	const isPartOfBroadcast = (hop: Hop): boolean => {
 		if (hop.ttl > 0) return true;
-		// Greetings have ttl 0. So does the last hop of a broadcast, but it is sent right after the start, or right after a
-		// copy with ttl 1 arrived.
+		// Stored PRIMEs that are sent on a new link have ttl 0, and must be excluded. The last hop of a broadcast has ttl 0
+		// too, but it is sent right after the start, or right after a copy with ttl 1 arrived.
 		const previous = firstHopTo.get(hop.from);
 		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
 		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;

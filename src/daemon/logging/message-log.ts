@@ -29,10 +29,7 @@ export class MessageLog {
 	readonly #latest: LogEntry[] = [];
 	/** PRIME messages that have dropped out of #latest. */
 	readonly #olderPrimes: LogEntry[] = [];
-	/**
-	 * A text that differs with each start of the node. With #sequence, the number of entries since then, it forms
-	 * lastEntryId.
-	 */
+	/** Identifies this run of the node. With #sequence, the number of entries since then, it forms lastEntryId. */
 	readonly #boot = Date.now().toString(36);
 	#sequence = 0;
 	readonly #listeners = new Set<(entry: LogEntry) => void>();
@@ -40,7 +37,7 @@ export class MessageLog {
 	resetAt: number | null = null;
 	readonly peers = new PeerHistory();
 	readonly acceptedPrimes: Discovery[] = [];
-	/** Those primes of other nodes that a test of this node confirmed. */
+	/** The primes found by other nodes that this node has confirmed with its own test. */
 	readonly confirmedPrimes: Confirmation[] = [];
 	/**
 	 * The reports for GET /finds. Their revisions start at the current time, so that they are higher than those of
@@ -56,7 +53,7 @@ export class MessageLog {
 	readonly #ownBroadcastIds: number[] = [];
 	/**
 	 * The counters for GET /metrics. Some things are counted by other components, such as bytes by the transport. Those
-	 * stay 0 here, and node-state.ts fills them in.
+	 * stay 0 here, and create-view.ts fills them in.
 	 */
 	readonly counts = countersAtStart();
 
@@ -152,8 +149,8 @@ export class MessageLog {
 
 	#addToFinds(entry: MessageEntry): void {
 		const { data: exponent, msg_id, received, timestamp } = entry;
-		// Faulty nodes may announce 0 or 1. TEST_BROADCAST_EXPONENT is 2, the lowest valid exponent, which test broadcasts
-		// use.
+		// Ignore the exponents 0 and 1, which faulty nodes may announce. The lowest valid one is TEST_BROADCAST_EXPONENT,
+		// which is 2.
 		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
 		// For a test broadcast that this node started, `agreed` is the time of its start.
 		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);

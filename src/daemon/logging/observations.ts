@@ -28,7 +28,10 @@ export const TESTING_STATE = s.object({
 	 */
 	step: s.optional(s.oneOf(["tuning", "gcd", "proof", "waiting"], null)),
 	stage_done: s.optional(s.number(Number.NaN)),
-	/** The outside program that is running the test, such as "PRPLL". The step "waiting" precedes it. */
+	/**
+	 * The external program (--program) that is running the test, such as "PRPLL". Until a program is free, `step` is
+	 * "waiting".
+	 */
 	program: s.optional(s.text()),
 	/** The progress of all stages together, from 0 to 1, and their remaining seconds. Older nodes report neither. */
 	done: s.number(Number.NaN),

@@ -1,5 +1,5 @@
-// Remembers the latest event of each kind on which the warnings of `status` and the answers to commands depend. It
-// subscribes to the same bus as the log, so it sees whatever the log shows.
+// Remembers the latest occurrence of selected node events, such as a failed test. The warnings in `gimps-node status`
+// and the answers to other commands use them to name a problem's cause. It subscribes to the same event bus as the log.
 import type { WarningKind } from "../../engine/engine.ts";
 import type { EventBus, EventName, NodeEvents } from "./events.ts";
 
@@ -49,7 +49,7 @@ export class RecentEvents {
 		return events.toSorted((a, b) => b.at - a.at)[0] as PastEvent<Name> | undefined;
 	}
 
-	/** The engine's most recent warning of this kind, whatever it has reported since. */
+	/** Returns the engine's most recent warning of this kind, even if other warnings have followed. */
 	engineWarning(kind: WarningKind): PastEvent<"engine"> | undefined {
 		return this.#engineWarnings.get(kind);
 	}

@@ -21,8 +21,8 @@ const MAX_OTHERS_WINDOW_MS = 300_000;
  */
 const MIN_OTHERS_WINDOW_MS = 60_000;
 /**
- * The batch limit is enough for one batch a second from about thirty nodes. Beyond it, the older half of the batches is
- * dropped.
+ * How many result batches are kept for the speed estimate: enough for one batch a second from about thirty nodes.
+ * Beyond it, the older half of the batches is dropped.
  */
 const MAX_BATCHES = 10_000;
 

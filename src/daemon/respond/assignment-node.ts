@@ -1,5 +1,6 @@
-// A node's side of `gimps-node cluster --respond` (teaching/assignment.ts). There the student's function is in charge
-// of the peers, a file that does not load is no reason to exit, and the cluster is told of each load and each error.
+// A node's side of `gimps-node cluster --respond` (teaching/assignment.ts). In that mode the student's function manages
+// the peer list, the node keeps running if the student's file fails to load, and it reports each load and each error to
+// the cluster.
 
 /** The environment variable that `gimps-node cluster --respond` sets for its nodes. */
 export const ASSIGNMENT_VARIABLE = "GIMPS_ASSIGNMENT";
@@ -19,6 +20,6 @@ export function isAssignmentNode(): boolean {
 }
 
 export function reportToCluster(report: RespondReport): void {
-	// Without a callback, a channel that has just closed would end the process with EPIPE.
+	// The empty callback swallows EPIPE, which would otherwise crash the process if the IPC channel has just closed.
 	if (isAssignmentNode() && process.connected) process.send?.(report, () => {});
 }

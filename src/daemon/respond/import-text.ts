@@ -1,4 +1,5 @@
-// Imports a JavaScript module from its source text, in a worker of any browser.
+// Imports a JavaScript module from its source text, in a worker of any browser. link.ts uses it to load students'
+// solutions.
 
 let importCount = 0;
 let canImportBlobs: Promise<boolean> | undefined;

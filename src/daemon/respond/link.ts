@@ -1,5 +1,6 @@
-// Turns the files of a solution in JavaScript or TypeScript into functions, in a browser as in Node. The checker and
-// the real nodes of an assignment both load them here, so that neither refuses a file that the other accepts.
+// Compiles and links the JavaScript or TypeScript files of a student's solution into callable functions, in a browser
+// or in Node. The exercise's checker and the nodes of `cluster --respond` both use this loader, so they accept exactly
+// the same files.
 import { transform } from "sucrase";
 import type { UserRespond } from "../../protocol/custom-respond.ts";
 import { functionsOf } from "../../protocol/user-functions.ts";
@@ -79,13 +80,13 @@ export async function link(
 			throw new Error(`cannot import "${name}": a solution can import only its own files, not packages`);
 		};
 		const exported = run("");
-		// `module.exports = respond` makes the function the whole module.
+		// With `module.exports = respond`, the module itself is the function, so treat it as the default export.
 		return functionsOf(typeof exported === "function" ? { ...(exported as Exports), default: exported } : exported);
 	};
 }
 
 async function compile(code: string, file: string): Promise<ModuleBody> {
-	// The inner function lets the file declare `module`, `exports` or `require` itself.
+	// The code is wrapped in a second, inner function, so that it can declare its own `module`, `exports` or `require`.
 	const body = toCommonJs(code, file);
 	const importAs = (kind: "" | "async") =>
 		importText(`export default (module, exports, require) => (${kind} () => {${body}\n})()`, file);

@@ -1,5 +1,6 @@
-// Formats what a JavaScript function has stored in `state.memory`, for the dashboard. Unlike util.inspect(), this
-// formats only the first properties of a large object, and never runs the user's code, which could hang the node.
+// Formats what a user's JavaScript --respond function has stored in `state.memory`, for the dashboard. Unlike
+// util.inspect(), this formats only the first properties of a large object, and never runs the user's code, which could
+// hang the node.
 import { types } from "node:util";
 import type { UserField } from "./user-output.ts";
 

@@ -21,7 +21,7 @@ type ProblemListener = (problem: RespondProblem) => void;
 
 export type GuardedRespond = UserRespond & { readonly output: UserOutput };
 
-/** The file has no usable function. The message is one line for the user. */
+/** Thrown if the --respond file has no usable function. The message is one line for the user. */
 export class RespondFileError extends Error {
 	override readonly name = "RespondFileError";
 	readonly problem: RespondProblem;
@@ -49,7 +49,7 @@ const WATCH_INTERVAL_MS = 500;
 /** Maps the first loaded version of a file to its latest version, which a node uses when it restarts with a new key. */
 const latestVersions = new WeakMap<UserRespond, LoadedRespond>();
 
-/** What all versions of a file share. */
+/** The state that survives reloads of the --respond file. */
 interface FileContext {
 	readonly sources: SourceFiles;
 	readonly output: UserOutput;
@@ -58,7 +58,7 @@ const contextOf = new WeakMap<UserRespond, FileContext>();
 
 /**
  * Loads the function that the --respond file exports as its default or as "respond", with its routines. Throws
- * RespondFileError. A node of an assignment instead starts with a function that does nothing.
+ * RespondFileError. Under `cluster --respond`, it reports the error instead, and returns a function that does nothing.
  */
 export async function readRespond(file: string): Promise<LoadedRespond> {
 	const context = { sources: new SourceFiles(), output: new UserOutput() };
@@ -76,7 +76,8 @@ export async function readRespond(file: string): Promise<LoadedRespond> {
 async function readVersion(file: string, context: FileContext): Promise<LoadedRespond> {
 	const { sources, output } = context;
 	const path = resolve(file);
-	// Checked here because the error of import() would name one of our own files, which confuses users.
+	// Check that the file exists before importing it, because the error of import() would name one of our own files,
+	// which confuses users.
 	sources.add(path);
 	const stats = statSync(path, { throwIfNoEntry: false });
 	if (stats?.isFile() !== true) throw new RespondFileError({ at: file, reason: "there is no such file" });
@@ -145,7 +146,7 @@ export function withReloading(
 			onProblem("load-failed", error.problem);
 		}
 	};
-	// One load at a time, so that a slow one cannot replace a newer version.
+	// Serialize reloads, so that a slow load of an old version cannot replace a newer one.
 	let loading = Promise.resolve();
 	const timer = setInterval(() => {
 		if (isStopping()) clearInterval(timer);

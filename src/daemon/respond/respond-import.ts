@@ -15,9 +15,9 @@ import { startWorkClock } from "./work-clock.ts";
  * the package is not installed.
  */
 const ALIASES: Readonly<Record<string, string>> = { "gimps-node/respond": "data:text/javascript," };
-/** The name of a file in an import, as opposed to that of a package. */
+/** Matches an import specifier that names a file rather than a package. */
 const FILE_SPECIFIER = /^([./#]|file:)/;
-/** The code of the thread in importEnds(). It reports that the import has ended, in whichever way. */
+/** The code of the thread in importEnds(). It posts a message when the import has finished, successfully or not. */
 const TRIAL_IMPORT = `
 import module from "node:module";
 import { parentPort, workerData } from "node:worker_threads";
@@ -54,7 +54,7 @@ export async function importAfresh(path: string, sources: SourceFiles): Promise<
  * they load again. The hook sees all imports of the process, but changes only those of this load.
  */
 function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
-	/** The URLs of the files so far, without the query, which is how require() names its caller. */
+	/** The URLs of the files loaded so far. They omit the ?load= query, as does the `parentURL` of a require() call. */
 	const loaded = new Set<string>();
 	const requiring = new Set(sources.paths.filter((file) => (requireCache[file]?.children.length ?? 0) > 0));
 	for (const file of sources.paths) delete requireCache[file];
@@ -65,13 +65,13 @@ function resolveAfresh(query: string, sources: SourceFiles): ResolveHookSync {
 		if (!isOurs || !FILE_SPECIFIER.test(name) || !resolved.url.startsWith("file:")) return resolved;
 		const path = fileURLToPath(resolved.url);
 		const url = pathToFileURL(path).href;
-		// An earlier node of this process may have loaded the file.
+		// Evict the file from require()'s cache, in case an earlier node in this process has loaded it.
 		if (!loaded.has(url)) delete requireCache[path];
 		loaded.add(url);
 		sources.addImport(path);
 		if ([...conditions].includes("require")) return resolved;
-		// If import() loads `module.exports = require("./other")` a second time, Node takes the other file for a circular
-		// dependency, and does not run it. require() gets it right.
+		// Preload a CommonJS file with require(). When import() reloads `module.exports = require("./other")`, Node
+		// mistakes the other file for a circular dependency, and does not run it.
 		if (requiring.delete(path)) module.createRequire(path)(path);
 		return { ...resolved, url: url + query };
 	};
@@ -95,7 +95,7 @@ function importEnds(url: string): Promise<boolean> {
 		if (remainingMs <= 0) void thread.terminate();
 	}, POLL_INTERVAL_MS);
 	return new Promise<boolean>((resolve, reject) => {
-		// Under `node --watch`, Node sends messages of its own.
+		// Check the message's content, because under `node --watch`, Node also sends its own messages.
 		thread.on("message", (message) => message === "import ended" && resolve(true));
 		thread.on("error", reject).on("exit", () => resolve(false));
 	}).finally(() => {

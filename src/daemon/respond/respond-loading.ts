@@ -1,5 +1,5 @@
-// Loads the file of --respond, in TypeScript, JavaScript or Python. A file that does not finish loading is given up
-// after LOAD_TIMEOUT_MS of work. respond-file.ts explains the errors to the user.
+// Loads the file of --respond, in TypeScript, JavaScript or Python. Loading is aborted if the file's top-level code
+// exceeds LOAD_TIMEOUT_MS. respond-file.ts explains the errors to the user.
 import { readFileSync } from "node:fs";
 import { basename, dirname, extname, join } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -18,7 +18,7 @@ import { recordPrinted, type UserField } from "./user-output.ts";
 import { MAX_SLOWDOWN } from "./work-clock.ts";
 
 export interface LoadedRespond extends UserRespond {
-	/** Only for Python: the functions that are not written yet. */
+	/** Only for Python: the names of the functions that are still empty stubs. */
 	readonly emptyFunctions?: readonly string[];
 	/** Only for Python: the fields that the code has added to a node's STATE. */
 	readonly addedFields?: (node: number) => readonly UserField[];
@@ -44,7 +44,7 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 	if (!isPython(path)) {
 		const exported = await importAfresh(path, sources);
 		const main = exported["default"];
-		// `module.exports = { respond }` makes an object the default export.
+		// With `module.exports = { respond }`, the default export is an object, so treat its properties as named exports.
 		return functionsOf(typeof main === "object" ? { ...exported, default: undefined, ...main } : exported);
 	}
 	const interpreter = await startPython();
@@ -69,7 +69,7 @@ async function loadLikeChecker(path: string, sources: SourceFiles): Promise<User
 	for (const [importer, text] of texts) {
 		for (const name of pathsImportedBy(text, importer)) {
 			if (texts.has(name) || !/\.[cm]?[jt]s$/i.test(name)) continue;
-			// A file that is still missing is watched, too.
+			// Watch the path even if the file is missing, so that creating it triggers a reload.
 			sources.add(fileOf(name));
 			attempt(() => texts.set(name, read(name)), undefined);
 		}
@@ -111,11 +111,11 @@ async function createPython(): Promise<Interpreter> {
 	// What the user's code prints goes to stderr, because stdout carries the log.
 	const print = (line: string): void => {
 		process.stderr.write(`${line}\n`);
-		// log_error() prints this prefix.
+		// The Python helper log_error() starts its lines with "error:".
 		recordPrinted(line, line.startsWith("error:"));
 	};
 	const interpreter = await startInterpreter(print);
-	// Calls are limited by real time, because the node's peers are kept waiting.
+	// Limit calls by wall-clock time instead of CPU time, because the node cannot answer its peers during a call.
 	const timing = { now: Date.now, readUsage: () => process.threadCpuUsage(), callClock: "real" } as const;
 	return Object.assign(new Python(interpreter, { ...timing, print }), { mounts: new Mounts(interpreter.FS) });
 }

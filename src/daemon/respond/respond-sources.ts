@@ -27,11 +27,14 @@ export class SourceFiles {
 		if (!this.#stamps.has(path)) this.#stamps.set(path, stampOf(path));
 	}
 
-	/** Whether a file was saved since the last call. A missing one may be about to be replaced. */
+	/**
+	 * Whether any watched file has changed since the last call. A missing file counts as unchanged, since an editor may
+	 * be replacing it.
+	 */
 	hasChanged(): boolean {
 		let hasChanged = false;
 		for (const [path, before] of this.#stamps) {
-			// A function may call require() long after its file was loaded.
+			// Pick up new dependencies, because the user's function may call require() long after its file was loaded.
 			for (const { filename } of requireCache[path]?.children ?? []) this.addImport(filename);
 			const stamp = stampOf(path) ?? before;
 			hasChanged ||= stamp !== before;

@@ -27,12 +27,14 @@ interface Group {
 	omitted: number;
 }
 
-/** Where to record output. A process may run several nodes, and the user's code may print from a timer. */
+/** Tracks which node's user code is running, even inside timers, so that printed output goes to the right node. */
 const currentCall = new AsyncLocalStorage<{ readonly output: UserOutput; readonly message: Message | null }>();
 let isConsoleWrapped = false;
 
 export class UserOutput {
-	/** Reads the user's own fields. They are formatted only when somebody asks for the state. */
+	/**
+	 * Returns the fields that the user's function has stored. They are formatted only when the node's state is requested.
+	 */
 	readFields: () => readonly UserField[] = () => [];
 	readonly #groups = new Map<"error" | "prime" | "other", Group>();
 	#sequence = 0;

@@ -20,7 +20,7 @@ export function startWorkClock(readUsage: ReadUsage, now = (): number => perform
 		const before = latest;
 		latest = read();
 		const realMs = Math.max(0, latest.realMs - before.realMs);
-		// Several threads together may use more than the real time.
+		// Cap the CPU time at the elapsed real time, which several threads together can exceed.
 		const processorMs = Math.min(latest.processorMs - before.processorMs, realMs);
 		return Math.max(processorMs, Math.min(realMs, MAX_GAP_MS) / MAX_SLOWDOWN);
 	};

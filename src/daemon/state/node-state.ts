@@ -1,4 +1,4 @@
-// The one model of a node's state. collect/ computes it, and describe/ puts it into words. `status`, GET /state, the
+// The schema of a node's state. collect/ computes it, and describe/ puts it into words. `status`, GET /state, the
 // dashboard, the metrics and the log's summary only render it. The field names are part of the public API. Timestamps
 // are Unix seconds.
 import * as s from "../../common/lenient.ts";
@@ -73,15 +73,15 @@ const ADDRESS_STATE = s.object({
 const MEMBER_STATE = s.object({
 	/** The first eight characters of the public key, as in `standing`, `leases` and `reservations`. */
 	key: s.text(),
-	/** The name that the key has signed; empty if none. Two members may choose the same. */
+	/** The member's published name; empty if there is none. Names need not be unique. */
 	name: s.text(),
 	...LABEL,
 	/** The id of the member's node; null if that is unknown. Absent for older nodes. */
 	id: s.optional(s.numberOrNull()),
 	state: s.oneOf(STANDINGS, "stranger"),
 	/**
-	 * What the key has published. tests: first tests. factors: without those from imported lists. checks: the tests that
-	 * it has repeated, and the proofs that it has verified.
+	 * Counts of the member's published work. tests: first-time tests. factors: factors found, excluding imported ones.
+	 * checks: the tests that it has repeated, and the proofs that it has verified.
 	 */
 	tests: s.number(),
 	factors: s.number(),
@@ -169,7 +169,7 @@ const SEARCH_STATE = s.object({
 	next_look: s.timeOrNull(),
 	tests_done: s.number(),
 	squarings_done: s.number(),
-	/** Tests of exponents for which another node had a result already. */
+	/** How many of this node's tests were double checks of another node's result. */
 	checks_done: s.number(),
 	/** The fraction of this node's tests that were double checks: checks_done / tests_done. */
 	share_done_twice: s.number(),
@@ -182,7 +182,7 @@ const SEARCH_STATE = s.object({
 	frontier: s.numberOrNull(),
 	/**
 	 * How many exponents of a shared search still need a result; null if it has no end. A large number is an estimate,
-	 * since some of them have a small factor.
+	 * since some exponents will be eliminated by a small factor.
 	 */
 	left: s.numberOrNull(),
 	is_left_exact: s.boolean(),
@@ -227,11 +227,11 @@ const SEARCH_STATE = s.object({
 	settled: s.object(countsByResult(s.number())),
 	/**
 	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof or by dividing by
-	 * a factor; and how many rest on what other keys say, double-checked or not.
+	 * a factor; and how many it has accepted from other nodes without verifying them, double-checked or not.
 	 */
 	verified_here: s.number(),
 	on_others_word: s.number(),
-	/** The journals that this node stores, and the results in all of them. */
+	/** The number of journals (signed logs of results) that this node stores, and the total number of results in them. */
 	journals: s.number(),
 	records: s.number(),
 	/** The data for the dashboard's bar chart of the range; null in mode "alone". */
@@ -295,8 +295,8 @@ const HUNT_STATE = s.object({
 	primes: s.list(s.number()),
 	/**
 	 * The primes that members claim and that this node has not refuted: at most 16, new ones first. Known primes are
-	 * listed only in its range. finder: null if that journal has not arrived. is_verified: by a test or a proof check of
-	 * this node, whatever others say.
+	 * listed only in its range. finder: null if the finder's results have not arrived yet. is_verified: by a test or a
+	 * proof check of this node, whatever others say.
 	 */
 	claims: s.list(
 		s.object({
@@ -310,7 +310,9 @@ const HUNT_STATE = s.object({
 		}),
 	),
 	claims_omitted: s.number(),
-	/** How many exponents have a result of a member that `results --export` has not written on this node. */
+	/**
+	 * The number of exponents with a result, from any member, that `results --export` has not yet exported on this node.
+	 */
 	unreported: s.number(),
 	/** The node's current problems, each with its cause. */
 	warnings: s.list(s.text()),

@@ -6,7 +6,8 @@ import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 
 /**
- * The dashboard has no view for these fields. It lists them as raw values, together with fields that it does not know.
+ * The state fields for which the dashboard has no dedicated view. It lists them as raw values, together with fields
+ * that it does not know.
  */
 const RAW_FIELDS = new Set(["port", "version", "msg_id", "confirmations"]);
 
@@ -48,7 +49,8 @@ export function readState(raw: unknown, clockOffset = 0) {
 		ways,
 		acquaintances: acquaintances.map(({ evicted, ...peer }) => ({
 			...peer,
-			// Only lost links are shown. For older releases, those are the evictions soon after the peer's last message.
+			// Show an eviction only if the peer was directly connected. Older releases don't report that, so assume it if the
+			// eviction came soon after the peer's last message.
 			evicted:
 				(peer.was_connected ?? (evicted ?? 0) - (peer.heard ?? -Infinity) < 2 * state.stale_after) ? evicted : null,
 		})),

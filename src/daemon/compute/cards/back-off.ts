@@ -1,7 +1,7 @@
 // Exponential back-off after an external program (--program) fails. A "card" is the GPU that the program uses.
-// - A failing card pauses. Trying it again is cheap, so that happens soon after a driver has loaded.
-// - A failing test waits, and the card does others.
-// - If the others fail as well, or there are none, the card pauses.
+// - A failing card pauses. Retries are cheap and frequent, so work resumes soon after a missing driver has loaded.
+// - A failing test waits, and the card runs other tests.
+// - If the other tests fail as well, or there are none, the card pauses.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { DAY_MS } from "../../../search/limits.ts";
 
@@ -23,7 +23,7 @@ export interface Wait {
 /** Tracks one external program's failures, and computes the retry delays for its GPU and for each test. */
 export class BackOff {
 	#outage: { readonly since: number; failures: number } | undefined;
-	/** The exponents of the failures since the last verified result. */
+	/** The exponent of each test that has failed since the program's last verified result. */
 	#failedInRow: number[] = [];
 	readonly #failedTests = new Map<number, Wait & { readonly until: number }>();
 
@@ -62,7 +62,7 @@ export class BackOff {
 		for (const [exponent, test] of this.#failedTests) this.#failedTests.set(exponent, { ...test, until: 0 });
 	}
 
-	/** The latest failure of a test that has had no result since. */
+	/** Returns the latest failure of this exponent's test; undefined if it has not failed, or has succeeded since. */
 	failureOf(exponent: number): Wait | undefined {
 		return this.#failedTests.get(exponent);
 	}

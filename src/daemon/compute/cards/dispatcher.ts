@@ -3,9 +3,9 @@
 //
 //   factoring (CPU)  ->  PRP test (program)  ->  proof verification (CPU)
 //
-// While a program runs one test, its next one is factored and its last one is checked. The search learns from
-// testsWanted() how many tests that takes. This file has no I/O and no clock of its own, so the simulator runs it
-// unchanged.
+// While a program runs one test, its next one is factored and the proof of its previous one is verified. The search
+// learns from testsWanted() how many tests keep the pipeline full. This file has no I/O and no clock of its own, so the
+// simulator runs it unchanged.
 import type { FactoredResult, TestResult } from "../../../engine/engine.ts";
 import { DAY_MS } from "../../../search/limits.ts";
 import type { Emit } from "../../logging/events.ts";
@@ -20,7 +20,7 @@ const TESTS_PER_PROGRAM = 2;
  */
 const MAX_SIDE_TESTS = 6;
 /**
- * Sets the depth of factoring while the external program is busy anyway: a factor is valued at this many tests.
+ * While an external program is busy, its next exponent is factored as deeply as if a factor would save this many tests.
  * Factoring takes about 4 % of the time that a factor would save, so this costs less than half a test.
  */
 const DEEP_FACTORING_TESTS = 10;
@@ -39,11 +39,14 @@ export interface Worker {
 	readonly secondsPerTest: (exponent: number) => number;
 }
 
-/** The steps of one test. Each rejects with EngineError if it fails, and ends soon after `signal`. */
+/** The steps of one test. Each rejects with EngineError if it fails, and stops soon after `signal` aborts. */
 export interface Steps<Program extends Worker> {
 	readonly exponent: number;
 	readonly signal: AbortSignal;
-	/** How far the earlier attempts got. A test in progress is not factored again, and stays with the programs. */
+	/**
+	 * How far earlier attempts at this test got. A "begun" test is not factored again, and only external programs
+	 * continue it.
+	 */
 	readonly state: "new" | "begun" | "proved";
 	readonly suits: (program: Program) => boolean;
 	/** Searches for a factor as deeply as is worthwhile before a test of this duration. */
@@ -136,7 +139,7 @@ export class Dispatcher<Program extends Worker> {
 		return paused.map(({ program }) => program.name);
 	}
 
-	/** Runs a test that suits at least one of the programs. It waits while their GPUs are failing. */
+	/** Runs a test that at least one external program supports. The test waits while those programs' GPUs are failing. */
 	async test(steps: Steps<Program>): Promise<TestResult> {
 		if (steps.state === "proved") return this.check(steps.verify);
 		for (let isFactored = steps.state === "begun"; ; isFactored = true) {
@@ -184,8 +187,8 @@ export class Dispatcher<Program extends Worker> {
 	}
 
 	/**
-	 * Factors until the test's turn comes. Resolves with a factor, or with the assigned slot, which the caller must
-	 * release.
+	 * Looks for a factor until a program or a CPU worker becomes free for this test. Resolves with the factor, or else
+	 * with the assigned slot, which the caller must release.
 	 */
 	async #factorUntilTurn(
 		steps: Steps<Program>,

@@ -1,5 +1,6 @@
-// The engine of a node with --program. It consists of the user's programs and three pools of compute processes, so that
-// none waits for another: the node's own workers, factoring, and checks.
+// The search engine of a node that runs tests on external GIMPS programs such as PRPLL (--program). It consists of the
+// user's programs and three pools of compute processes, one each for the node's own tests, for factoring, and for
+// checking the programs' results. The pools are separate so that no kind of work waits for another.
 import { statSync } from "node:fs";
 import { sum } from "../../../common/sum.ts";
 import { createEngine } from "../../../engine/create-engine.ts";
@@ -16,7 +17,7 @@ import type { Program } from "./recognise.ts";
 import { TestFolder } from "./test-folder.ts";
 import { stepsOfTest } from "./test-steps.ts";
 
-/** The folder of a proof stays this long if its result cannot be stored. */
+/** How long a test's folder with a finished proof is kept if the result cannot be stored. */
 const KEEP_PROOF_MS = 7 * DAY_MS;
 
 export type ProgramEngineOptions = EngineOptions & Required<Pick<EngineOptions, "dataDir" | "nice" | "throttle">>;
@@ -38,8 +39,8 @@ export async function createProgramEngine(
 	const { dataDir } = options;
 	const { own, factoring, checking } = await createPools(options, programs.length);
 	const pools = [own, factoring, checking];
-	// Time estimates are for the CPU, not the programs: the search uses them for the cost of checks, and for the time
-	// that it allows other members.
+	// Time estimates are for the CPU, not the programs: the search uses them to estimate the cost of checking a result,
+	// and to decide how long to wait for other nodes.
 	const measured = options.workers > 0 ? own : checking;
 	const estimateSeconds = (exponent: number): number => measured.estimateSeconds(exponent);
 	const processor = { ...checking, estimateSeconds };
@@ -65,7 +66,7 @@ export async function createProgramEngine(
 		if (planProof === undefined) return dispatcher.onProcessor(() => own.test(exponent, request));
 		const signal = AbortSignal.any([closing.signal, request.signal ?? closing.signal]);
 		const parts = { programs: ableTo(exponent), own, factoring, emit };
-		// The program of a cancelled request may still be saving in the same folder.
+		// Wait for any earlier, cancelled run of this exponent, because its program may still be saving in the same folder.
 		const result: Promise<TestResult> = Promise.allSettled([running.get(exponent) ?? Promise.resolve()])
 			.then(() => stepsOfTest(folderOf(exponent), { ...request, planProof, signal }, parts))
 			.then((steps) => dispatcher.test(steps))

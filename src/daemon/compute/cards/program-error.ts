@@ -2,7 +2,7 @@
 // so decides what is tried next (back-off.ts).
 import { EngineError } from "../../../engine/engine.ts";
 
-/** The program can compute, but has given no result for this test. The test fails. */
+/** The external program works, but produced no result for this particular test, so the test fails. */
 export class ProgramError extends EngineError {}
 
 /**

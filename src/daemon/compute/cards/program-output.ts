@@ -5,9 +5,12 @@ import { attempt } from "../../../common/attempt.ts";
 
 /** Longer lines are truncated to this length, keeping their end. */
 const MAX_LINE_CHARACTERS = 1_000;
-/** Only this much of the end of a file is read at a time. */
+/** The most bytes that one readEnd() call reads from the end of a file. */
 const MAX_READ_BYTES = 65_536;
-/** A log is emptied above this size. A whole record-size test logs only about one megabyte. */
+/**
+ * An external program's log file is truncated when it exceeds this size. A whole record-size test logs only about one
+ * megabyte.
+ */
 const MAX_LOG_BYTES = 16 * 1_048_576;
 const QUOTED = { lines: 5, characters: 200 };
 

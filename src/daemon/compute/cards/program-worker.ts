@@ -25,8 +25,9 @@ const MIN_MEASURED_MS = 1_000;
 const STORE_INTERVAL_MS = 60_000;
 const DISK_CHECK_INTERVAL_MS = 5_000;
 /**
- * The default stall timeout for an external program, as the time that the built-in engine needs for this many
- * iterations. It is higher at the end of a test, when the program builds and checks its proof.
+ * The default stall timeout for an external program is the time that the built-in engine needs for `iterations`
+ * iterations, but at least `minMs`. `iterationsAtEnd` applies near the end of a test, when the program builds and
+ * checks its proof.
  */
 const SILENCE = { iterations: 10 * REPORT_ITERATIONS, iterationsAtEnd: 5_000_000, minMs: 120_000 };
 
@@ -79,7 +80,7 @@ export class ProgramWorker {
 
 	secondsPerTest(exponent: number): number {
 		const { exponent: measuredAt = 0, msPerIteration = 0 } = this.#speed ?? {};
-		// A small exponent uses only a part of a GPU, so a measurement holds only for similar ones.
+		// Use the measured speed only for exponents of similar size, because a small exponent does not saturate a GPU.
 		const ratio = exponent / measuredAt;
 		if (ratio > 1 / 2 && ratio < 2) return (exponent * ratio * msPerIteration) / 1_000;
 		return this.#options.processor.estimateSeconds(exponent) / (this.program.usesCard ? TYPICAL_CARD_SPEEDUP : 1);
@@ -106,8 +107,9 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Runs a short trial with an exponent just above `size`, which needs as much GPU memory, to tell a failing GPU from a
-	 * failing test. Rejects with CardError if the program cannot start it.
+	 * Runs a short trial to find out whether the GPU or one particular test is failing. The trial's exponent is just
+	 * above `size`, so it needs as much GPU memory as that test. Rejects with CardError if the program cannot start the
+	 * trial.
 	 */
 	async tryOut(size: number, signal: AbortSignal): Promise<void> {
 		const [exponent = size] = candidatesAbove(size);
@@ -123,7 +125,7 @@ export class ProgramWorker {
 	 * full.
 	 */
 	async run(folder: TestFolder, signal: AbortSignal, onIteration: (iteration: number) => void): Promise<string> {
-		// The program may have been stopped while it wrote its proof.
+		// Delete any leftover proof file, because the program may have been stopped while writing it.
 		const partial = folder.findProof();
 		if (partial !== undefined) await rm(partial);
 		const doneBefore = folder.read()!.done;
@@ -135,7 +137,7 @@ export class ProgramWorker {
 		}
 		const what = folder.findProof() === undefined ? "no proof" : "an incomplete or unusable proof";
 		const hasResult = readResultLine(this.program, folder.path) !== "";
-		// After a result the program has deleted its saves. Otherwise they stay for the next attempt.
+		// Remove the folder if there is nothing to resume: the program never started, or it finished and deleted its saves.
 		if (hasResult || (doneBefore === 0 && furthest === 0)) await folder.remove();
 		else this.checkDisk(folder);
 		if (hasResult) throw this.#failure(what, folder, ending);
@@ -150,8 +152,8 @@ export class ProgramWorker {
 	}
 
 	/**
-	 * Verifies the folder's proof, which must be complete. A wrong proof deletes the folder. If our engine fails, the
-	 * proof is kept for another check. `ending` describes how the program exited, for error messages.
+	 * Verifies the folder's proof, which must be complete. If the proof is wrong, the folder is deleted. If our engine
+	 * fails, the proof is kept for another check. `ending` describes how the program exited, for error messages.
 	 */
 	async verify(folder: TestFolder, ending: string, options: WorkOptions): Promise<ResidueResult> {
 		const { exponent } = folder;
@@ -209,7 +211,8 @@ export class ProgramWorker {
 		};
 		const { path, extraArguments } = this.program;
 		const run = { exponent, power: state.power, folder: folder.path, path, extraArguments, threads, throttle };
-		// A program that cannot write a residue may go on, and then fail to build its proof days later.
+		// Stop the program when the disk fills up. Otherwise it may skip a residue file, and fail to build its proof days
+		// later.
 		const diskFull = new AbortController();
 		const diskTimer = setInterval(
 			() => folder.hasRoom({ withProof: false }) || diskFull.abort(),

@@ -1,5 +1,5 @@
-// Turns a value of --program into an executable, its arguments and its kind. The kind follows from what the program
-// prints for -h, so a renamed file or a wrapper script is recognised too.
+// Turns a value of --program into an executable, its arguments and its kind (PRPLL, PrMers or mprime; see kinds.ts).
+// The kind follows from what the program prints for -h, so a renamed file or a wrapper script is recognised too.
 import { accessSync, constants, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { basename, delimiter, join, resolve } from "node:path";
@@ -32,7 +32,8 @@ export async function recognise(command: string, signal: AbortSignal): Promise<P
 	const { path, args } = splitCommand(command);
 	checkExecutable(path);
 	const help = await askForHelp(path, signal);
-	// A program that lacks a library prints no help. Its self-test will show that.
+	// Fall back to the file name, because a program that lacks a shared library prints no help. Its self-test reports
+	// that later.
 	const kind =
 		KINDS.find((each) => each.help.test(help.join("\n"))) ??
 		KINDS.findLast(({ name }) => basename(path).toLowerCase().includes(name.toLowerCase()));
@@ -70,7 +71,7 @@ export function splitCommand(command: string): { path: string; args: string[] } 
 function findFile(text: string): string | undefined {
 	const name = attempt(() => parse.path(text), text);
 	const searched = name === basename(name) ? (process.env["PATH"] ?? "").split(delimiter) : [];
-	// Linux in Windows (WSL) runs .exe files too.
+	// Try the .exe suffix on every platform, because Windows Subsystem for Linux (WSL) also runs .exe files.
 	const names = process.platform === "win32" ? [`${name}.exe`, name] : [name, `${name}.exe`];
 	const paths = [...searched, "."].flatMap((folder) => names.map((each) => resolve(folder, each)));
 	return paths.find((path) => attempt(() => statSync(path).isFile(), false));
@@ -82,7 +83,8 @@ function checkExecutable(path: string): void {
 	} catch {
 		throw new UsageError(`--program: this user is not allowed to run ${path}: make it executable with chmod +x`);
 	}
-	// Without our arguments, mprime would go online with its owner's settings and assignments.
+	// Reject a wrapper script that drops its arguments. Without our arguments, mprime would go online with its owner's
+	// settings and assignments.
 	const text = statSync(path).size > MAX_SCRIPT_BYTES ? "" : attempt(() => readFileSync(path, "utf8"), "");
 	if (/^#!.*\b(ba|da|k|z)?sh\b/.test(text) && !/"\$(@|\{@\})"/.test(text)) {
 		throw new UsageError(`--program: the script ${path} must forward its arguments: add "$@", with the quotes`);

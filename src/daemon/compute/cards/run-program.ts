@@ -23,7 +23,7 @@ interface RunOptions {
 	readonly signal: AbortSignal;
 	/** How long the program may take to get beyond this iteration. */
 	readonly timeoutMsAt: (iteration: number) => number;
-	/** Gets each reported iteration that differs from the last one. It is lower after a failed check. */
+	/** Called whenever the program reports a new iteration number. The number decreases after a failed error check. */
 	readonly onIteration: (iteration: number) => void;
 }
 

@@ -1,14 +1,14 @@
 // Composes the arguments and the files for one run of an external program that tests exponents: PRPLL, PrMers or
 // mprime. The node chooses the work, the folders and the interval of progress lines. The user's tuning is kept where it
-// suits the exponent; elsewhere, as in the self-test, the program chooses its own transform. The user's files are read
-// again for each run, and are never changed.
+// suits the exponent; elsewhere, as in the self-test, the program chooses its own transform (FFT size). The user's
+// files are read again for each run, and are never changed.
 import { existsSync, readFileSync, readlinkSync, realpathSync } from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { attempt } from "../../../common/attempt.ts";
 import { encodingOf } from "../../../common/text-encoding.ts";
 import { largestExponentOf, suits } from "./transforms.ts";
 
-/** One start of a program, for a PRP test with a proof. */
+/** The parameters for launching an external program on a probable-prime (PRP) test with a proof. */
 export interface Run {
 	readonly exponent: number;
 	readonly power: number;
@@ -23,7 +23,7 @@ export interface Run {
 
 export interface Settings {
 	readonly args: readonly string[];
-	/** The files to write into the working directory, by name. An empty one is deleted. */
+	/** The files to write into the working directory, by name. An empty string means that the file is deleted. */
 	readonly files: Readonly<Record<string, string>>;
 }
 
@@ -36,7 +36,10 @@ export const REPORT_ITERATIONS = 20_000;
 export const MPRIME_OFFLINE = "UsePrimenet=0\nStressTester=0\nExitWhenOutOfWork=1\n";
 /** Options with which PRPLL would do other work or none, or use other folders. */
 export const PRPLL_REFUSED = /^-(dir|pool|prp|ll|proof|verify|iters|workers|\w*tune|info|version|h|-help)$/i;
-/** The lowest exponent of PRPLL, and of PrMers's engine Aevum: three bits in each word of their smallest transform. */
+/**
+ * The lowest exponent that PRPLL and PrMers's Aevum engine support. It puts three bits in each word of their smallest
+ * FFT.
+ */
 export const MIN_TRANSFORM_EXPONENT = 786_433;
 /** The lowest exponent that suits PrMers's transforms of radix 3 or 9, which its -pfa options select. */
 const MIN_PFA_EXPONENT = 10_627_319;
@@ -86,7 +89,7 @@ function tuningFor(exponent: number, lines: readonly string[]): string[] {
 
 export function prmersSettings({ exponent, power, path, extraArguments }: Run): Settings {
 	const hasAevum = exponent >= MIN_TRANSFORM_EXPONENT;
-	// PrMers ends if it is forced to use an engine or a transform that cannot do the exponent.
+	// Replace options that force an engine or an FFT that cannot handle this exponent, because PrMers would exit.
 	const adapt = (option: Option): readonly string[] => {
 		const [name, value = ""] = option;
 		if (name === "-kernelpath") return [name, resolveUsersPath(value, path)];
@@ -123,7 +126,7 @@ export function mprimeSettings({ exponent, power, folder, extraArguments, thread
 	};
 }
 
-/** The folder of the path, followed by those of the files to which its symbolic links lead. */
+/** Returns the folder that contains `path`, followed by the folder of each target along its chain of symbolic links. */
 function foldersAlongLinks(path: string): string[] {
 	const folders: string[] = [];
 	for (let file: string | undefined = path; file !== undefined && folders.length < MAX_LINKS;) {

@@ -1,17 +1,22 @@
 // The supervisor process sits between the node and an external program, and ensures that the program does not outlive
-// the node. Its standard input closes when the node wants the program to stop, or dies. It then sends SIGINT, on which
-// all the programs save, and later SIGKILL. The signals go to its whole process group, so that they also reach a
-// program behind a wrapper script. Until the program has ended, it holds the lock of the working directory.
+// the node. Its standard input closes when the node wants the program to stop, or dies. The supervisor then sends
+// SIGINT, on which all the programs save, and later SIGKILL. The signals go to its whole process group, so that they
+// also reach a program behind a wrapper script. Until the program has ended, the supervisor holds the lock of the
+// working directory.
 import { spawn } from "node:child_process";
 import { basename } from "node:path";
 import { trySetPriority } from "../../../platform/priority.ts";
 import { lockWhenFree } from "./supervisor.ts";
 
-/** Output is dropped once the node has this much unread, for example while it is suspended. */
+/**
+ * The program's output is discarded while the node has this many bytes left unread, for example because it is
+ * suspended.
+ */
 const MAX_UNREAD_BYTES = 1_048_576;
 
 const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
-// If another host has taken the folder over, the program must not even save.
+// If another host takes over the folder's lock, exit() kills the external program immediately, so that it cannot save
+// there.
 const lock = await lockWhenFree(process.cwd(), exit);
 trySetPriority(Number(nice));
 // argv0 omits the path, because mprime would otherwise change to that folder and use its owner's settings.
@@ -40,7 +45,8 @@ function exit(): void {
 	process.exit();
 }
 
-// The output is relayed, since writing to a dead node would end the program before it has saved.
+// Relay the program's output and ignore write errors. Writing directly to a dead node's pipe would kill the program
+// before it has saved.
 process.stdout.on("error", () => {});
 for (const stream of [child.stdout, child.stderr]) stream.on("data", relay);
 child.on("error", (error) => process.stdout.write(`${error.message}\n`));

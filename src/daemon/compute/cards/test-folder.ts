@@ -10,8 +10,8 @@ import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
 /**
- * The disk space needed to save a test, in residues of exponent / 8 bytes. A save holds up to three, and is written
- * before the previous one is deleted.
+ * The disk space needed to save a test, in residues of exponent / 8 bytes. A save holds up to three residues, and is
+ * written before the previous one is deleted.
  */
 const RESIDUES_TO_SAVE = 4;
 /** The disk space reserved for logs and settings, however small the exponent is. */
@@ -47,7 +47,9 @@ export class TestFolder {
 		writeAtomicallySync(join(this.path, STATE_FILE), `${JSON.stringify(state)}\n`);
 	}
 
-	/** Whether the disk has room for a save, and perhaps the proof. True if the system cannot tell. */
+	/**
+	 * Whether the disk has room for a save file and, if `withProof`, for the proof. True if the free space is unknown.
+	 */
 	hasRoom({ withProof }: { readonly withProof: boolean }): boolean {
 		const disk = attempt(() => statfsSync(this.path), undefined);
 		if (disk === undefined || disk.blocks === 0) return true;
@@ -71,7 +73,7 @@ export class TestFolder {
 		}
 	}
 
-	/** Resolves when no program of an earlier run works here any more. */
+	/** Waits until no external program left over from an earlier run is using this folder. */
 	async untilUnused(): Promise<void> {
 		if (existsSync(join(this.path, "lock.pid"))) (await lockWhenFree(this.path)).release();
 	}

@@ -1,6 +1,6 @@
-// Implements the dispatcher's test steps with real programs and files, and reports their progress. A program that ends
-// early is started again here. If it does not get as far as an iteration, a trial with another exponent shows whether
-// the GPU or the test is at fault.
+// Implements the steps of a test on an external program (`Steps` in dispatcher.ts) with real processes and files, and
+// reports their progress. A program that exits early is restarted here. If it reports no iteration at all, a short
+// trial run with another exponent shows whether the GPU or the test is at fault.
 import { type Engine, type OverallProgress, type TestProgress } from "../../../engine/engine.ts";
 import { explainFileError, isSystemError } from "../../../platform/file-error.ts";
 import { StorageError } from "../../../storage/types.ts";
@@ -24,8 +24,8 @@ interface Dependencies {
 /** Placeholders for the progress fields that only our own engine reports. */
 const UNKNOWN = { roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0 };
 /**
- * The limit for consecutive starts that reach no iteration. PRPLL discards two damaged saves per start, so a later
- * start may find a good one.
+ * How many times in a row a program may be started on a test without reaching an iteration. PRPLL discards two damaged
+ * saves per start, so a later start may find a good one.
  */
 const STARTS_ON_WORKING_CARD = 3;
 

@@ -1,5 +1,5 @@
-// A trial starts a new test on a program, and ends it at its first reported iteration. That shows within seconds
-// whether the program can compute now, but not whether its results are right.
+// Trial runs of an external program (--program). A trial starts a new test, and stops it at the first reported
+// iteration. That shows within seconds whether the program can compute now, but not whether its results are right.
 import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

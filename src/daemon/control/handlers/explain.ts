@@ -1,4 +1,5 @@
-// The answer to `status --exponent`: the state of an exponent, and the reasons for it.
+// Builds the answer to `gimps-node status --exponent`: whether the exponent is untested, composite or prime, and which
+// results and reservations the node knows for it. owner-control.ts calls this.
 import { formatTime } from "../../state/describe/overview-parts.ts";
 import type { ExponentStatus } from "../../../search/shared/exponent-status.ts";
 import { formatShare } from "../../state/describe/running-tests.ts";
@@ -27,7 +28,7 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		return `${nameOf(key)}${isTrusted ? "" : ", not trusted yet,"} has published the ${kind} residue ${res64}`;
 	});
 	const hasResidue = state === "tested" || state === "double-checked" || state === "prime";
-	// A node tests the smallest exponents itself, and publishes no results for them.
+	// Omit this remark if there are no published results, as for the smallest exponents, which every node tests itself.
 	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere) {
 		reasons.push("this node has not verified that");
 	}

@@ -1,5 +1,6 @@
-// Carries out the commands of a node's owner (channel.ts), and its rules for pauses (pauses.ts). Each answer describes
-// the state that the node is in after the command.
+// Handles the CLI commands that reach a running node through its control channel (channel.ts), such as `pause`, `leave`
+// and `drop`, and applies its automatic pauses (pauses.ts). Each answer describes the state that the node is in after
+// the command.
 import { IN_CLUSTER_VARIABLE, type NodeConfig } from "../../config/options.ts";
 import type { NodeState } from "../../state/node-state.ts";
 import { memberNames } from "../../../common/member-names.ts";
@@ -59,7 +60,7 @@ export class OwnerControl {
 				gate.resume();
 				node.feed({ type: "hold", isOnHold: false });
 			},
-			// These lines are not needed: a node logs pauses as events, and its engine reports failed saves.
+			// Discard the pause controller's log lines: a node logs pauses as events, and its engine reports failed saves.
 			log: () => {},
 		});
 	}
@@ -76,7 +77,7 @@ export class OwnerControl {
 		noteJob(this.#folder);
 		this.#pauses.start();
 		if (hasMarker(this.#folder, "leaving")) this.#node.feed({ type: "leave", isLeaving: true });
-		// The nodes of a cluster are controlled through its dashboard.
+		// Open no control channel inside a cluster, whose nodes are controlled through its dashboard.
 		if (process.env[IN_CLUSTER_VARIABLE] !== undefined) return;
 		this.#closeChannel = serveChannel(
 			this.#folder,
@@ -97,8 +98,8 @@ export class OwnerControl {
 	}
 
 	/**
-	 * Clears the "leaving" marker so that the next start searches again, unless --stay-after-leave is set because
-	 * restarts may be automatic.
+	 * Completes `leave` by deleting the `leaving` marker file, so that the next start searches again. With
+	 * --stay-after-leave the file is kept, because the restart may be automatic.
 	 */
 	onLeft(): void {
 		if (!this.#staysAfterLeave) setMarker(this.#folder, "leaving", false);

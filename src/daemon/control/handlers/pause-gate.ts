@@ -1,6 +1,6 @@
-// Pauses a node's computations without the core's knowledge, so that the node stays connected and keeps its
-// reservations. A pause aborts each request, which makes the engine save it. Afterwards the same request is made again,
-// and continues from that save.
+// Pauses a node's computations without notifying its state machine (the core), so that the node stays connected and
+// keeps its reservations. A pause aborts each running test or proof check, which makes the engine save its progress. On
+// resume, the same request is sent to the engine again, and continues from the save file.
 import type { Engine } from "../../../engine/engine.ts";
 
 export class PauseGate {
@@ -16,7 +16,7 @@ export class PauseGate {
 		return this.#running.size;
 	}
 
-	/** Returns an engine whose tests and checks of proofs obey this gate. */
+	/** Wraps an engine so that pause() interrupts its tests and proof checks, and resume() continues them. */
 	guard<Guarded extends Engine>(engine: Guarded): Guarded {
 		return {
 			...engine,

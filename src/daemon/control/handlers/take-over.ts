@@ -18,7 +18,10 @@ import { readPublicKey } from "../../../storage/identity.ts";
 import { type DaemonNode, nodeFolder } from "../../create-node.ts";
 import type { PauseGate } from "./pause-gate.ts";
 
-/** The deadline for an answer: long enough to detect a dead host, but shorter than the command's timeout. */
+/**
+ * The time limit for answering `drop --take-over`: long enough to detect a dead host, but shorter than the command's
+ * timeout.
+ */
 const ANSWER_WITHIN_MS = 16_000;
 const STILL_BUSY = say(
 	'the node is still reading the other folder: keep it until the node logs "test taken over", or repeat this command to see the outcome',
@@ -64,7 +67,8 @@ export class TakeOver {
 		const neighbours = await findNeighbours(nodeFolder(this.#config));
 		const keys = keysCalled(String(target), view.machines);
 		const reserved = reservationsOfOthers(view).filter(({ exponent, key }) => exponent === target || keys.has(key));
-		// A short test is never reserved, and the reservation of a long one may have expired.
+		// Also include unreserved tests that have a save file: a short test is never reserved, and a long test's
+		// reservation may have expired.
 		const saved = neighbours
 			.flatMap(({ name, key = "", saves }) =>
 				[...saves].filter(([exponent]) => exponent === target || name === target || keys.has(key)),
@@ -135,7 +139,10 @@ export class TakeOver {
 		return begunFor !== undefined && !isLeftToOthers;
 	}
 
-	/** Returns why this node keeps its own save of the test, or undefined if a neighbour's save may replace it. */
+	/**
+	 * Returns why this node keeps its own save of the test, or undefined if a save from another node's folder may replace
+	 * it.
+	 */
 	async #reasonToKeep(exponent: number, neighbours: readonly Neighbour[]): Promise<string | undefined> {
 		const { clock, core } = this.#node;
 		const folder = nodeFolder(this.#config);
@@ -194,7 +201,10 @@ async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
 	);
 }
 
-/** Finds a neighbour that is running or queued. Only a missing heartbeat shows that another host has died. */
+/**
+ * Finds a neighbouring node that is running or queued in Slurm. It waits for heartbeats, the only way to tell whether
+ * another host has died.
+ */
 async function findActive(neighbours: readonly Neighbour[]): Promise<Occupant | undefined> {
 	if (neighbours.length === 0) return undefined;
 	const folders = neighbours.map(({ folder }) => folder);

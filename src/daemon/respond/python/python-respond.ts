@@ -32,15 +32,15 @@ interface Dependencies extends TimeLimitDependencies {
 }
 
 /**
- * A mistake in the user's `respond` that its actions do not reveal, because the node keeps its own timestamps and
- * peers, and corrects a forwarded msg_id. `value` is what the code stored or sent.
+ * Describes a wrong value that the user's `respond` function stored or sent. It is reported separately because it has
+ * no visible effect: the node keeps its own timestamps and peers, and corrects a forwarded msg_id.
  */
 export type WrongValue =
 	| { readonly kind: "timestamp"; readonly peer: number; readonly value: string }
 	| { readonly kind: "removed"; readonly peer: number }
 	| { readonly kind: "msg_id"; readonly value: string };
 
-/** The folder of a file, from which it may import modules. */
+/** The folder that contains the user's Python file, from which that file may import modules. */
 export interface Folder {
 	/** The folder's path in the interpreter's file system. */
 	readonly path: string;
@@ -75,11 +75,14 @@ interface NodeProxy {
 interface PythonNode {
 	readonly memory: State["memory"];
 	readonly call: NodeProxy;
-	/** The latest PRIMEs by originator and exponent. A Python solution forwards them without their msg_id. */
+	/**
+	 * The latest PRIME messages, by originator and exponent. They supply the msg_id, which Python code omits when it
+	 * forwards one.
+	 */
 	readonly primes: Map<string, Message>;
 }
 
-/** What one call did, as gimps_node/node.py reports it. */
+/** What one call of the user's Python function did, as gimps_node/node.py reports it. */
 interface Effects {
 	readonly heard: readonly number[];
 	readonly isRemembered: boolean;
@@ -136,17 +139,17 @@ export class Python {
 	}
 
 	/**
-	 * Whether a call never returned, because it was terminated from outside or the interpreter crashed. Only a new
-	 * interpreter helps.
+	 * Whether the interpreter is unusable and must be replaced, because it crashed or was terminated in the middle of a
+	 * call.
 	 */
 	get isBroken(): boolean {
 		return this.#isRunning;
 	}
 
 	/**
-	 * Returns the functions that this source defines. `file` is its name in error messages. Each node that calls them has
-	 * globals of its own, which are new whenever `state.memory` is. This method and the functions throw if the Python
-	 * code raises an exception or runs out of time.
+	 * Returns the functions that this source defines. `file` is its name in error messages. Each node that calls them
+	 * gets its own Python globals, which are reset when its `state.memory` is replaced. This method and the functions
+	 * throw if the Python code raises an exception or runs out of time.
 	 */
 	load(source: string, file: string, folder?: Folder): PythonRespond {
 		const { program, functions, emptyFunctions } = this.#compile(source, file, folder);
@@ -204,7 +207,7 @@ export class Python {
 
 	#compile(source: string, file: string, folder?: Folder): Definitions & { readonly program: Program } {
 		let latest = this.#latest;
-		// The modules in a folder may have changed although the source has not.
+		// With a folder, always recompile: imported modules may have changed even if the main file has not.
 		if (latest?.source !== source || latest.file !== file || folder !== undefined) {
 			const program = this.#run(Infinity, () => this.#module.Program(source, file, folder));
 			latest = {
@@ -223,7 +226,8 @@ export class Python {
 		if (this.#isRunning) throw new Error("Python has stopped; it starts again when the file is changed");
 		this.#isRunning = true;
 		this.#timeLimit.start(timeoutMs, clock);
-		// No `finally`: the Python side catches every exception, so one that arrives here is a crash.
+		// If run() throws, #isRunning stays set to mark the interpreter as broken. The Python side catches all ordinary
+		// exceptions, so this one is a crash.
 		const result = run();
 		this.#isRunning = false;
 		return result;
@@ -238,7 +242,7 @@ export class Python {
 }
 
 function stateForPython(state: State, message: Message | null): object {
-	// Code that calls a respond function itself, such as a user's test, may predate `now` and `last_heard`.
+	// Supply defaults, because older callers, such as a user's own tests, may omit `now` and `last_heard`.
 	const { now = 0, last_heard = {} } = state as Partial<State>;
 	const { biggest_prime, biggest_prime_sender, msg_id } = state;
 	const peers = state.peers.map((peer) => [peer, last_heard[peer] ?? now]);

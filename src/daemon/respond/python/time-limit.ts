@@ -1,6 +1,6 @@
-// Interrupts Python when its time is up, without a second thread. Pyodide polls element 0 of an "interrupt buffer" for
-// a signal number. That is meant to be shared memory, which a page that is opened from disk cannot have, so here the
-// element is a getter that reads the clock.
+// Interrupts a user's Python code when it exceeds its time limit, without a second thread. Pyodide polls element 0 of
+// an "interrupt buffer" for a signal number. That is meant to be shared memory, which a page that is opened from disk
+// cannot have, so here the element is a getter that reads the clock.
 import { type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;

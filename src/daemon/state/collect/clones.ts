@@ -1,12 +1,12 @@
 // Detects machines that were cloned with their data folder, and so have the same key and id. Each --lan node picks a
 // random "run" token when it starts. A node with two addresses has one token, and a restarted node has two in
-// succession, so only clones have two at the same time. Pure.
+// succession, so only clones have two at the same time. This file does no I/O.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MIN_KEY_DERIVED_ID } from "../../../protocol/links/key-proof.ts";
 
 /**
- * Two runs must overlap this long to count as clones, because a stopped node's last messages may be read after its
- * successor's first.
+ * Two run tokens for one node id must overlap this long to count as clones, because a stopped node's last messages may
+ * be read after its successor's first.
  */
 const MIN_OVERLAP_MS = 2_000;
 /**
@@ -39,7 +39,8 @@ export class Clones {
 	}
 
 	onRunSeen(id: number, token: string, host: string): void {
-		// Two nodes with the same --id may have different keys. protocol/links/id-conflicts.ts reports those.
+		// Skip ids that are not derived from a key: nodes with the same --id need not be clones.
+		// protocol/links/id-conflicts.ts reports those.
 		if (id < MIN_KEY_DERIVED_ID) return;
 		const now = this.#now();
 		const runs = this.#runs.get(id) ?? new Map<string, Run>();

@@ -1,4 +1,5 @@
-// Counts the results of all members that are still to be reported to GIMPS.
+// Counts the results, from all nodes of the search, that `gimps-node results --export` has not yet exported for GIMPS.
+// `status` and the dashboard show this number.
 import { statSync } from "node:fs";
 import { attempt } from "../../../common/attempt.ts";
 import { exportedListPath, readExported } from "../../../gimps/exported-list.ts";
@@ -11,7 +12,7 @@ interface Dependencies {
 export class ClubResults {
 	readonly #node: Dependencies;
 	readonly #folder: string;
-	/** How many exponents are exported, and the size of their file when it was read. */
+	/** The cached number of exported exponents, and the size of the export list file when they were counted. */
 	#exported = { bytes: 0, count: 0 };
 
 	constructor(node: Dependencies, folder: string) {

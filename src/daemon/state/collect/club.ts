@@ -1,5 +1,6 @@
-// Observes the machines of a shared search: who is there, and with which range. It supplies the field `club` of GET
-// /state, and warns if members are searching different ranges (roster.ts has the rules).
+// Tracks the machines of a shared search: which are online, and which range of exponents each is searching. A club is a
+// private network whose members joined with an invitation. This file supplies the field `club` of GET /state, and warns
+// if members are searching different ranges (roster.ts has the rules).
 import { hoursPerDay } from "../../config/hours.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import type { ClubState, NodeState, SearchState } from "../node-state.ts";
@@ -28,7 +29,10 @@ import { hasEstimate } from "../describe/running-tests.ts";
 const MAX_MEMBERS = 64;
 const MAX_RESERVATIONS = 64;
 const MAX_NAMED_IN_WARNING = 5;
-/** The rest of the range is divided into this many intervals, since tests take longer at higher exponents. */
+/**
+ * To estimate the finish date, the rest of the range is divided into this many intervals, since tests take longer at
+ * higher exponents.
+ */
 const ESTIMATE_INTERVALS = 16;
 /** A peer that has found a prime within this time is assumed to be searching still. */
 const RECENT_FIND_SECONDS = 60;
@@ -54,7 +58,7 @@ export class Club {
 	readonly #contacts = new Contacts();
 	/** The id that each key was last seen with. */
 	#ids = new Map<string, number | null>();
-	/** The keys that were in another range at the last update, and have been logged. */
+	/** The keys of the members already logged as searching a different range, so that each is logged only once. */
 	#reported = new Set<string>();
 
 	constructor(config: NodeConfig, node: Sources, self: Pick<NodeState, "id" | "name">, ownStatus: OwnStatus) {
@@ -173,13 +177,14 @@ export class Club {
 			.map((key) => {
 				const peer = peerIds.get(key);
 				const { time = 0 } = database.summaries.get(key) ?? {};
-				// A batch that is dated in the future says nothing about when its owner was there.
+				// Ignore a batch timestamp in the future, because it does not show when the member was last active.
 				const lastSign = Math.max(peer === undefined ? 0 : (seenAt.get(peer) ?? 0), time <= now ? time : 0);
 				return { key, isConnected: peer !== undefined, lastSign, leaseEnd: leases.get(key)?.until };
 			});
 		const presence = this.#contacts.update(now, sightings);
 		this.#updateIds([...trustByKey.keys()], peerIds);
-		// Every node tests the smallest exponents itself, and publishes neither leases nor results for them.
+		// Detect work on small exponents indirectly. Every node tests the smallest exponents itself, and publishes neither
+		// leases nor results for them.
 		const hasSmallLeft = (shared.frontier ?? Infinity) < MIN_SHARED_EXPONENT;
 		const isAmongSmall = hasSmallLeft && largest.exponent < MIN_SHARED_EXPONENT;
 		const recentFinds = recorder.messageLog.acceptedPrimes.filter(

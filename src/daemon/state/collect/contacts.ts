@@ -1,6 +1,7 @@
-// Decides whether the other machines of a club are still there. A connection shows that. So does a lease that arrives
-// through other nodes, but it outlives its holder by up to an hour, and so counts only if it may be newer than the last
-// connection. Pure; times are Unix seconds.
+// Decides whether the other machines of a club (a private search) are still online. A direct connection proves that. A
+// lease (a temporary claim on a block of exponents) forwarded by other nodes is weaker evidence, because it stays valid
+// for up to an hour after its holder has gone. It counts only if it may be newer than the last connection. This file
+// does no I/O; times are Unix seconds.
 import type { Machine } from "./roster.ts";
 
 /**
@@ -36,7 +37,8 @@ export class Contacts {
 		const indirect = sightings.filter(({ isConnected, leaseEnd }) => !isConnected && leaseEnd !== undefined).length;
 		this.#onlineSince = connected === 0 ? null : (this.#onlineSince ?? now);
 		const isCatchingUp = now - (this.#onlineSince ?? now) < CATCH_UP_SECONDS;
-		// In a small club everybody is connected, so the holder of an earlier lease is assumed to have gone.
+		// Just after connecting, distrust the leases of unconnected members if the club is small, since all its online
+		// members would be connected.
 		const doubtsLeases = connected > 0 && isCatchingUp && indirect <= connected;
 		const next = (sighting: Sighting): Contact => {
 			const { key, isConnected, leaseEnd } = sighting;

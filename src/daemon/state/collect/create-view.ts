@@ -1,4 +1,5 @@
-// Reads a daemon's state and counters from its parts. ../node-state.ts defines the fields.
+// Implements NodeView for a running daemon: collects its state and counters from its components, for `status`, the HTTP
+// API and the dashboard. ../node-state.ts defines the fields.
 import type { NodeConfig } from "../../config/options.ts";
 import type { RespondState, TestingState } from "../../logging/observations.ts";
 import type { AddressState, LinkState, NodeState } from "../node-state.ts";
@@ -114,7 +115,7 @@ export function createView(
 	};
 }
 
-/** The nodes that a state mentions, the connected ones first. */
+/** Returns the ids of all nodes mentioned in a NodeState, connected peers first. */
 function idsIn({ links, biggest_prime_sender, discoveries, peers, acquaintances }: NodeState): number[] {
 	const ids = [
 		...links.map(({ peer }) => peer),

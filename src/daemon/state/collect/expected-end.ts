@@ -1,6 +1,6 @@
-// Estimates how long a club needs for the rest of its range. Its pace is that of its latest results, which allows for
-// nights, checks and exponents that end with a factor. Until there are enough of them, it is the pace of the running
-// tests. Pure.
+// Estimates how long a club (the nodes that share a search) needs to finish its range of exponents. The pace is
+// measured from recent results, which accounts for nightly pauses, double checks, and exponents eliminated by a factor.
+// Until there are enough results, the speed of the running tests is used instead. This file does no I/O.
 import { sum } from "../../../common/sum.ts";
 import type { ResultBatch } from "../../../search/journal-summaries.ts";
 

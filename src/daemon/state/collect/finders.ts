@@ -1,4 +1,5 @@
-// Names the finders of primes for the node's state. The core decides who they are.
+// Lists the claimed primes for GET /state, each with the display name of the node that found it. Core.finderOf()
+// decides which node gets the credit.
 import { MAX_READABLE_ID, memberLabel, memberNames } from "../../../common/member-names.ts";
 import type { Candidate } from "../../../protocol/credit.ts";
 import type { PrimeClaim } from "../../../search/shared/prime-claims.ts";
@@ -21,10 +22,10 @@ export function findersOf(
 	const nameOf = memberNames(database.summaries.names());
 	const describe = (finder: Candidate | undefined) => {
 		if (finder === undefined) return { finder: null, finder_label: null, is_own: false };
-		// A PRIME loses its signature on the way through a node without a key.
+		// Match by id if the finder's key is unknown: a PRIME loses its signature when a node without a key forwards it.
 		const machine = machines.find(({ key, id }) => (finder.key === null ? id === finder.id : key === finder.key));
 		const key = finder.key ?? machine?.key;
-		// Without a PRIME, the id is only derived from the key.
+		// Prefer the machine's known id. If no PRIME message named the finder, `finder.id` was merely derived from its key.
 		const id = finder.id > MAX_READABLE_ID ? (machine?.id ?? finder.id) : finder.id;
 		const isOwn = key === undefined ? id === state.id : key === state.key;
 		const name = key === undefined ? String(id) : nameOf(key);

@@ -1,4 +1,5 @@
-// Computes the field `hunt` of GET /state.
+// Computes the `hunt` field of GET /state: the summary of pauses, long tests, recent results, primes and warnings that
+// `status` and the dashboard show to a node's owner.
 import type { NodeConfig } from "../../config/options.ts";
 import type { HuntState, NodeState } from "../node-state.ts";
 import type { Sources } from "./sources.ts";
@@ -27,7 +28,7 @@ export function huntState(
 		return status?.state === "prime" && status.isInRange && status.isVerifiedHere;
 	};
 	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
-	// A node finishes its tests in progress even if its range has changed.
+	// Consider the running tests too, because a node finishes them even if its range has changed since.
 	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
 	const wasApart = recent.latest("range-apart") !== undefined;
 	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;
@@ -71,7 +72,7 @@ export function huntState(
 	};
 }
 
-/** Problems with peers that appear to be connected. */
+/** Returns warnings about cloned data folders and unstable connections. */
 function peerWarnings({ clock, clones, labels, unstableLinks }: Sources, { links }: NodeState): string[] {
 	const unstable = [...new Set(links.map(({ peer }) => peer))].flatMap((peer) => {
 		const problem = unstableLinks.problemOf(clock.now(), peer);

@@ -1,5 +1,5 @@
 // Collects what this node knows about the names and addresses of others, so that the log, `status` and the dashboard
-// all use the same label for a node. Labels are only displayed: no decision may depend on them.
+// all use the same label, such as "5001 Cole", for a node. Labels are only displayed: no decision may depend on them.
 import { formatAddress, isLoopback, isName, parseAddress } from "../../../common/address.ts";
 import type { LinkInfo } from "../../../common/connection.ts";
 import { dropOldest } from "../../../common/drop-oldest.ts";
@@ -62,7 +62,7 @@ export class Labels {
 	}
 
 	ofId(id: number): string {
-		// An earlier run with --lan or --join had the id that is derived from the key.
+		// The id derived from our key also means this node: it had that id in any earlier run with --lan or --join.
 		if (id !== this.#self.id && id === this.#derivedId) return this.ofId(this.#self.id);
 		const key = this.#keyOf(id);
 		const alias = this.aliasOf(id, key);
@@ -81,7 +81,8 @@ export class Labels {
 	}
 
 	/**
-	 * What to call a node that has signed no name: its name on the LAN or, if its id is too long to read, its address.
+	 * Returns a fallback name for a node that has not published one: its name on the LAN or, if its id is too long to
+	 * read, its address.
 	 */
 	aliasOf(id: number | null, key: string | undefined): string | undefined {
 		const isSigned = key !== undefined && this.#index.namedKeys.has(key) && this.#dependencies.signedNameOf(key) !== "";
@@ -89,7 +90,8 @@ export class Labels {
 		const node = this.#find(id) ?? {};
 		const { lanName, dialledName, visitorName, address } = node;
 		if (lanName === undefined) return visitorName ?? (id > MAX_READABLE_ID ? (dialledName ?? address) : undefined);
-		// A machine that has replaced its key keeps its name and its address.
+		// Equal names conflict only at different addresses, because a machine that replaces its key reappears with the same
+		// name and address.
 		const isNamesake = (other: KnownNode): boolean =>
 			other.lanName?.skeleton === lanName.skeleton && other.address !== address;
 		const isAmbiguous = isNamesake(this.#own) || this.#others.values().some(isNamesake) || imitatesLabel(lanName.text);

@@ -1,4 +1,5 @@
-// The members of a shared search: their list for the node's state, and the events about them.
+// Maintains the `members` field of GET /state: the nodes that take part in a shared search, each identified by its
+// public key. It also logs when a member's name becomes known, or when the others search a distant range.
 import type { NodeConfig } from "../../config/options.ts";
 import type { MemberState } from "../node-state.ts";
 import { KNOWN_EXPONENTS } from "../../../common/known-primes.ts";
@@ -112,7 +113,8 @@ export function distantWork(
 	{ from, to }: Range,
 ): number | null {
 	const ownKey = keys.find(({ trust }) => trust === "own")?.key;
-	// Nodes that have finished their range lease the block of a claimed prime while they check it.
+	// Ignore leases on blocks that contain a known prime: a node that has finished its range takes one just to verify
+	// that prime.
 	const isCheck = (start: number): boolean => frontier === null && hasKnownPrime(start);
 	const exponents = [
 		...leases.flatMap(({ key, blocks }) => (key === ownKey ? [] : blocks.filter((start) => !isCheck(start)))),

@@ -1,5 +1,6 @@
-// The latest results that this node has computed, taken from the stored batches of its journal. Imported factors and
-// checked proofs are in that journal too, but are the work of others.
+// The latest results that this node has computed, taken from the stored batches of its journal (its signed log of
+// results), for `status` and the dashboard. Imported factors and checked proofs are in that journal too, but are the
+// work of others.
 import { type HuntState, LATEST_RESULTS } from "../node-state.ts";
 import { type Batch, recordsOf } from "../../../search/batch.ts";
 import { claimsPrime, type ResultRecord } from "../../../search/record.ts";
@@ -7,7 +8,10 @@ import type { NodeDatabase } from "../../../storage/node-database.ts";
 
 type OwnResult = HuntState["results"][number];
 
-/** Limits how many batches are read at startup. A long test adds a few dozen batches with its reservation. */
+/**
+ * Limits how many batches are read at startup. Many hold no result, because renewing the reservation of one long test
+ * adds a few dozen batches.
+ */
 const MAX_BATCHES_READ = 1_000;
 
 export class OwnResults {

@@ -1,5 +1,6 @@
-// What each member of a club is doing, as far as this node can tell, and the rows in which the overview lists them.
-// Pure.
+// Classifies what each machine of a club (a shared search) is doing, such as working, idle or silent, and groups the
+// machines into rows for the member table. The evidence is a machine's published status, its lease (a short claim on
+// blocks of exponents) and its reservations (claims on long tests). club.ts supplies the data; this file does no I/O.
 import { type Activity, ACTIVITIES, type ClubMember } from "../node-state.ts";
 import { JOB_NAME, memberLabel, memberNames } from "../../../common/member-names.ts";
 import { blockOf } from "../../../search/blocks.ts";
@@ -13,7 +14,7 @@ import type { KeyStatus } from "../../../search/shared/status.ts";
 const IDLE_AFTER_SECONDS = 60;
 /** With fewer exponents left than this, there may not be enough work for every member. */
 const PLENTY_OF_EXPONENTS = 100;
-/** The name of the one row that all batch jobs share. */
+/** The name of the row in the member table that combines all compute cluster jobs. */
 const ALL_JOBS = "job-*";
 
 export type Range = Pick<MemberStatus, "from" | "to">;
@@ -25,7 +26,7 @@ export interface Machine {
 	readonly id: number | null;
 	readonly trust: KeyStatus["trust"];
 	readonly name: string;
-	/** The machine's host name or address, if it has signed no name. */
+	/** The machine's host name or address, if it has published no name. */
 	readonly alias?: string | undefined;
 	/** The machine's published status; undefined if there is none, as with earlier releases. */
 	readonly status: MemberStatus | undefined;
@@ -37,7 +38,10 @@ export interface Machine {
 	readonly isPresent: boolean;
 	readonly leasedBlocks: readonly number[];
 	readonly hasReservation: boolean;
-	/** Whether the machine searches where no lease is needed, or pauses between two searches. */
+	/**
+	 * Whether the machine is active without a lease: it is testing the smallest exponents, or pausing between two
+	 * searches.
+	 */
 	readonly searchesUnleased: boolean;
 	/** How long the machine has been connected without a lease. */
 	readonly idleSeconds: number;

@@ -1,6 +1,7 @@
 // Computes most of the field `search` of GET /state from the core: how far the search has come, how fast it is, who
 // works where, and which keys are trusted. ../node-state.ts defines the fields. Nodes divide the exponents into blocks
-// of neighbours, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a lease.
+// of consecutive exponents, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a
+// lease.
 import { sum } from "../../../common/sum.ts";
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../../search/limits.ts";
@@ -15,7 +16,10 @@ const CACHE_MS = 1_000;
 const MAX_LEASES = 64;
 const MAX_RESERVATIONS = 256;
 const MAX_KEYS = 64;
-/** Open exponents are counted exactly only up to this interval width, which takes a few milliseconds. */
+/**
+ * The remaining exponents are counted exactly, which takes a few milliseconds, only if the rest of the range is at most
+ * this wide.
+ */
 const MAX_COUNTED_WIDTH = 20_000;
 /** The API's name for each level of trust, in the order in which keys are listed. */
 export const STANDINGS: Readonly<Record<KeyStatus["trust"], Standing>> = {
@@ -89,12 +93,13 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
 	// The strip is the dashboard's bar chart: the search range divided into columns, each with the number of its
-	// exponents in each state. There may be too many leased blocks to pass them as arguments.
+	// exponents in each state. reduce() is used because `held` may be too long to spread into Math.max().
 	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });
 	const blocksByLease = shownLeases.map((lease) => lease.blocks);
-	// The search tracks only odd exponents, since every node knows from the start that 2^2 - 1 is prime.
+	// Count the exponent 2 separately. The search tracks only odd exponents, since every node knows from the start that
+	// 2^2 - 1 is prime.
 	const evenPrimes = from === 2 ? 1 : 0;
 	const columns = core.countStates(layout.bounds);
 	columns[0] = { ...columns[0]!, primes: columns[0]!.primes + evenPrimes };

@@ -6,7 +6,7 @@ import type { Column } from "../../../search/knowledge/exponent-states.ts";
 
 const COLUMNS = 120;
 /**
- * The dashboard's bar chart of the range extends at least 5 % beyond the highest exponent of which something is known,
+ * The dashboard's bar chart of the range extends at least 5 % beyond the highest exponent that has been worked on,
  * unless the search range ends before that.
  */
 const HEADROOM = 1.05;
@@ -24,14 +24,14 @@ interface StripRange {
 	readonly to: number | null;
 	/** The lowest exponent without a result; null if there is none. */
 	readonly frontier: number | null;
-	/** The highest exponent of which something is known. */
+	/** The highest exponent that the search has reached, leased or reserved. */
 	readonly highest: number;
 }
 
 type StripBounds = Pick<StripState, "scale" | "bounds">;
 
 export function stripBounds({ from, to, frontier, highest }: StripRange): StripBounds {
-	// Rounded, so that the bounds change rarely, and the picture does not move all the time.
+	// Round the chart's upper end, so that the columns do not shift with every new result.
 	const openEnd = roundUpToTwoDigits(Math.max(HEADROOM * highest, from + COLUMNS));
 	const end = to === null ? openEnd : Math.max(from + 1, Math.min(openEnd, to + 1));
 	const isLogarithmic = end > MAX_LINEAR_RATIO * Math.max(from, frontier ?? end, LOG_SCALE_START);

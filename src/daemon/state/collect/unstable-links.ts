@@ -1,5 +1,5 @@
 // Detects peers whose connection keeps breaking. Such a peer is connected most of the time, so its present state hides
-// the problem. This only affects what is reported, not what is dialled. Pure.
+// the problem. This only affects what is reported, not what is dialled. This file does no I/O.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MAX_PEERS } from "../../../protocol/base/limits.ts";
 

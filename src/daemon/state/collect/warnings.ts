@@ -1,5 +1,6 @@
-// The warnings of `gimps-node status` and of the dashboard. Where the node's state shows a problem, the warning follows
-// from that state and disappears with it, and events only supply the cause. Other failures are shown for an hour.
+// The warnings of `gimps-node status` and of the dashboard. An ongoing problem, such as having no peers, is shown for
+// as long as it lasts, and recent events supply its cause. A one-off failure, such as a failed save, is shown for an
+// hour.
 import type { TestingState } from "../../logging/observations.ts";
 import type { AddressState, HuntState } from "../node-state.ts";
 import { EXPORT_HINT } from "../../compute/proofs/prune-proofs.ts";
@@ -24,9 +25,13 @@ export interface Observations {
 	readonly hasGivenUp: boolean;
 	readonly paused: HuntState["paused"];
 	readonly testing: readonly Pick<TestingState, "program">[];
-	/** An exponent of the other nodes, if they all work far from this node's range. */
+	/**
+	 * An exponent that another node is working on, if all other nodes work far from this node's range; otherwise null.
+	 */
 	readonly distantWork: number | null;
-	/** The warnings about members with another range. They say more than `distantWork`. */
+	/**
+	 * Warnings about club members that search a different range. They replace the less specific `distantWork` warning.
+	 */
 	readonly ofClub: readonly string[];
 	/** First-time tests in progress for which an imported list already has a result. */
 	readonly listedTests: readonly number[];
@@ -83,7 +88,7 @@ function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observatio
 		const rest = more.length === 0 ? "" : `, and ${more.length} more (see gimps-node status --addresses)`;
 		return `could not reach ${peer} (${first.hint?.split(";")[0] ?? "no answer yet"})${rest}`;
 	}
-	// A refusal explains nothing once a later connection has succeeded.
+	// Report a refused connection only if no connection has succeeded since.
 	const last = recent.latest("own-id-met", "outsider-refused", "link-opened");
 	if (last?.name === "outsider-refused") return `refused ${last.fields.host} (${last.fields.reason})`;
 	if (last?.name === "own-id-met" && last.fields.direction === "accepted") {
@@ -93,7 +98,7 @@ function summarizeAttempts({ addresses, join, dhtBootstrap, recent }: Observatio
 }
 
 function isStalled({ now, paused, recent, testing }: Observations): boolean {
-	// The CPU time of an external program is not measured.
+	// Never report a stall while an external program is running, because its CPU time is not measured.
 	if (paused !== null || testing.length === 0 || testing.some(({ program }) => program !== undefined)) return false;
 	const { seconds_idle: idleSeconds = 0, tests_running: running = 0 } = recent.latest("searching")?.fields ?? {};
 	const resumedAt = recent.latest("resumed")?.at ?? Number.NEGATIVE_INFINITY;

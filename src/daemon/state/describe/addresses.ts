@@ -4,7 +4,8 @@ import { formatTime, type OverviewTable } from "./overview-parts.ts";
 
 /** One line for each entry of --peers that is not connected, with its diagnosis. */
 export function describeMissingPeers({ addresses = [], awake, linked, name }: ShownState): string[] {
-	// The seed node finds itself in --peers. That is suspicious only on a node with another name and no peers.
+	// If all machines share one --peers list, the seed node finds its own address there. Report that only if the node has
+	// no peers and a different host name.
 	const isSeed = (address: string): boolean => linked.length > 0 || address.split(/[.:]/)[0] === name.toLowerCase();
 	return addresses
 		.filter(({ source, state }) => source === "configured" && state !== "connected")

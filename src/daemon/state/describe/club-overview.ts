@@ -1,5 +1,5 @@
-// What an overview (overview.ts) says about the club as a whole: its primes, how far its range is, and what its members
-// are doing.
+// Builds the part of the overview (overview.ts) that describes the whole club, meaning all nodes that share a search:
+// its primes, its progress through the range, and what each member is doing. `status` and the dashboard display it.
 import { JOB_NAME } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import type { Activity } from "../node-state.ts";
@@ -127,7 +127,8 @@ function describeContact(member: ClubMember, startedAt: number, now: number | nu
 	if (isOwn) return "this node";
 	if (isConnected && now !== null) return "connected";
 	if (lastContact === null) return "unknown";
-	// Contacts are not stored, so after a restart the node knows only when the member last published.
+	// Add "or later" to a time before this node started. Contact times are not stored, so it is only when the member last
+	// published.
 	return `${formatTime(lastContact)}${lastContact < startedAt ? " or later" : ""}`;
 }
 
@@ -135,7 +136,7 @@ export function reservationTable({ club, search }: ShownState): OverviewTable {
 	const { reservations = [], reservations_omitted: omitted = 0 } = club ?? {};
 	const shown = reservations.slice(0, MAX_RESERVATION_ROWS);
 	const place = search.workers > 0 ? "here" : "on a machine with workers";
-	// A silent job may only be waiting in the queue, which its peers cannot see.
+	// Don't suggest --take-over for a silent cluster job, which may only be waiting in its scheduler's queue.
 	const abandoned = reservations.find(({ activity, member }) => activity === "silent" && !JOB_NAME.test(member));
 	return {
 		title: "Reserved by others",

@@ -1,4 +1,5 @@
-// The tables of an overview (overview.ts), and how it writes numbers and times.
+// The table types and the number and time formatters for the overview (overview.ts) that `status` and the dashboard
+// show.
 
 /** Selects a colour on the dashboard. The text always conveys the same information without it. */
 export type Tone = "good" | "idle" | "bad";
@@ -21,7 +22,7 @@ export interface OverviewTable {
 // These are options, not Intl formatters, because creating the first formatter would delay every node's startup.
 const TIME_FORMAT = { dateStyle: "medium", timeStyle: "short" } as const;
 const DAY_FORMAT = { dateStyle: "medium" } as const;
-/** An estimate that lies further ahead is given without a time of day. */
+/** An estimated finish further ahead than this is shown as a date, without a time of day. */
 const MAX_PRECISE_SECONDS = 2 * 86_400;
 
 export const formatCount = (count: number): string => count.toLocaleString("en");

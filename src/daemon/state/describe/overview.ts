@@ -1,5 +1,5 @@
-// Builds the content of a club's overview: first the club (club-overview.ts), then this node. `gimps-node status` and
-// the dashboard only lay them out, so they cannot disagree.
+// Builds the text and tables of the overview screen: first the club, meaning all nodes that share the search
+// (club-overview.ts), then this node. `gimps-node status` and the dashboard only lay them out, so they cannot disagree.
 import { describeMissingPeers } from "./addresses.ts";
 import { clubSummary, memberTable, reservationTable } from "./club-overview.ts";
 import { LATEST_RESULTS } from "../node-state.ts";
@@ -12,8 +12,8 @@ import type { ShownState, ShownTest } from "../reading.ts";
 /** The row limit for the table of tests, since each worker may run several short tests concurrently. */
 const MAX_TEST_ROWS = 16;
 /**
- * Only a claim above this exponent switches the dashboard to the overview. Classes make smaller false claims as an
- * exercise.
+ * Only a claimed prime above this exponent switches the dashboard to the overview. Classes make smaller false claims as
+ * an exercise.
  */
 const MIN_RECORD_EXPONENT = 100_000_000;
 
@@ -65,7 +65,8 @@ function testRows(state: ShownState, now: number | null): OverviewRow[] {
 	const isPaused = hunt?.paused != null;
 	const tone = isPaused || now === null ? "idle" : "good";
 	const numberOf = (exponent: number, isCheck: boolean): string => `M${exponent}${isCheck ? " (check)" : ""}`;
-	// A test that a pause has kept from starting is reported as tuning, with no progress.
+	// While paused, don't list a "tuning" test as running: that is how a test is reported when the pause kept it from
+	// starting.
 	const running = search.testing.filter(({ step }) => !isPaused || step !== "tuning");
 	const waiting = (hunt?.begun ?? []).filter(({ exponent }) => !running.some((test) => test.exponent === exponent));
 	return [
@@ -99,7 +100,8 @@ function describeEnd(
 	const end = formatEstimate(now + (test.to_go * 24) / hoursPerDay, now, { isDayOnly: hoursPerDay < 24 });
 	if (end === null) return "unknown";
 	const hours = hoursPerDay < 24 ? `, at ${hoursPerDay} h a day` : "";
-	// Trial factoring says little about the speed of the squarings, which take nearly all the time.
+	// Mark an estimate made during trial factoring (TF) as rough. Trial factoring says little about the speed of the
+	// squarings, which take nearly all the time.
 	return `${end}${hours}${test.stage === "TF" ? " (rough estimate)" : ""}`;
 }
 

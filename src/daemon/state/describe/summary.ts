@@ -1,5 +1,5 @@
-// What a user wants to know of a node first: the largest prime and its finder, what the node does, and its peers. A
-// node may be another program, so nothing is said about what it has not reported.
+// Builds a node's summary for `gimps-node status` and the dashboard: the largest prime and its finder, what the node
+// does, and its peers. A node may be another program, so nothing is said about what it has not reported.
 import { nodeLabel } from "../../../common/member-names.ts";
 import { MIN_SHARED_EXPONENT } from "../../../search/limits.ts";
 import type { ShownState } from "../reading.ts";
@@ -41,7 +41,7 @@ export function describeActivity(
 	if (hunt?.is_leaving === true) return says("will leave once its current tests finish", "leaving");
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {
-		// The search of a user's program cannot be observed. A cluster reports it without a key.
+		// An empty key identifies a user's own program in a cluster, whose search cannot be observed.
 		return key === ""
 			? says("is awake", "not reported")
 			: says("is not searching, but relays results", "not searching");
@@ -53,7 +53,8 @@ export function describeActivity(
 	if (search.next_look !== null) {
 		return says(`will search again in ${Math.max(1, Math.ceil(search.next_look - now))} s`);
 	}
-	// Short tests end too soon to be seen running.
+	// Infer short tests from the search position and the test rate, because they finish too quickly to appear in
+	// `testing`.
 	const hasShortTests = search.above !== null && (search.above < MIN_SHARED_EXPONENT || search.tests_per_second > 0);
 	if (hasShortTests) return says("is searching", "short tests");
 	return says("has no test running", "no test running");
@@ -88,7 +89,8 @@ export function labelOf(state: ShownState, id: number): string {
 	if (id === state.id) return state.label;
 	const reported = state.labels?.find((each) => each.id === id)?.label;
 	if (reported) return reported;
-	// Older nodes label only their members. An earlier key may have had the same id, so the link's key decides.
+	// Older nodes report labels only in `members`. Look the member up by the link's key, since a retired key may have had
+	// the same id.
 	const link = state.ways.get(id);
 	const member = state.members?.find(({ key }) => key === link?.key.slice(0, 8));
 	if (link !== undefined && link.name !== "") return nodeLabel(id, link.name);
