@@ -77,7 +77,8 @@ export const classCommand = defineCommand(CLASS_OPTIONS, {
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
 		const isDefaultPort = argv["visitors"] === undefined && process.env[environmentName("visitors")] === undefined;
-		// Keep these variables from the child nodes, whose options of the same names mean something else.
+		// Remove the class's environment variables, so that child nodes don't inherit them. There the same names mean
+		// something else.
 		for (const name of Object.keys(CLASS_OPTIONS)) delete process.env[environmentName(name)];
 		return config.join === null ? teach(config, isDefaultPort) : attend(config, config.join, command);
 	},
@@ -151,10 +152,10 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		"base-port": basePort,
 		"data-dir": folder,
 	};
-	// The JSON format turns off the live view, which would hide the command for the students.
+	// The JSON format turns off the full-screen terminal view, which would hide the students' join command.
 	const clusterConfig = readConfig(CLUSTER_OPTIONS, { ...network, "log-format": "json" }, {});
-	// Every student may learn of a built-in node and dial it. Built-in nodes dial few nodes themselves, so that the
-	// students carry the traffic.
+	// Raise --max-links, because every student's node may dial a built-in node. Built-in nodes dial few nodes themselves,
+	// so that the students carry the traffic.
 	const nodeOptions = new Map(
 		Object.entries({ "data-dir": folder, links: "0", "max-links": String(2 * MAX_STUDENTS) }),
 	);

@@ -13,7 +13,7 @@ export function noteDashboard(dataDir: string, basePort: number, url: string): v
 	const file = join(dataDir, `cluster-${basePort}.json`);
 	attempt(() => {
 		makeFolder(dataDir);
-		// A second cluster on the same ports is about to fail, and must not overwrite the first one's file.
+		// Keep the file of a running cluster. This second cluster on the same ports is about to fail anyway.
 		if (dashboardIn(file) !== undefined) return;
 		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
 		atExit(() => attempt(() => rmSync(file), undefined));

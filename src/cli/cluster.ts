@@ -58,8 +58,8 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 	handler: async (parsed, argv) => {
 		const { nodes, searchers } = parsed;
 		const listeners = searchers === null ? parsed.listeners : Math.max(0, nodes - searchers);
-		// The nodes of an assignment learn of each other only from new primes. At the lowest priority, a busy machine would
-		// delay those by many seconds.
+		// With --respond, default to normal CPU priority. Those nodes discover each other only through new primes, which a
+		// busy machine would delay by many seconds at the lowest priority.
 		const nice = parsed.respond === null || parsed.given.has("nice") ? parsed.nice : 0;
 		const config = { ...parsed, listeners, nice };
 		checkCluster(config);
@@ -74,9 +74,10 @@ export const clusterCommand = defineCommand(CLUSTER_OPTIONS, {
 		for (const [name, { text }] of gatherOptions(CLUSTER_OPTIONS, argv, process.env)) {
 			if (name in SHARED_OPTIONS) nodeOptions.set(name, text);
 		}
-		// The nodes must add pino's fields themselves. The cluster derives the other log formats from their JSON.
+		// Pass on only the pino log format, whose fields the nodes must add themselves. The cluster derives the other
+		// formats from their JSON.
 		if (config["log-format"] === "pino") nodeOptions.set("log-format", "pino");
-		// The options from the config file are already included.
+		// Don't pass --config on to the nodes, because the file's options are already in `nodeOptions`.
 		nodeOptions.delete("config");
 		// With --workers all, the nodes share the cores of this machine.
 		if (nodeOptions.get("workers") === "all") {
@@ -149,7 +150,7 @@ async function startServers(
 	const ports = lesson?.visitorsPorts ?? (config.visitors === null ? [] : [config.visitors]);
 	const dependencies = { cluster, nodes: dashboard.nodes, classroom, warn };
 	const visitors = await openVisitors(config, ports, dependencies).catch(async (error: unknown) => {
-		// An open server would keep the process alive.
+		// Close the dashboard, because an open server would keep the process alive after the error.
 		await dashboard.close();
 		throw error;
 	});
@@ -161,7 +162,7 @@ async function startServers(
 function prepareExit(parts: Parts, stopRequested: Promise<void>, lastSentence: string): void {
 	void stopRequested.then(() => closeAll(parts, lastSentence)).then(() => process.exit(0));
 	process.on("exit", () => parts.cluster.killAll());
-	// In `gimps-node cluster 2>&1 | head`, the nodes keep running and writing their log files after head has exited.
+	// Ignore a closed stdout, so that in `gimps-node cluster 2>&1 | head` the nodes keep running after head has exited.
 	ignoreOutputErrors();
 }
 
@@ -332,8 +333,8 @@ async function reserveSlots(ids: readonly number[]): Promise<Slot[]> {
 	const ports: number[] = [];
 	while (ports.length < ids.length) {
 		const first = await allocator.row();
-		// The ports of the nodes and their programs are still free at this point, so a range that overlaps them has to be
-		// skipped.
+		// Skip a range that overlaps the ports of the nodes or their programs. Those look free only because nothing has
+		// started yet.
 		if (first <= ids.at(-1)! + PORT_OFFSET && first + MAX_CLUSTER_NODES >= ids[0]!) continue;
 		ports.push(...Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => first + index));
 	}

@@ -50,7 +50,8 @@ export function defineCommand<Table extends Options, Args = object>(
 	const [name = ""] = usage.split(" ");
 	const build = (yargs: Argv): Argv<Args> =>
 		addOptions(builder(yargs), options)
-			// When a command runs, yargs formats its help without printing it. Wrapping that text would slow the start.
+			// Turn off line wrapping for a faster start, because yargs formats a command's help text even when it does not
+			// print it.
 			.middleware(() => void yargs.wrap(null))
 			.example(examples.slice(0, EXAMPLES_IN_HELP))
 			.epilogue(`For details, see docs/reference/commands.md#${name}`);
@@ -67,7 +68,7 @@ function addOptions<T>(yargs: Argv<T>, table: Options): Argv<T> {
 }
 
 function toYargsOption({ help, group, fallback, isFlag, bareValue }: Options[string]): YargsOption {
-	// The spaces let a long list wrap between its items.
+	// Add a space after each comma, so that a long default list can wrap in the help.
 	const common = { group, describe: fallback ? `${help} (default ${fallback.replaceAll(",", ", ")})` : help };
 	if (isFlag) return { ...common, type: "boolean" };
 	if (bareValue === undefined) return { ...common, type: "string", requiresArg: true };
@@ -101,7 +102,7 @@ export const NODE_COMMAND_HINT = `put the command that starts your node after --
 /** Returns the arguments after --, which are the command line of the user's own node. */
 export function nodeCommand(argv: Readonly<Record<string, unknown>>): readonly string[] {
 	const command = Array.isArray(argv["--"]) ? argv["--"].map(String) : [];
-	// PowerShell turns an unquoted {port} into this option.
+	// PowerShell turns an unquoted {port} into -encodedCommand.
 	if (command.includes("-encodedCommand")) {
 		throw new UsageError(`PowerShell replaced the braces: put them in quotes, as in -- ${EXAMPLE_COMMAND}`);
 	}

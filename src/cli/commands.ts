@@ -1,5 +1,5 @@
-// The commands by name. Their modules are loaded on demand, because loading all of them takes longer than testing a
-// small exponent.
+// The registry of CLI commands, for main.ts and help.ts. Their modules are loaded on demand, because loading all of
+// them takes longer than testing a small exponent.
 import type { Command } from "./command.ts";
 
 type Loaders = Readonly<Record<string, () => Promise<Command>>>;

@@ -1,5 +1,5 @@
-// The folder of `judge --feedback`. Each run gets an empty one (feedback, feedback-2, and so on), so the lecturer's
-// edits are never overwritten, and outdated files are never uploaded with current ones.
+// Writes the students' feedback files for `judge --feedback`. Each run gets an empty folder (feedback, feedback-2, and
+// so on), so the lecturer's edits are never overwritten, and outdated files are never uploaded with current ones.
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { explainFileError } from "../platform/file-error.ts";

@@ -29,7 +29,7 @@ interface Folder extends Occupant {
 export async function huntFoldersReport(choice: NodeChoice): Promise<string> {
 	const occupants = await findOccupants(choice, {
 		awaitsHeartbeats: true,
-		// A `gimps-node work` in the top-level folder has its own report.
+		// Exclude `gimps-node work` in the top-level folder, because it has its own report.
 		only: ({ name, number }) => (choice.node === null ? name !== "work" : number === choice.node),
 	});
 	const folders = await Promise.all(occupants.map(withSavedTests));
@@ -83,7 +83,7 @@ function forgetFinishedTests(idle: readonly Folder[], all: readonly Folder[]): v
 			}
 		}
 	} catch (error) {
-		// Without a database, every save is shown.
+		// Ignore an unreadable database. All saved tests are then listed.
 		if (!(error instanceof StorageError)) throw error;
 	} finally {
 		reader?.close();

@@ -1,6 +1,6 @@
 // `gimps-node judge FILE...`: grades files that have a function `respond`, with the checker of the exercise page. The
-// exit code is 0 if all of them are finished, and 1 otherwise. After Ctrl-C
-// it still reports the students who have been graded.
+// exit code is 0 if every file passes all required rules, and 1 otherwise. After Ctrl-C it still reports the students
+// who have been graded.
 import { existsSync, statSync } from "node:fs";
 import { availableParallelism, totalmem } from "node:os";
 import { sanitize } from "../common/printable-name.ts";
@@ -42,7 +42,7 @@ interface Options {
 
 const NO_SANDBOX =
 	"Files are not sandboxed: they run with your permissions. For other people's files, use the grading page: run gimps-node page gossip.html, then open gossip.html#grade";
-/** The memory that one grader needs for a submission that uses its whole allowance. */
+/** The memory that one grader needs in the worst case, when a submission reaches its memory limit. */
 const GRADER_BYTES = 900 * 2 ** 20;
 
 export async function judgeFiles(paths: readonly string[], options: Options, paint: Paint): Promise<void> {

@@ -42,7 +42,7 @@ export interface Selection extends NodeChoice {
 	readonly chosen: readonly Occupant[];
 	/** The chosen nodes that are running, on this host or another. */
 	readonly runningNodes: readonly Occupant[];
-	/** Whether `dir` itself is a folder of `gimps-node work`. */
+	/** Whether `dir` itself, rather than a job's subfolder, is used by `gimps-node work`. */
 	readonly hasWork: boolean;
 }
 
@@ -82,14 +82,14 @@ export function describeNoNode({ "data-dir": dataDir, node, occupants }: Selecti
 	return `${problem} (--data-dir selects another folder${hint})`;
 }
 
-/** Returns a list such as "node-5001 (runs here), node-3 (job 3 is in the queue)". */
+/** Returns a list such as "node-5001 (running here), node-3 (job 3 is in the queue)". */
 export function listOccupants(occupants: readonly Occupant[]): string {
 	const named = occupants.slice(0, MAX_NAMED_OCCUPANTS).map((each) => `${each.name} (${describeWhereabouts(each)})`);
 	const more = occupants.length - named.length;
 	return sanitize(named.join(", ")) + (more > 0 ? ` and ${more} more` : "");
 }
 
-/** Whether this user may not look into the folder, and so cannot know what runs there. */
+/** Whether the current user lacks permission to read the folder. */
 export function isClosed(folder: string): boolean {
 	try {
 		accessSync(folder, constants.R_OK);

@@ -38,11 +38,12 @@ const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 const guessed = await loadCommands(guessCommand());
 const guessedOptions = guessed.flatMap((command) => Object.keys(command.options));
-// Another GIMPS_NODE_ variable may be an option of any command, so all of them are loaded to check it.
+// If a GIMPS_NODE_ variable is not an option of the guessed command, load all commands to see whether it belongs to
+// another.
 const commands = hasOtherVariables(process.env, guessedOptions) ? await loadCommands(undefined) : guessed;
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
-// An interactive zsh, and cmd.exe, pass on the comment at the end of a pasted line.
+// Drop a trailing "# comment" from a pasted command line. Interactive zsh and cmd.exe pass it on as arguments.
 const commentStart = args.findIndex((arg, index) => arg === "#" && !takesValue(args[index - 1]));
 if (commentStart !== -1) args.length = commentStart;
 // `help run` means `run --help`.
@@ -63,15 +64,16 @@ const parser = commands
 		"completion",
 		"Print a completion script for your shell; its first lines say how to install it",
 		() => {},
-		// yargs' own completion() would also run the default command, because exitProcess is off.
+		// Print the script directly. yargs' own completion() would also run the default command, because exitProcess is
+		// off.
 		() => void parser.showCompletionScript(),
 	)
 	.middleware(checkArguments)
 	.strict()
-	// Error messages need the names as they were typed.
+	// Turn off camel-case aliases, so that error messages show option names as the user typed them.
 	.parserConfiguration({ "camel-case-expansion": false, "populate--": true })
 	.detectLocale(false)
-	// The help would show "[string]" even for options that take numbers.
+	// Show "[value]" in the help instead of "[string]", which would be misleading for numeric options.
 	.updateStrings({ string: "value" })
 	.version(VERSION)
 	.help()

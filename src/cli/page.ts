@@ -1,5 +1,5 @@
-// The `page` command: writes an HTML file that simulates a network in the browser, without a server. It overwrites only
-// files that it wrote itself.
+// The `page` command: writes an HTML file (the exercise page) that simulates a network in the browser, without a
+// server. It overwrites only files that it wrote itself.
 import { existsSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join, resolve } from "node:path";
@@ -17,7 +17,10 @@ interface BuiltFile {
 	readonly marker: string;
 }
 
-/** An existing file above this size cannot be an earlier copy, since both built files are far smaller. */
+/**
+ * A larger existing file is never overwritten: it cannot be an earlier copy of the exercise page or pyodide.js, which
+ * are far smaller.
+ */
 const MAX_COPY_BYTES = 2 ** 26;
 
 const PAGE: BuiltFile = {

@@ -39,7 +39,7 @@ function define(command: "pause" | "resume", describe: string): Command {
 			if (!hasNodes || hasWork) answers.push(await commandWork(command, dir));
 			const text = textOfAnswers(answers);
 			const refusal = isNodeNamed ? undefined : setMarker(join(dir, DATA_DIR), "paused", command === "pause");
-			// If nothing is running, the marker file is the command's only effect, so failing to set it is an error.
+			// If nothing is running, the `paused` marker file is the command's only effect, so failing to set it is an error.
 			const isAnswered = hasNodes || isInUse(join(dir, DATA_DIR));
 			if (refusal !== undefined && !isAnswered) throw new CommandError(refusal);
 			process.stderr.write(text);
@@ -47,7 +47,10 @@ function define(command: "pause" | "resume", describe: string): Command {
 	});
 }
 
-/** Pauses or resumes `gimps-node work`. Never refuses: a process that does not answer finds the marker file later. */
+/**
+ * Pauses or resumes `gimps-node work`. The answer is never a refusal, because an unresponsive process finds the
+ * `paused` marker file later.
+ */
 async function commandWork(command: "pause" | "resume", dir: string): Promise<Answer> {
 	const dataDir = join(dir, DATA_DIR);
 	const subject = `the GIMPS work in ${dir}`;

@@ -29,7 +29,7 @@ export const keyCommand = defineCommand(NO_OPTIONS, {
 			writeFileSync(file, formatNetworkKey(randomBytes(KEY_BYTES)), { mode: OWNER_ONLY, flag: "wx", flush: true });
 		} catch (error) {
 			const { code } = error as NodeJS.ErrnoException;
-			// On a full disk, the failed write leaves an empty file.
+			// Remove the empty file that a failed write leaves on a full disk.
 			if (code !== "EEXIST") rmSync(file, { force: true });
 			throw new CommandError(
 				code === "EEXIST" ? `${file} already exists: choose another name` : explainFileError(error, file),
@@ -101,7 +101,7 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 			);
 		}
 		if (error.code !== "EADDRINUSE") throw error;
-		// An error without a port is from hyperdht, which starts only after the chosen ports were found to be free.
+		// An error without a port comes from hyperdht's own sockets. The chosen ports were already found to be free.
 		if (!("port" in error)) {
 			throw new CommandError("cannot get enough UDP ports: stop a program that is using many of them");
 		}

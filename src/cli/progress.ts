@@ -13,8 +13,8 @@ import { isBacklogged } from "../platform/output.ts";
 const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
 /**
- * Tuning and the GCD estimate their progress from elapsed time. Beyond this fraction they are overdue, and the
- * remaining time is unknown.
+ * The tuning and GCD steps of a test estimate their progress from elapsed time. Beyond this fraction they are overdue,
+ * and the remaining time is unknown.
  */
 const MAX_GUESSED_SHARE = 0.9;
 const CLEAR_LINE = "\r\u001B[K";
@@ -46,7 +46,7 @@ export function progressLine({ stream, now = () => performance.now() }: Progress
 		}
 		if (canDraw({ isTerminal: stream.isTTY === true })) {
 			if (isBacklogged(stream)) return;
-			// Some terminals, such as serial lines, report a width of 0.
+			// Assume 80 columns if the terminal reports a width of 0, as serial lines do.
 			stream.write(CLEAR_LINE + cutAtComma(format(progress, extra), (stream.columns || 80) - 1));
 			isDrawn = true;
 		} else if (now() >= nextLineAt) {

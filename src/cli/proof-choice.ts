@@ -56,7 +56,7 @@ export async function chooseProof(request: ProofRequest) {
 		.filter((other) => other > 0 && other <= maxPower)
 		.map((other) => `${other}: ${describeCost(exponent, other)}`);
 	const path = file(power);
-	// A test may take weeks, so it must not start if the proof could not be written at its end.
+	// Create the proof's folder now, so that an unwritable path fails before the test runs for weeks.
 	makeFolder(dirname(path), "the proof folder");
 	const description = `a proof of power ${power}${lowered}: ${describeCost(exponent, power)} (${alternatives.join("; ")}); to be written to ${path}, ${formatBytes(powers.proofFileBytes(exponent, power))}`;
 	const proof: ProofOptions = { power, file: path };

@@ -1,5 +1,5 @@
-// Reads the states of nodes over HTTP, from a node or a dashboard. Any program may answer at an address, so answers are
-// bounded, and count only if they are the state of a node.
+// Reads the states of nodes over HTTP, from a node or a dashboard, for `gimps-node status`. An unrelated program may be
+// listening at the address, so responses are limited in size and checked.
 import { attempt } from "../common/attempt.ts";
 import { excerpt } from "../common/printable-name.ts";
 import { fieldsOf, textOf } from "../common/loose-json.ts";
@@ -50,7 +50,8 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	const chunks: Uint8Array[] = [];
 	let bytes = 0;
 	try {
-		// fetch() drops the password if it is redirected to another origin.
+		// Following redirects is safe, because fetch() drops the Authorization header when it is redirected to another
+		// origin.
 		const response = await fetch(url, {
 			headers: { ...password?.headers },
 			signal: AbortSignal.timeout(ANSWER_TIMEOUT_MS),
@@ -72,7 +73,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 		JSON.stringify(parsed, null, 1);
 		return parsed;
 	}, null);
-	// Every node reports its largest prime, even one that speaks only the base protocol.
+	// Recognize a node by the field `biggest_prime`, which even a node with only the base protocol reports.
 	if (isList ? Array.isArray(value) : "biggest_prime" in fieldsOf(value)) return value as object;
 	throw new CommandError(`another program is listening at ${origin}, not a node: ${remedy}`);
 }

@@ -61,7 +61,7 @@ export async function exportForGimps(nodeFolders: NodeFolders, folder: string, c
 	let lock: FolderLock | undefined;
 	try {
 		mkdirSync(folder, { recursive: true });
-		// Concurrent exports would add the same results, and upload them twice.
+		// Lock the export folder, because concurrent exports would add the same results, and upload them twice.
 		lock = await lockFolder(join(folder, DATA_DIR, "export"), { protects: folder });
 		removeAutoPrimeNetLocks(folder, "export", log);
 		const stored = await resultsToExport(nodeFolders, config);
@@ -123,7 +123,8 @@ async function exportAll(stored: HuntResults, folder: ExportFolder, credit: Cred
 		...result,
 		fields: { computer: credit.computer ?? computerOf(result.member) },
 	}));
-	// If this node has repeated a member's test without a proof, the test with the proof is worth more.
+	// Export this node's results without a proof last, so that another member's test of the same exponent with a proof
+	// takes precedence.
 	const { first = [], last = [] } = Object.groupBy(own, ({ proof }) => (proof === undefined ? "last" : "first"));
 	const { nodeFolder } = stored;
 	const isComplete = await untilInterrupted(async (signal) => {

@@ -55,7 +55,7 @@ export const resultsCommand = defineCommand(
 		],
 		handler: async (config, argv) => {
 			checkRange(config);
-			// The port has a default, so `config` does not show whether the user gave one.
+			// Look for --port in `argv`, because `config.port` has a default even if the user passed none.
 			const byPortOrId = config.id ?? ("port" in argv ? config.port : null);
 			if ("node" in argv && ("port" in argv || "id" in argv)) {
 				throw new UsageError("--node, --port and --id all select the node: pass only one of them");
@@ -84,7 +84,8 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 	for (const { message } of reader.problems) process.stderr.write(`skipped a folder: ${message}\n`);
 	if (reader.problems.length > 0) process.exitCode = 1;
 	try {
-		// Throws if a key is missing, without which we cannot tell the node's own results.
+		// Called only to fail early if the node's key file is missing, since the node's own results cannot be identified
+		// without it.
 		if (folders.length === 1 && (mine || !config.all)) readPublicKey(folders[0]!);
 		const batches = (): Iterable<Batch> => reader.batches(range).filter(({ key }) => !mine || reader.ownKeys.has(key));
 		const exclusionReason = config.all || mine ? () => null : excludeUntrusted(reader);
@@ -109,7 +110,7 @@ async function print(config: Config<typeof RESULTS_OPTIONS>, { own, handedOver }
 			for (const record of recordsIn(batch, selection)) {
 				const result = gimpsRecordResult(record, { time: new Date(batch.time * 1_000) });
 				const key = repeatedExponents.has(record.exponent) ? shortKey(batch.key) : undefined;
-				// Importing a factor earns no credit for finding it.
+				// Name no member for a factor from an imported list, because the node that published it did not find it.
 				const member = record.kind === "factor" && record.isListed === true ? undefined : nameOf(batch.key);
 				const programLine = isComputedByOthers(record) ? undefined : detailsOf(record)?.programLine;
 				const program: unknown = programLine ? JSON.parse(programLine).program : result["program"];

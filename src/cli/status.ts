@@ -1,6 +1,6 @@
 // The `status` command: asks running nodes for their state, through their data folder or over HTTP, and prints it as
-// text or as JSON, followed by the folders in which work waits (hunt-folders.ts). For a folder of `gimps-node work`, it
-// prints the progress there instead (work/folder-report.ts).
+// text or as JSON, followed by the folders that hold unfinished tests (hunt-folders.ts). For a folder of
+// `gimps-node work`, it prints the progress there instead (work/folder-report.ts).
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -157,7 +157,8 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);
 	const root = dashboards.includes(defaultRoot) ? defaultRoot : (dashboards[0] ?? defaultRoot);
-	// Any program may have the default port, so only a known dashboard gets the password.
+	// Send the password only to a dashboard of this data folder, because an unrelated program may be listening on the
+	// default port.
 	const password = dashboards.includes(root) ? config["http-password-file"] : null;
 	const askInstead = (error: unknown): Promise<Report> => {
 		if (!(error instanceof CommandError) || (error instanceof PasswordError && !haveChannels)) throw error;

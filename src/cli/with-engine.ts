@@ -1,6 +1,7 @@
 // Runs one task on a compute engine, for the commands test, factor, certify, verify and work. The engine saves its
 // state when the user presses Ctrl-C. Unless the task needs no lock, the data folder is locked while the engine runs,
-// so that two processes never use the same save file. If the folder is lost, the task is aborted.
+// so that two processes never use the same save file. If the folder becomes unavailable or another host takes it over,
+// the task is aborted.
 import { createEngine } from "../engine/create-engine.ts";
 import type { Engine, EngineOptions } from "../engine/engine.ts";
 import { CommandError, untilInterrupted } from "../platform/shutdown.ts";
@@ -36,7 +37,7 @@ export async function withEngine<T>(
 		const run = (interrupt: AbortSignal): Promise<T> => task(engine, AbortSignal.any([interrupt, lost.signal]));
 		return await untilInterrupted(run, SLOW_SAVE_MESSAGE);
 	} catch (error) {
-		// If the folder was lost, report that: the task's own error may only be a refused write.
+		// If the data folder was lost, report that cause instead of the task's error, which may be just a failed write.
 		throw lost.signal.aborted ? new CommandError((lost.signal.reason as StorageError).message) : error;
 	} finally {
 		await engine.close();

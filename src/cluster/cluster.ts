@@ -21,7 +21,8 @@ import { createSharedChecks } from "./shared-checks.ts";
 /** A crashed node restarts after this delay, which is long enough for a user to watch the other nodes evict it. */
 const RESTART_DELAY_MS = 20_000;
 /**
- * The longest that a listener (a node that does not search) waits for the nodes before it to come up before it starts.
+ * Listeners (nodes that do not search) start one at a time. Each waits at most this long for the earlier nodes to come
+ * up.
  */
 const MAX_START_WAIT_MS = 2_000;
 /** A node that takes longer than this to stop is killed. */
@@ -232,7 +233,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const member = this.members.find((candidate) => candidate.port === port);
 		if (member === undefined || !this.#isRunning) return false;
 		if (member.process !== null) {
-			// A node that was just killed starts as soon as its exit has been handled.
+			// If the node was just killed, start it again as soon as its exit has been handled.
 			if (member.isKilled) void member.process.ended.then(() => setImmediate(() => this.start(port)));
 			return member.isKilled;
 		}

@@ -121,7 +121,10 @@ export abstract class ClusterConditions {
 		return this.#conditions.cut.some((pair) => pair.includes(a) && pair.includes(b));
 	}
 
-	/** The total number of messages that the pause holds back; null until at least one node has reported its count. */
+	/**
+	 * The total number of messages that are held back while the cluster is paused; null until at least one node has
+	 * reported its count.
+	 */
 	#countHeldMessages(): number | null {
 		const counts = this.members.flatMap(({ heldMessages }) => heldMessages ?? []);
 		return counts.length === 0 ? null : counts.reduce((sum, count) => sum + count, 0);

@@ -1,4 +1,5 @@
-// The file format of an invitation: JSON, compressed with gzip (which adds a checksum), in base64 between two marker
+// An invitation is the file that `invite` writes and `join` reads. It holds the key, range and addresses of a club (a
+// private search). Its format is JSON, compressed with gzip (which adds a checksum), in base64 between two marker
 // lines, so that it survives being quoted and wrapped in a mail. It comes from somebody else, so only the fields below
 // are read, and none of them is a command or a path.
 import { gunzipSync, gzipSync } from "node:zlib";

@@ -1,4 +1,5 @@
-// The `invite` command: writes the file with which the members of a club join its search.
+// The `invite` command: writes an invitation file (invitation.ts) for a club, which is a private search. Members pass
+// that file to `gimps-node join`.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";

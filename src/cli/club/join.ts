@@ -1,5 +1,5 @@
-// The `join` command: turns an invitation into options of the command run, which the member's own options override, and
-// runs the node or installs it as a service.
+// The `join` command: turns an invitation to a private search (invitation.ts) into options for `run`, which the user's
+// own options override. It then runs the node or installs it as a service.
 import { join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { checkNode, NODE_OPTIONS } from "../../daemon/config/options.ts";
@@ -87,7 +87,8 @@ async function importInvitation(invitation: Invitation, dataDir: string): Promis
 	const copy = formatInvitation(invitation);
 	const earlierKey = read(KEY_FILE);
 	if (earlierKey !== undefined && earlierKey !== invitation.key) {
-		// The node would pass one club's results to the other, and a service would change clubs unasked.
+		// Refuse another club's invitation. Otherwise the node would leak one club's results to the other, and an installed
+		// service would silently switch clubs.
 		throw new CommandError(
 			`${dataDir} belongs to a club with a different key: use another --data-dir, or delete ${resolve(dataDir, KEY_FILE)} to move its results and tests to the new club`,
 		);

@@ -1,5 +1,5 @@
-// Extracts the text from a file that was saved by a mail program or a word processor. The conversion is lossy: it only
-// has to preserve an invitation's marker lines and base64 characters.
+// Extracts the text from a saved email, or an HTML or RTF file, so that `gimps-node join` can find an invitation in it.
+// The conversion is lossy: it only has to preserve an invitation's marker lines and base64 characters.
 import { encodingOf } from "../../common/text-encoding.ts";
 
 export interface SavedText {
@@ -44,7 +44,7 @@ export async function readSavedText(bytes: Buffer, isWanted: (text: string) => b
 	const raw = withoutMarkup(text).text;
 	const alternatives = [raw];
 	const parts = await mailParts(text, isWanted, alternatives);
-	// If somebody has edited the file, it may no longer be a well-formed mail.
+	// Fall back to the raw text, because a file that was edited by hand may no longer parse as an email.
 	return { kind: "a saved email", text: parts.some(isWanted) ? parts.join("\n") : raw, alternatives };
 }
 
@@ -101,7 +101,7 @@ function rtfToText(rtf: string): string {
 		rtf
 			// Drop optional RTF groups, such as bookmarks.
 			.replaceAll(/\{\\\*[^{}]*\}/g, "")
-			// A Unicode character is followed by a substitute for older readers.
+			// Decode RTF Unicode escapes, and drop the fallback character that follows each one.
 			.replaceAll(/\\u(-?\d+) ?(\\'\w\w|\?)?/g, (_, code: string) => String.fromCharCode(Number(code)))
 			.replaceAll(/\\'(\w\w)/g, (_, hex: string) => ansi.decode(Buffer.from(hex, "hex")))
 			.replaceAll(/\\([a-z]+)(?:-?\d+)? ?|\\([^a-z])/gi, (_, word?: string, symbol?: string) => {

@@ -1,5 +1,5 @@
-// All members of a club get the same invitation. If it lists TCP peers, each member still needs its own address and id.
-// These functions choose them, so users can omit --host, --advertise and --id.
+// All members of a club (a private search) get the same invitation. If it lists TCP peers, each member still needs its
+// own address and id. These functions choose them, so users can omit --host, --advertise and --id.
 import { createHash } from "node:crypto";
 import { existsSync, renameSync } from "node:fs";
 import { hostname } from "node:os";

@@ -1,5 +1,6 @@
-// Combines the results in the folders of several nodes, such as the jobs on a compute cluster, for one export. A proof
-// is taken from whichever folder has it, and a damaged folder does not affect the others.
+// Combines the results in the folders of several nodes, such as the jobs on a compute cluster, for
+// `gimps-node results --export`. A proof is taken from whichever folder has it, and a damaged folder does not affect
+// the others.
 import { readdirSync } from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -76,7 +77,7 @@ async function merge(
 				const known = others.get(idOf(result));
 				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
 				others.set(idOf(result), result);
-				// The first folder's node has not seen this proof, so it cannot count as checked there.
+				// Don't treat the exponent as verified, because the first folder's node has never seen this additional proof.
 				first?.proved.delete(result.record.exponent);
 			}
 			first ??= {

@@ -1,6 +1,7 @@
-// Distinguishes the user's own node folders from copies that other members have handed over. Nodes run only in numbered
-// folders, so any other folder was copied in by hand. It counts as somebody else's if the name in its journal matches
-// none of the user's nodes. Numbered folders always count as the user's, since one person may use several names.
+// Distinguishes the user's own node folders from copies that other members have handed over, so that
+// `gimps-node results` credits the right person. Nodes run only in numbered folders, so any other folder was copied in
+// by hand. It counts as somebody else's if the member name stored in it matches none of the user's nodes. Numbered
+// folders always count as the user's, since one person may use several names.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -21,13 +22,17 @@ export interface NodeFolders {
 	readonly remarks: readonly string[];
 }
 
-/** Sorts the `chosen` folders, a subset of `all` in the data folder, by owner. At least one counts as `own`. */
+/**
+ * Splits the `chosen` node folders into the user's own and other members'. `all` lists every node folder in the data
+ * folder. At least one counts as `own`.
+ */
 export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[]): NodeFolders {
 	const numbered = chosen.filter(({ number }) => number !== null);
 	const isOwn = (node: Occupant): boolean => {
 		if (node.number !== null || numbered.length === 0) return true;
 		if (numbered.some((each) => memberIn(each).label === memberIn(node).label)) return true;
-		// An unnamed folder is the user's only outside a club. In a club it may hold another member's results.
+		// A folder without a member name counts as the user's, unless the user has joined a club, where it could be
+		// anyone's.
 		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
 	};
 	const own = chosen.filter(isOwn);

@@ -1,5 +1,5 @@
-// Reads the results that can be reported to GIMPS from a node's database: its own, and those of the other members.
-// Nothing is verified here.
+// Reads the results that can be reported to GIMPS from a node's database: its own, and those of the other members. It
+// is the first step of `results --export`, and verifies nothing.
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import type { ExportedResult, StoredProof } from "../../gimps/export-folder.ts";
@@ -59,8 +59,8 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		(key) => selection.all || isOwn(key),
 	);
 	const detailsOf = await readRunDetails(nodeFolder);
-	// The node may have retired a key because of a wrong residue, so only what can be verified is taken from its former
-	// keys.
+	// From the node's former keys, accept only factors and tests with a proof, because a key may have been retired for a
+	// wrong residue.
 	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
 		key === ownKey || record.kind === "factor" || proof !== undefined;
 	const withDetails = (result: StoredResult): StoredResult => ({
@@ -81,7 +81,7 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 /** Reconstructs the details of a result that runs.jsonl lacks. An empty `programLine` means an external program. */
 function detailsWithoutFile({ record, proof, provenance }: StoredResult): ExportedResult["details"] {
 	if (provenance !== undefined) return provenance;
-	// The built-in engine always uses a shift.
+	// A shift of 0 means that an external program ran the test, because the built-in engine always uses a nonzero shift.
 	if (record.kind === "PRP" && record.shift === 0) return { programLine: "" };
 	const marker = proof && attempt(() => readTextSync(markerOf(proof.file, "own")), "");
 	return marker === BY_PROGRAM ? { programLine: "" } : undefined;

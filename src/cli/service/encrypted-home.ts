@@ -1,5 +1,6 @@
-// Detects a home folder on Linux that is decrypted only at login. If lingering is enabled for the user, systemd looks
-// for their units at boot, finds none, and does not look again when they log in.
+// Detects a home folder on Linux that is decrypted only at login, for systemd.ts. If such a user has lingering enabled
+// (user services that start at boot), systemd looks for their units at boot, finds none, and does not look again when
+// they log in.
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -8,7 +9,7 @@ import { runTool } from "./manager.ts";
 const ENCRYPTING_TYPES = new Set(["ecryptfs", "fuse.encfs", "fuse.gocryptfs", "fuse.cryfs"]);
 
 export function isEncryptedUntilLogin(home: string): boolean {
-	// eCryptfs may also encrypt only ~/Private.
+	// Compare the mount point with the home folder, because eCryptfs may encrypt only ~/Private.
 	if (read(join(home, ".ecryptfs/Private.mnt")).trim() === home) return true;
 	const isOfSystemdHomed = existsSync(join(home, ".identity"));
 	return isOfSystemdHomed || hasEncryptingMount(home) || hasFscryptAttribute(home);

@@ -23,8 +23,8 @@ const START_SECONDS = 600;
 const NODE_LINKS = ["/opt/homebrew/bin/node", "/usr/local/bin/node"];
 
 /**
- * Replaces an earlier service of this kind. Throws CommandError unless the new one reports its start. `argumentsFor`
- * gives the command's arguments for a service with that report file.
+ * Installs and starts a service, replacing any earlier one of the same kind. Throws CommandError unless the new one
+ * reports its start. `argumentsFor` gives the command's arguments for a service with that report file.
  */
 export async function installService(service: Service, argumentsFor: (reportFile: string) => string[]): Promise<void> {
 	const { kind, folder, programs = [] } = service;
@@ -48,7 +48,7 @@ export async function installService(service: Service, argumentsFor: (reportFile
 	storeVariables(variablesFileOf(reportFile), variables);
 	const names = Object.keys(variables).join(", ");
 	if (names !== "") print(`Copied these variables to ${variablesFileOf(reportFile)}: ${names}.`);
-	// The --on-prime command may contain a secret token.
+	// Make the definition file private if it contains an --on-prime command, which may include a secret token.
 	const mode = command.some((argument) => argument.startsWith("--on-prime=")) ? OWNER_ONLY : 0o644;
 	writeAtomicallySync(definitionFile, Buffer.from(definition, manager.encoding), { mode });
 	print(`Wrote ${definitionFile}:\n\n${definition.trim()}\n\nWaiting for the service to start.`);

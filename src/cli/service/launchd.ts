@@ -36,12 +36,13 @@ export function launchdService(kind: ServiceKind): ServiceManager {
 			throw new CommandError("launchd is not running agents for this user: log in to the desktop, and do not use sudo");
 		},
 		register() {
-			// launchd remembers a label that was once disabled, even after its file is gone.
+			// Enable the agent first, because launchd remembers that a label was disabled even after its file is gone.
 			runTool("launchctl", ["enable", target]);
 			runTool("launchctl", ["bootstrap", domain, definitionFile]);
 		},
 		async remove() {
-			// This fails if the agent is not loaded, and may return while it is still saving.
+			// `bootout` fails harmlessly if the agent is not loaded. It may also return while the agent is still saving,
+			// hence the wait.
 			attempt(() => runTool("launchctl", ["bootout", target]), "");
 			if (!(await waitUntil(() => !isLoaded(target), STOP_TIMEOUT_SECONDS))) {
 				throw new CommandError(`the service did not stop: launchctl print ${target} shows its state`);

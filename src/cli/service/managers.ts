@@ -1,4 +1,5 @@
-// Chooses the service manager of this system.
+// Selects the service manager for this operating system (systemd, launchd or the Windows Task Scheduler), for
+// --service, `remove-service` and `status`.
 import { attempt } from "../../common/attempt.ts";
 import { launchdService } from "./launchd.ts";
 import type { ServiceKind, ServiceManager } from "./manager.ts";
@@ -11,7 +12,10 @@ export function managerOf(kind: ServiceKind): ServiceManager {
 	return process.platform === "darwin" ? launchdService(kind) : systemdService(kind);
 }
 
-/** Where this user's service keeps its data. A user without a home folder has no service. */
+/**
+ * Returns the data folder of this user's service; undefined if there is no such service, or the user has no home
+ * folder.
+ */
 export function folderOfService(kind: ServiceKind): string | undefined {
 	return attempt(() => readReport(managerOf(kind).reportFile)?.folder, undefined);
 }

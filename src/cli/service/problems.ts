@@ -16,8 +16,8 @@ import { lackingVariables } from "./variables.ts";
 const MIN_FREE_BYTES = 65_536;
 
 /**
- * Adds a sentence for each problem to the output of `status`, or puts them before its error. With `folder`, only the
- * service that has this folder is considered.
+ * Appends any problems of the user's services to the output of `status`, or prepends them to its error message. With
+ * `folder`, only the service that has this folder is considered.
  */
 export async function withServiceProblems(
 	output: Promise<string>,
@@ -37,7 +37,7 @@ export async function withServiceProblems(
 
 function findProblems(folder: string | undefined): string[] {
 	return SERVICE_KINDS.flatMap((kind) => {
-		// A user without a home folder has no service.
+		// managerOf() throws for a user without a home folder, who cannot have a service.
 		const manager = attempt(() => managerOf(kind), undefined);
 		if (manager === undefined || !existsSync(manager.definitionFile)) return [];
 		const report = readReport(manager.reportFile);
@@ -53,7 +53,7 @@ function findProblems(folder: string | undefined): string[] {
 
 function describeState(kind: ServiceKind, manager: ServiceManager, report: Report): string | undefined {
 	const { state, error, version, folder } = report;
-	// After a reboot, the pid in the report may belong to another process.
+	// Prefer the service manager's pid, because after a reboot the pid in the report file may belong to another process.
 	const pid = manager.mainPid?.() ?? (isAlive(report) ? report.pid : 0);
 	const isUp = pid === report.pid;
 	const lostPath = report.paths?.find((path) => !existsSync(path));

@@ -1,5 +1,5 @@
-// Restarts a service in two cases that service managers do not handle: after an upgrade, and on Windows after a crash.
-// The Task Scheduler restarts only a task that it could not launch.
+// Restarts an installed service (--service) in two cases that service managers do not handle: after an upgrade, and on
+// Windows after a crash. The Task Scheduler restarts only a task that it could not launch.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { readFileSync, statSync } from "node:fs";
@@ -17,8 +17,8 @@ const SUCCESS_EXIT_CODES = new Set<number | null>([0, 130]);
 const CHILD_VARIABLE = "GIMPS_SERVICE_IS_WATCHED";
 
 /**
- * Saves and ends the service once the program's files have been replaced. Otherwise it would go on with the old code,
- * and start compute processes with the new.
+ * Makes the service save its work and restart when gimps-node is upgraded. Otherwise the old version would keep
+ * running, and start compute processes of the new version.
  */
 export function restartAfterUpgrade(): void {
 	const started = installedBuild();
@@ -41,7 +41,7 @@ export function restartAfterUpgrade(): void {
  * a Git clone changes without a new version.
  */
 function installedBuild(): string | undefined {
-	// This file is bundled into dist/cli.
+	// The package root is two levels up, because this file is bundled into dist/cli.
 	const root = join(import.meta.dirname, "../..");
 	return attempt(() => {
 		const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -57,7 +57,8 @@ export function isWatched(): boolean {
 /** Runs Node with these arguments until it ends without a failure, or is asked to stop. */
 export async function restartAfterCrashes(args: readonly string[], delayMs = 1_000 * RESTART_SECONDS): Promise<void> {
 	const stop = new AbortController();
-	// The child shares this window, and gets the same signals.
+	// Only stop restarting. Signals need no forwarding, because the child shares this console window and receives them
+	// too.
 	onStopSignal(() => stop.abort());
 	while (!stop.signal.aborted) {
 		// The IPC channel makes the child exit when this process does.

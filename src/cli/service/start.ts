@@ -26,9 +26,11 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	restoreVariables(variablesFileOf(reportFile));
 	const hasCards = programs.length > 0;
 	const variables = Object.keys(neededVariables(process.env, { hasCards }));
-	// The earlier data fingerprint applies only to the same folder, and the --config file may now name a different one.
+	// Keep the previous run's data fingerprint only if the data folder is the same. An edited --config file may name a
+	// different one.
 	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
-	// Unlike execPath, argv0 is the link to Node that the service's definition may name.
+	// Use argv0 instead of execPath, because the service definition may start Node through a symlink, which must exist
+	// too.
 	const needed = [process.argv0, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])];
 	const paths = needed.filter((path) => existsSync(path));
 	let lastState: Report["state"];

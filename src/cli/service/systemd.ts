@@ -26,7 +26,8 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	const unit = `gimps-${kind}.service`;
 	const userUnits = join(process.env["XDG_CONFIG_HOME"] || join(homedir(), ".config"), "systemd/user");
 	const definitionFile = join(isRoot ? "/etc/systemd/system" : userUnits, unit);
-	// After su or sudo, XDG_RUNTIME_DIR is missing or belongs to another user.
+	// Point systemctl at this user's runtime folder, because after su or sudo, XDG_RUNTIME_DIR is missing or belongs to
+	// another user.
 	const ownRuntime = `/run/user/${uid}`;
 	const environment = () => ({ ...process.env, ...(existsSync(ownRuntime) && { XDG_RUNTIME_DIR: ownRuntime }) });
 	const systemctl = (...args: string[]): string => runTool("systemctl", [scopeOf(isRoot), ...args], environment());
@@ -40,9 +41,9 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 	};
 	const answers = (): boolean => attempt(() => systemctl("show-environment"), null) !== null;
 	/**
-	 * Makes each mount that the unit requires start the unit. A system unit requires the mount of its working folder. If
-	 * that fails at boot, systemd does not try the unit again, so the mount has to start it. `systemctl add-wants`
-	 * refuses a mount from fstab.
+	 * Makes the service start whenever a disk that it requires is mounted. If that mount fails at boot, systemd would
+	 * otherwise never retry the service. The symlinks are created directly, because `systemctl add-wants` refuses a mount
+	 * from fstab.
 	 */
 	const startWithMounts = (): void => {
 		const required = systemctl("show", "--value", "--property=Requires", unit).split(" ");
@@ -80,7 +81,7 @@ export function systemdService(kind: ServiceKind): ServiceManager {
 			systemctl("start", unit);
 		},
 		remove() {
-			// systemd refuses to stop a unit that it could not load.
+			// Skip `stop` for an inactive unit, because systemd refuses to stop a unit that it could not load.
 			if (systemctl("show", "--value", "--property=ActiveState", unit) !== "inactive") systemctl("stop", unit);
 			attempt(() => systemctl("reset-failed", unit), "");
 			systemctl("disable", "--no-reload", unit);
@@ -116,8 +117,8 @@ const SYSTEM_DEPENDENCIES = "Wants=network-online.target\nAfter=network-online.t
 const SYSTEM_LIMITS = "# Compute processes may raise their priority again to save.\nLimitNICE=+0\n";
 
 function unitOf(kind: ServiceKind, { command, workingFolder, searchPath }: Program, isRoot: boolean): string {
-	// The prefix ":" turns off the expansion of $VARIABLE, and "-" ignores a failure. The last slash protects a folder
-	// whose name ends in a space or a backslash.
+	// In ExecStart, the prefix ":" turns off $VARIABLE expansion; in ExecStop, "-" ignores a failure. The trailing slash
+	// in WorkingDirectory protects a folder whose name ends in a space or a backslash.
 	return `# ${SIGNATURE}. To remove it: gimps-node remove-service ${kind}
 [Unit]
 Description=gimps-${kind}

@@ -41,7 +41,7 @@ export function scheduledTask(kind: ServiceKind): ServiceManager {
 		},
 		async remove() {
 			await requestStop(reportFile);
-			// The user may have deleted the task in the Task Scheduler.
+			// Check that the task still exists, because the user may have deleted it in the Task Scheduler.
 			if (attempt(() => schtasks("/query"), null) !== null) {
 				attempt(() => schtasks("/end"), "");
 				schtasks("/delete", "/f");

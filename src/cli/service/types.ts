@@ -1,4 +1,5 @@
-// What a command declares in order to run as a service.
+// The types with which a command (run, join, work or dht) describes itself to service.ts, so that --service can install
+// it as a system service.
 import type { Options } from "../../daemon/config/reading.ts";
 import type { ServiceKind } from "./manager.ts";
 

@@ -1,4 +1,4 @@
-// Formats durations and counts for users. Pure.
+// Formats durations, such as "3 h 12 min", for terminal output.
 import { hasEstimate } from "../../daemon/state/describe/running-tests.ts";
 
 /** Formats a duration in its largest unit and, unless that count is 0, the next one: "3 h 12 min". */

@@ -1,4 +1,4 @@
-// The table that `gimps-node judge` prints for a class: a row for each student, and the totals. Pure.
+// The table that `gimps-node judge` prints for a class: a row for each student, and the totals.
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";

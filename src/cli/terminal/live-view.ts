@@ -59,7 +59,7 @@ export function openLiveView({
 		return { ...node, name: name ?? defaultName(node.id), state, isReachable };
 	};
 	const view = (): ClusterView => {
-		// A test broadcast travels like a prime, with the special exponent TEST_BROADCAST_EXPONENT.
+		// Exclude test broadcasts, which are recorded like primes with the exponent TEST_BROADCAST_EXPONENT.
 		const finds = dashboard.history.all.finds.filter(({ exponent }) => exponent !== TEST_BROADCAST_EXPONENT);
 		return { dashboardUrl, members: cluster.state().nodes.map(memberOf), finds, log, staleAfterSeconds, hint };
 	};
@@ -91,7 +91,7 @@ export function openLiveView({
 			for (const line of text.split("\n")) log.addMessage(Date.now(), sanitize(line), tone);
 			drawSoon();
 		},
-		// Process ids and paths would crowd out the events. The last message says where the logs are.
+		// Don't show process ids and log paths, which would crowd out the events. The exit message says where the logs are.
 		reportProcess: () => {},
 		onStopping: () => {
 			hint = "stopping...";

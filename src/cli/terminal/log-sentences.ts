@@ -1,6 +1,6 @@
 // Turns the JSON log lines of nodes into sentences for the terminal, by filling in the templates of
 // daemon/logging/log-lines.ts. For example, {"node":5001,"msg":"prime found","exponent":13,...} becomes "13:02:11 5001
-// Hurwitz found 2^13 - 1". Pure.
+// Hurwitz found 2^13 - 1".
 import { sanitize } from "../../common/printable-name.ts";
 import { attempt } from "../../common/attempt.ts";
 import { nodeLabel } from "../../common/member-names.ts";

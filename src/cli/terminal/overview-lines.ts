@@ -1,4 +1,5 @@
-// Lays out a club's overview (daemon/state/describe/overview.ts) for the terminal.
+// Lays out the overview of a shared search (its progress, members and tests) as text for `gimps-node status`.
+// daemon/state/describe/overview.ts supplies the content. A club is the group of nodes that share the search.
 import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { OverviewTable } from "../../daemon/state/describe/overview-parts.ts";
@@ -41,7 +42,8 @@ export function clubLines(state: ShownState): string[] {
 /** The part of the overview that also matters for a node that is not in a club. */
 export function briefOverviewLines(state: ShownState): string[] {
 	const { warnings, members } = current(state);
-	// Before the first record, the nodes are still testing small exponents, whose results they do not publish.
+	// Show the member table only once a result has been published. Until then, each node is testing the small exponents
+	// by itself.
 	const sharesWork = members.rows.length > 1 && state.search.records > 0;
 	const tables = [connectionTable(state, Date.now() / 1_000), ...(sharesWork ? [members] : [])];
 	return [...warnings.map(asWarning), ...tables.filter(({ rows }) => rows.length > 0).flatMap(tableLines)];

@@ -1,4 +1,5 @@
-// Renders the report on a student's file for the terminal: for `judge FILE` and `cluster --respond`.
+// Renders the checker's report on a student's solution (which rules pass, and what to fix next) for the terminal: for
+// `judge FILE` and `cluster --respond`.
 import { sanitize } from "../../common/printable-name.ts";
 import { ALL_RULES, isFinished, REQUIRED_RULES, type Status } from "../../teaching/exercise/rules.ts";
 import { adviceOf } from "../../teaching/grading/advice.ts";

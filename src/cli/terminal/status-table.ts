@@ -98,7 +98,7 @@ function rowOf(state: ShownState): string[] {
 		truncate(sanitize(finderLabel(state)), MAX_NAME_WIDTH),
 		ifReported("search.tests_done", formatCount(state.search.tests_done)),
 		ifReported("peers", String(state.linked.length)),
-		// The row has little room, and a running test already implies that the node is searching.
+		// Drop "is searching" to save space, since the running test implies it.
 		activityOf(state).replace(/^is searching: /, ""),
 	];
 }
@@ -170,7 +170,7 @@ function searchSummary(states: readonly ShownState[]): string[] {
 		rejected: keys.wrong + keys.forked,
 	});
 	const others = trust.flatMap(([level, count]) => (count === 0 ? [] : `${count} ${level}`));
-	// Long tests are chosen at random from a wide window, so the spaces between them mean nothing.
+	// Hide the gaps if tests are long. Their exponents are chosen at random from a wide window, so gaps are normal.
 	const hasLongTests = best.hunt?.has_long_tests === true || best.search.reservations.length > 0;
 	const open = hasLongTests
 		? []

@@ -33,7 +33,7 @@ export async function withCores(config: WorkConfig, log: (line: string) => void)
 	if (config.cores === null) return config;
 	const assignments = ["worktodo.txt", "worktodo.add"]
 		.flatMap((name) => new Worktodo(readText(join(config.dir, name))).assignments)
-		// Certificates are too short to matter.
+		// Ignore certification assignments, which are too short to affect the choice.
 		.filter(({ type }) => type !== "Cert");
 	const { workers, threads, reason } = await divideCores({
 		cores: config.cores,

@@ -1,4 +1,4 @@
-// The names of the user and the computer that GIMPS credits with results.
+// Turns --user and --computer into the names that GIMPS credits with results, for `work` and `results --export`.
 import { createHash } from "node:crypto";
 
 /** The longest name of a user or computer on GIMPS's server. */

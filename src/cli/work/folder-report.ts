@@ -101,7 +101,7 @@ export async function workReport(
 	const status = live ?? currentStatus(folder);
 	const running = status !== undefined;
 	const results = read(RESULTS_FILE).split("\n").filter(Boolean).map(parseResult);
-	// Prime95 also tests numbers of other forms, whose lines have no exponent.
+	// Skip results without an exponent, which Prime95 writes for numbers that are not Mersenne numbers.
 	const primeResults = results.filter((result) => result["status"] === "P" && "exponent" in result);
 	const primeCofactors = primeResults.filter((result) => !reportsMersennePrime(result));
 	const upload = uploadState(folder);
@@ -206,7 +206,7 @@ function describeWorker(
 	const isPaused = paused !== null;
 	if (exponent === undefined) {
 		if (isPaused) return "is paused";
-		// A computation needs some seconds until its first report.
+		// Don't call the worker idle during the few seconds before a computation's first progress report.
 		const isStarting = computing && workers.every((worker) => worker.exponent === undefined);
 		return isStarting ? "has no progress to show yet" : "is idle";
 	}

@@ -11,7 +11,10 @@ import { duration } from "../terminal/format.ts";
 const P_MINUS_1_SHARE = 0.03;
 /** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
 const SQUARINGS_PER_B1 = 3.6;
-/** The queue length above which the time estimate is cached, for a millisecond per line, since it visits every line. */
+/**
+ * With more worktodo.txt lines than this, the time estimate is cached (for 1 ms per line), because computing it visits
+ * every line.
+ */
 const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
 export type WorkProgress = ReturnType<typeof workProgress>;
@@ -90,8 +93,7 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 			displays[worker - 1]?.show(progress, (workerSeconds) => describeQueue(worker, workerSeconds));
 		},
 		/**
-		 * The progress of the worker's current assignment. An earlier one that ended without a result may have left its
-		 * progress behind.
+		 * Returns the progress of the worker's current assignment, ignoring any stale report from an earlier assignment.
 		 */
 		latest: (worker: number): Progress | undefined => {
 			const progress = latestByWorker.get(worker);

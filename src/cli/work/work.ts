@@ -220,7 +220,7 @@ async function work(
 			const obeying = pauses.obey(command);
 			writeStatus(true);
 			const outcome = await obeying;
-			// By now the status may have a warning about the save.
+			// Write the status again, to include any warning about a failed save.
 			writeStatus(true);
 			return say(`the work ${outcome}`);
 		},
@@ -246,8 +246,8 @@ async function work(
 
 	// 4. Do the work.
 	try {
-		// A Slurm job that runs AutoPrimeNet itself has the folder to itself, so even unmarked locks are removed. Nobody
-		// would notice the job waiting for them.
+		// Remove stale AutoPrimeNet lock files. A Slurm job with --primenet also removes locks of unknown origin, because
+		// it is the folder's only user, and nobody would notice it waiting for them.
 		removeAutoPrimeNetLocks(dir, "work", log, { includesUnmarked: config.primenet && slurmJob() !== undefined });
 		await folder.recover();
 		await folder.restoreHiddenLines();
@@ -268,7 +268,7 @@ async function work(
 			client.start();
 			const isDone = await workers.run();
 			await client.stop();
-			// New results are sent by the next exchange, which may also bring new work.
+			// Loop again if there are new results: the next exchange with the server uploads them, and may fetch more work.
 			if (resultCount > countBefore || (await client.awaitOtherWork())) continue;
 			if (hasReachedServer) return isDone;
 			throw new CommandError(
@@ -310,7 +310,7 @@ function openSession(
 		// -H works in both versions of AutoPrimeNet: it is --hostname in version 1, and --computer-name in version 2.
 		"-H": computer,
 		"--workpref": workpref,
-		// AutoPrimeNet fetches one assignment more than this.
+		// Subtract 1, because AutoPrimeNet fetches one assignment more than --num-cache.
 		"--num-cache": workers > 1 ? String(workers - 1) : null,
 	};
 	const onFailure = (cause: string): void => void failures.set("AutoPrimeNet", { at: performance.now(), cause });
@@ -348,8 +348,8 @@ async function proofFor(
 	log(
 		`M${exponent}: ${description}${isAccepted ? "" : `; GIMPS does not use proofs below power ${MIN_ACCEPTED_POWER}`}`,
 	);
-	// On a full disk the result waits for its proof, because recording the result deletes the saves from which the proof
-	// is made.
+	// On a full disk, wait for space to write the proof. Recording the result without it would delete the saves needed to
+	// build it.
 	return proof && { ...proof, waitsForDiskSpace: true };
 }
 
