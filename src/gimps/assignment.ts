@@ -18,8 +18,8 @@ interface BaseAssignment {
 }
 
 /**
- * The bounds of the two stages of P-1. If b2 is 0, this program chooses it; any other b2 up to b1 means that there is
- * no second stage.
+ * The bounds of the two stages of P-1 factoring. If b2 is 0, this program chooses the second bound. If 0 < b2 <= b1,
+ * the second stage is skipped.
  */
 export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 
@@ -31,10 +31,11 @@ export interface TestAssignment extends BaseAssignment {
 	/** Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention trial factoring. */
 	readonly tfBits: number | undefined;
 	/**
-	 * How many tests a factor would save, which determines how much P-1 is worthwhile. 0 if P-1 is done or not wanted.
+	 * How many primality tests become unnecessary if a factor is found, which determines how much P-1 factoring is
+	 * worthwhile. 0 if P-1 has been done or is not wanted.
 	 */
 	readonly testsSaved: number;
-	/** The bounds for the P-1 before the test, if the line has any. */
+	/** The bounds for the P-1 factoring that precedes the test, if the line in worktodo.txt specifies them. */
 	readonly bounds: Bounds | undefined;
 	/** Fields meant for other programs, such as "FFT2=2560K,". They are preserved when the line is rewritten. */
 	readonly hints: string;
@@ -52,7 +53,7 @@ interface TrialAssignment extends BaseAssignment {
 
 interface PMinusOneAssignment extends BaseAssignment {
 	readonly type: "P-1";
-	/** Either the bounds, or the values from which this program chooses them. */
+	/** Either explicit P-1 bounds, or the values from which this program computes the best bounds. */
 	readonly bound: Bounds | { readonly tfBits: number; readonly testsSaved: number };
 }
 
@@ -71,30 +72,30 @@ export class Refusal extends Error {}
  */
 export class Unsupported extends Refusal {}
 
-/** What follows the "=" of a line, and the bounds in front of its keyword. */
+/** A partly parsed line of worktodo.txt: the fields after its "=", and any P-1 bounds in front of its keyword. */
 type LineParts = Pick<TestAssignment, "aid" | "hints" | "bounds"> & { readonly fields: readonly string[] };
 
 /**
- * How many tests a factor would save, by keyword. A first Lucas-Lehmer test counts twice, because it is always repeated
- * later.
+ * For each Lucas-Lehmer keyword, how many tests become unnecessary if a factor is found. A first test counts twice,
+ * because it is always double-checked later.
  */
 const TESTS_SAVED = { Test: 2, AdvancedTest: 2, DoubleCheck: 1 } as const;
 /** The longest line accepted. Assignments have about 70 characters, or a few hundred with known factors. */
 const MAX_LINE_LENGTH = 4_000;
-/** The limit on a certificate's squarings. None needs more than the longest test. */
+/** The most squarings that a "Cert=" line may request. No certificate needs more than the longest primality test. */
 const MAX_SQUARINGS = limits.MAX_TRANSFORM_EXPONENT;
 /**
  * Matches "B1=...,B2=...;" (optional, from AutoPrimeNet), "Mersenne," (optional, from Mlucas), and "KEYWORD=FIELDS".
  */
 const LINE = /^(?:(B[12]=[^;]*);)?\s*(?:Mersenne\s*,\s*)?([a-z]\w*)\s*=(.*)$/i;
 /**
- * Matches a line that starts with a letter, or with a number or an id, as an incompletely copied assignment does. Lines
- * that do not match are comments.
+ * Matches the lines of worktodo.txt that are not comments. They start with a letter or, if the beginning of an
+ * assignment was lost in copying, with a number or an assignment id.
  */
 const NOT_A_COMMENT = /^\uFEFF?([a-z]|[\da-f]+\s*(,|$))/i;
 /**
- * Matches an assignment id or a placeholder: 0, nothing (PRPLL), or any word (mfaktc) except one like M86243, which is
- * an exponent.
+ * Matches an assignment id or a placeholder for one: "0", an empty field (as PRPLL writes), or any word (as mfaktc
+ * allows). A word such as M86243 does not match, because it names an exponent.
  */
 const AID = /^([0-9a-f]{32}|0||(?!m\d+$)[^\d"+.-][^"=]*)$/i;
 const AID_OF_WRONG_LENGTH = /^(?!.{32}$)[\da-f]{16,}$/i;
@@ -211,7 +212,7 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	const [p, ...others] = fields.length < 4 ? fields : reduceToExponent(fields);
 	const factorList = others.at(-1)?.startsWith('"') ? others.pop() : undefined;
 	const [bits, saved = "0", base = "3", type = "5"] = atMost(4, others);
-	// 0 means the default. Without known factors, residue type 5 equals type 1.
+	// A base or residue type of 0 selects the default. Without known factors, residue type 5 is the same as type 1.
 	if (![0, 3].includes(Number(base)) || ![0, 1, 5].includes(Number(type))) {
 		throw new Unsupported(`only base 3 with residue type 1 or 5 is supported, not base ${base} with type ${type}`);
 	}
@@ -229,7 +230,7 @@ function parsePrp(keyword: "PRP" | "PRPDC", { aid, hints, bounds, fields }: Line
 	};
 	if (factorList === undefined) return test;
 	if (Number(type) === 1) throw new Unsupported("cofactor tests require residue type 5, not 1");
-	// A search for factors would only find the known ones again.
+	// Disable factoring before a cofactor test: it would only find the known factors again.
 	return { ...test, knownFactors: parseKnownFactors(factorList, test.exponent), tfBits: undefined, testsSaved: 0 };
 }
 
@@ -351,8 +352,8 @@ function parseBoundsPrefix(text: string): Bounds | undefined {
 }
 
 /**
- * Splits the text at commas outside quotes, drops empty fields at the end, and takes the id and the hints off the
- * front.
+ * Splits the part of a line after "=" at commas outside quotes, and drops trailing empty fields. The leading assignment
+ * id and hints such as "FFT2=2560K" are returned separately.
  */
 function splitFields(text: string): Omit<LineParts, "bounds"> {
 	const fields = text.match(/("[^"]*"|"[^"]+$|[^,"])+|(?<=^|,)(?=,|$)/g)?.map((field) => field.trim()) ?? [];

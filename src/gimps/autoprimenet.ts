@@ -29,19 +29,21 @@ const EXIT_ONLY_REGISTERED = 3;
 const EXIT_WRONG_USAGE = 2;
 const UPLOAD_ONLY = "--upload-proofs";
 
-/** The bounds on how long the child must run before requestWork() may restart it. */
+/** The bounds on how long the AutoPrimeNet process must run before requestWork() may restart it. */
 const RUN_SECONDS = { min: 30, max: 3_600 } as const;
 /**
- * The backoff after consecutive failures. The last value repeats, and is below the hour for which `status` shows a
- * failure.
+ * The pauses before AutoPrimeNet is restarted after consecutive failures. The last value repeats. It is under an hour,
+ * because `gimps-node status` shows a failure for only that long.
  */
 const PAUSES_SECONDS = [10, 30, 60, 300, 900, 3_000] as const;
 const MAX_ATTEMPTS_OF_EXCHANGE = 4;
 
-/** How long a restart of AutoPrimeNet must wait after a server response, which it may still be recording. */
+/**
+ * The minimum time between a server response and a restart of AutoPrimeNet, which needs time to record the response.
+ */
 const QUIET_MS = 2_000;
 
-/** The wait after a warning about the account, which gives a user at a terminal time to cancel. */
+/** How long to wait after warning that --user differs from Prime95's account, so that the user can press Ctrl-C. */
 const CANCEL_SECONDS = 10;
 
 /** The prefix of the lines in which bin/start-autoprimenet.py prints a server response as JSON. */
@@ -74,9 +76,9 @@ export interface AutoPrimeNetOptions {
 
 interface Exit {
 	readonly code: number | null;
-	/** Whether the child has printed an error after which the same request may succeed later. */
+	/** Whether AutoPrimeNet has printed an error after which the same request may succeed later. */
 	readonly needsRetry: boolean;
-	/** How the child ended, including its last line of output. */
+	/** How the AutoPrimeNet process ended, including its last line of output. */
 	readonly description: string;
 }
 
@@ -93,9 +95,9 @@ export class AutoPrimeNet {
 	/** The current FetchPolicy, as a line of JSON. */
 	#policy = "{}\n";
 	#failuresInARow = 0;
-	/** Whether the child is the one that start() keeps running. */
+	/** True while the running AutoPrimeNet process was launched by start(), rather than for a single exchange. */
 	#isInBackground = false;
-	/** When the server last answered, and when the child last started and failed, as performance.now() times. */
+	/** When the server last answered, and when AutoPrimeNet last started and failed, as performance.now() times. */
 	#answeredAt = 0;
 	#startedAt = 0;
 	#failedAt = 0;
@@ -176,7 +178,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Whether the child exited after only registering this machine. That counts as a failure only if it happens twice.
+	 * Whether AutoPrimeNet exited right after registering this machine. Returns true only the first time, so that a
+	 * repeat counts as a failure.
 	 */
 	#hasJustRegistered({ code }: Exit): boolean {
 		if (code !== EXIT_ONLY_REGISTERED || this.#hasRegistered) return false;
@@ -192,7 +195,7 @@ export class AutoPrimeNet {
 		this.#options.onFailure?.(`it ${description}`);
 	}
 
-	/** Waits until the next child may start. Returns false if stop() was called. */
+	/** Waits out any backoff before AutoPrimeNet is launched again. Returns false if stop() was called. */
 	async #awaitTurn(): Promise<boolean> {
 		const { signal } = this.#stopped;
 		const seconds = PAUSES_SECONDS.slice(0, this.#failuresInARow).at(-1) ?? 0;
@@ -212,7 +215,8 @@ export class AutoPrimeNet {
 	/** Runs AutoPrimeNet once. */
 	run(...extraArgs: readonly string[]): Promise<Exit> {
 		const { folder, flags, log, onFailure, onAnswer, certificateLimit } = this.#options;
-		// AutoPrimeNet compares its paths with file events as strings, and macOS reports events with symlinks resolved.
+		// Pass the folder with symlinks resolved. macOS reports file events under resolved paths, and AutoPrimeNet compares
+		// those with its own paths as strings.
 		const realFolder = attempt(() => realpathSync.native(folder), resolve(folder));
 		const args = Object.entries({ "--workdir": realFolder, ...flags }).flatMap(([name, value]) =>
 			value ? [name, value] : [],
@@ -237,7 +241,7 @@ export class AutoPrimeNet {
 				if (line.startsWith(ANSWER_PREFIX)) {
 					seesRequests = true;
 					const answer = parseAnswer(line.slice(ANSWER_PREFIX.length));
-					// The response to a progress report leaves nothing to record.
+					// A response delays restarts while AutoPrimeNet records it. Progress reports ("ap") have nothing to record.
 					if (answer?.request !== "ap") this.#answeredAt = performance.now();
 					return answer && onAnswer?.(answer);
 				}
@@ -245,7 +249,8 @@ export class AutoPrimeNet {
 				lastLine = sanitize(line.replace(/^AutoPrimeNet: /, "")).trim() || lastLine;
 				if (line.includes("Got assignment")) this.#minRunSeconds = RUN_SECONDS.min;
 				const code = Number(SERVER_ERROR.exec(line)?.[1] ?? 0);
-				// A version of AutoPrimeNet that sends its requests in another way still logs the errors.
+				// If our Python wrapper cannot intercept the requests of this AutoPrimeNet version, take the error code from
+				// the log line instead.
 				if (code > 0 && !seesRequests) onAnswer?.({ code });
 				if (code > 0 ? isFinal(code) : !OTHER_ERROR.test(line)) return;
 				needsRetry = true;
@@ -266,7 +271,7 @@ export class AutoPrimeNet {
 		});
 	}
 
-	/** Sets how much work may be fetched, for the running child and all later ones. */
+	/** Sets how much work may be fetched, for the running AutoPrimeNet process and all later ones. */
 	setPolicy(policy: FetchPolicy): void {
 		const line = `${JSON.stringify(policy)}\n`;
 		if (line !== this.#policy && this.#child?.stdin?.writable === true) this.#child.stdin.write(line);
@@ -285,8 +290,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Ends the child by closing its stdin, and waits for the loop of start(). Results that are not sent by then are sent
-	 * after the next start.
+	 * Ends AutoPrimeNet by closing its stdin, and waits for the loop of start(). Results that are not sent by then are
+	 * sent after the next start.
 	 */
 	stop(): Promise<void> {
 		this.#stopped.abort();
@@ -310,7 +315,7 @@ export function storedPreference(folder: string): string | undefined {
 	return /^WorkPreference\s*=\s*(\d+)/m.exec(read("autoprimenet.ini") || read("prime.ini"))?.[1];
 }
 
-/** Parses a server response that the wrapper has printed. The protocol's fields arrive as strings. */
+/** Parses a server response that bin/start-autoprimenet.py has printed. The protocol's fields arrive as strings. */
 function parseAnswer(json: string): Answer | undefined {
 	const { request, code, id, exponent } = fieldsOf(attempt((): unknown => JSON.parse(json), null));
 	if (typeof request !== "string" || !isCount(Number(code))) return undefined;

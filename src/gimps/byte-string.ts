@@ -43,7 +43,7 @@ export function codecFor(file: Buffer) {
 	return {
 		bom,
 		decode: (bytes: Buffer): ByteString => {
-			// A file that is being written may end with half a character.
+			// Drop an odd last byte: a UTF-16 file that is still being written may end with half a character.
 			const whole = bytes.subarray(bom.length, bytes.length - (bytes.length % 2));
 			return toByteString(swapIfBigEndian(Buffer.from(whole)).toString("utf16le"));
 		},

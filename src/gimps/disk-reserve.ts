@@ -1,6 +1,6 @@
-// Copes with a full disk. Until a result is written, it may exist only in memory, and would then be lost with the
-// process. So a file of random bytes reserves some space, and is deleted when a write fails. If that is not enough, the
-// write is retried until the user frees space.
+// Protects the results of `gimps-node work` against a full disk. Until a result is written, it may exist only in
+// memory, and would then be lost with the process. So a file of random bytes reserves some space, and is deleted when a
+// write fails. If that is not enough, the write is retried until the user frees space.
 import { randomBytes } from "node:crypto";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
@@ -11,7 +11,10 @@ import { rmSync, writeFileSync } from "../platform/retrying-files.ts";
 import { retryAfterOutage } from "../platform/write-fence.ts";
 import type { FolderOptions } from "./worktodo-file.ts";
 
-/** The reserved space, enough for many results, and for a new copy of a list with a few hundred assignments. */
+/**
+ * The size of the file that reserves disk space. It is enough for many results, and for rewriting a worktodo.txt with a
+ * few hundred assignments.
+ */
 const RESERVE_BYTES = 65_536;
 const RETRY_INTERVAL_MS = 1_000;
 

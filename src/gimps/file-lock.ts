@@ -53,9 +53,10 @@ export async function withFileLock<T>(
 }
 
 /**
- * Deletes the locks that AutoPrimeNet held when it was killed. bin/start-autoprimenet.py marks each lock with the
- * command that started it. Call this only while that command runs no AutoPrimeNet in the folder. `includesUnmarked`
- * also deletes empty locks, which any other AutoPrimeNet leaves.
+ * Deletes the lock files that a killed AutoPrimeNet left behind. bin/start-autoprimenet.py writes into each lock which
+ * of our commands started it, and only the locks of `command` are deleted. That command must not be running
+ * AutoPrimeNet in this folder. `includesUnmarked` also deletes empty lock files, which a standalone AutoPrimeNet
+ * leaves.
  */
 export function removeAutoPrimeNetLocks(
 	folder: string,

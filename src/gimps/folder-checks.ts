@@ -101,7 +101,7 @@ export function checkLink(folder: string): void {
  */
 export function checkWritable(folder: string, dataDir: string): void {
 	const worktodo = join(folder, "worktodo.txt");
-	// A worktodo.txt that belongs to this user is replaced even if it is read-only.
+	// Skip the check for a worktodo.txt that this user owns, since it can be replaced even if it is read-only.
 	const isOwnedByUser = statSync(worktodo, { throwIfNoEntry: false })?.uid === process.getuid?.();
 	const written = [join(folder, "results.json.txt"), join(dataDir, "tests"), ...(isOwnedByUser ? [] : [worktodo])];
 	for (const path of written) if (existsSync(path)) accessSync(path, constants.W_OK);

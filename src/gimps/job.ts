@@ -2,9 +2,9 @@
 // workers in workers.ts call runJob().
 //
 // A line asks for a search for factors (TF, which is trial factoring, or P-1), for a certificate (Cert: the squarings
-// that verify another user's proof), or for a primality test. A factor makes a test unnecessary, so the searches that a
-// test's line leaves open are done first. If a test finds a prime, the result is written at once, and the folder lists
-// the line as `unconfirmed`. A later job confirms the prime with a second run.
+// that verify another user's proof), or for a primality test. A factor makes a test unnecessary, so any factoring that
+// the line still calls for is done before the test. If a test finds a prime, the result is written at once, and the
+// folder lists the line as `unconfirmed`. A later job confirms the prime with a second run.
 import type {
 	Engine,
 	FactorProgress,
@@ -27,8 +27,8 @@ import type { RecordOptions, WorkFolder } from "./work-folder.ts";
 import { checkFences } from "../platform/write-fence.ts";
 
 /**
- * The P-1 bound B1 to use when no bounds would pay off. GIMPS's server still expects a result, and a small bound gives
- * one quickly.
+ * The B1 bound for a P-1 assignment that is not worth running with any bounds. GIMPS's server still expects a result,
+ * and a small bound produces one quickly.
  */
 const MIN_B1 = 100;
 
@@ -38,7 +38,7 @@ export interface JobDependencies {
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
 	/** Chooses the proof that this PRP test makes, if any. */
 	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
-	/** If set, a Prime95 test is not imported unless its proof can be completed here. */
+	/** If set, an unfinished test is imported from Prime95 only if this program can also complete the test's proof. */
 	readonly needsProofs?: boolean;
 	/** Warns if this machine has too little memory or disk space for a test. */
 	readonly checkRequirements?: (exponent: number) => Promise<void>;
@@ -78,7 +78,7 @@ export async function runJob(job: Job): Promise<void> {
 			const { from, to } = assignment;
 			const result = await factor(job, { method: "TF", from, ...(to === undefined ? {} : { bits: to }) });
 			if (result.method !== "TF" || result.bits > from) return record(job, gimpsFactorResult(result, credit));
-			// Like GIMPS's program Prime95, this writes no result for work that was not needed.
+			// No trial factoring was worthwhile, so remove the line without writing a result, as Prime95 does.
 			log(
 				`M${exponent}: trial factoring above 2^${from} would cost more than it saves; removing the line without a result`,
 			);

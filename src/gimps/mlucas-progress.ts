@@ -8,8 +8,8 @@ import type { SavedRun } from "../engine/saved-work.ts";
 import { readFileSync, rmSync, writeFileSync } from "../platform/retrying-files.ts";
 
 /**
- * The factor from our stage 2 iterations to Mlucas's units. Mlucas reports its position in stage 2 of P-1 as a number
- * q, which AutoPrimeNet divides by 20 to get iterations.
+ * The multiplier that converts our stage 2 iterations to Mlucas's units. Mlucas reports its position in stage 2 of P-1
+ * as a number q, which AutoPrimeNet divides by 20 to get iterations.
  */
 const STAGE_TWO_STEP = 20;
 /**
@@ -20,13 +20,16 @@ const WRITE_INTERVAL_MS = 30_000;
 
 /** Writes the progress to pEXPONENT.stat. Errors are ignored, because only the progress report depends on it. */
 export function writeMlucasProgress(folder: string, progress: FactorProgress): void {
-	// When a second run confirms a prime, its result has already been written.
+	// Skip trial factoring, and also the second run that confirms a prime, whose result has already been written.
 	if (progress.kind === "TF" || progress.isConfirmation === true) return;
 	const writtenAt = attempt(() => statSync(pathOf(folder, progress.exponent)).mtimeMs, 0);
 	if (Math.abs(Date.now() - writtenAt) >= WRITE_INTERVAL_MS) write(folder, progress);
 }
 
-/** Writes the progress of work that is not running yet. A speed from an earlier run overrides the estimate. */
+/**
+ * Writes the progress file for saved work that is not running yet. If the existing file has a measured speed, that
+ * speed is kept instead of `estimatedMsPerIteration`.
+ */
 export function writeSavedProgress(folder: string, run: SavedRun, estimatedMsPerIteration: number): void {
 	const earlier = attempt(() => readFileSync(pathOf(folder, run.exponent)).toString(), "");
 	write(folder, {
@@ -46,13 +49,13 @@ function write(
 	folder: string,
 	{ exponent, kind, iteration, iterations, msPerIteration, transformLength }: Position,
 ): void {
-	// AutoPrimeNet divides by the percentage, so it must not be 0.
+	// Write nothing at 0%, because AutoPrimeNet divides by the percentage.
 	if (iteration === 0) return;
 	const isStage2 = kind === "P-1 stage 2";
 	const position = isStage2
 		? `S2 at q = ${STAGE_TWO_STEP * iteration}`
 		: `${kind === "P-1" ? "S1 bit" : "Iter#"} = ${iteration}`;
-	// AutoPrimeNet counts stage 2 from q0, and ignores that line in other stages.
+	// The "q0" line tells AutoPrimeNet where stage 2 of P-1 starts. It is ignored in other stages.
 	const lines = [
 		`FFT length ${Math.round(transformLength / 1024)}K = ${transformLength}`,
 		`Stage 2 q0 = 0`,

@@ -62,7 +62,10 @@ export function spooledResults(folder: string): SpooledResult[] | undefined {
 	return existsSync(path) ? attempt(() => decodeSpool(readFileSync(path)), undefined) : [];
 }
 
-/** The lines of the results file that prime.log shows as sent without an error, and that have left the spool. */
+/**
+ * The lines of the results file that prime.log shows as sent without an error, and that are no longer queued in
+ * prime.spl.
+ */
 export function sentByPrime95(folder: string, lines: readonly ByteString[]): ByteString[] {
 	const own = lines.filter((line) => /"name":\s*"Prime95"/.test(line));
 	const spooled = own.length === 0 ? undefined : spooledResults(folder);

@@ -1,13 +1,14 @@
-// Decides what `gimps-node work` does about the answers of GIMPS's server, PrimeNet, and about lines of worktodo.txt
-// that it cannot do. The codes are those of Prime95's primenet.h, and the reactions follow its commonc.c where
-// AutoPrimeNet does not. primenet-session.ts carries them out. Pure.
+// Decides how `gimps-node work` reacts to responses from GIMPS's server, PrimeNet, and to lines of worktodo.txt that it
+// cannot run. The error codes come from primenet.h in the source of Prime95, GIMPS's main program. Where AutoPrimeNet,
+// the client that we use to contact the server, does not react like Prime95's commonc.c, these rules do. This file has
+// no I/O: primenet-session.ts carries out the decisions.
 
 /** One answer of the server, as bin/start-autoprimenet.py reports it. */
 export interface Answer {
 	/**
 	 * The PrimeNet request that was answered: "uc" registers the computer, "po" sets its options, "ga" gets an
 	 * assignment, "ra" registers one, "ap" reports progress, "ar" reports a result, and "au" gives an assignment back.
-	 * "cert" is "ga" for a certificate. Undefined if the wrapper could not see the request.
+	 * "cert" is "ga" for a certificate. Undefined if bin/start-autoprimenet.py could not see the request.
 	 */
 	readonly request?: string | undefined;
 	/** PrimeNet's error code; 0 for success. */
@@ -39,7 +40,7 @@ const CODES: Readonly<Record<number, Code>> = {
 	3: { meaning: "server busy" },
 	4: { meaning: "invalid version", remedy: UPDATE },
 	5: { meaning: "invalid transaction", remedy: UPDATE },
-	// Prime95 discards a result after this answer. We keep sending it, since an update may help.
+	// Prime95 discards a result after error 7. We keep resending it, since a software update may fix the cause.
 	7: { meaning: "invalid parameter", remedy: UPDATE },
 	9: { meaning: "access denied", remedy: "check --user and your mersenne.org account" },
 	11: { meaning: "database corrupt" },
@@ -72,7 +73,7 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 		const isFetched = (request === "ga" || request === "cert") && id !== undefined && exponent !== undefined;
 		return isFetched ? { type: "fetched", id, exponent } : { type: "none" };
 	}
-	// Certificates are optional, and the server usually has none.
+	// Ignore a failed request for a certificate: they are optional work, and the server usually has none.
 	if (request === "cert") return { type: "none" };
 	const { meaning, endsAssignment, remedy } = CODES[code] ?? UNKNOWN_CODE;
 	const answered = `the GIMPS server responded with "${meaning}" (error ${code})`;
@@ -80,7 +81,8 @@ export function reactionTo({ request, code, id, exponent }: Answer): Reaction {
 		const advice = "find the assignment in autoprimenet.log, stop gimps-node, and delete its line";
 		return { type: "warn", warning: `${answered}; ${advice}` };
 	}
-	// As in Prime95, a rejected result does not cancel the assignment. The response to the next progress report does.
+	// As in Prime95, a rejected result does not cancel its assignment. Only the response to a progress report ("ap") or
+	// to returning the assignment ("au") does.
 	if (endsAssignment && id !== undefined && (request === "ap" || request === "au")) {
 		return { type: "drop", id, reason: meaning };
 	}
@@ -108,7 +110,7 @@ export interface Held {
 
 /**
  * The most assignments to hold while requested work cannot be run: one running and one queued per worker, plus two
- * spare. Without it, a machine that fails every test would reserve work forever.
+ * spare. Without this limit, a machine that fails every test would reserve work forever.
  */
 export function assignmentLimit(workers: number): number {
 	return 2 * workers + 2;
@@ -117,12 +119,12 @@ export function assignmentLimit(workers: number): number {
 /** After this many unusable assignments without a result in between, the user is warned and fetching backs off. */
 const MAX_USELESS = 3;
 /**
- * The bounds of the pause after unusable assignments. The backoff between requests for work doubles each time, up to
- * the interval at which AutoPrimeNet asks anyway.
+ * The shortest and longest pause in fetching work after the server has sent unusable assignments. The pause doubles
+ * each time, up to the interval at which AutoPrimeNet requests work anyway.
  */
 const PAUSE_MS = { min: 15_000, max: 3_600_000 } as const;
 /**
- * How long the warning about unusable work outlasts a pause in fetching, which gives the next assignment time to
+ * How long the warning about unusable work stays visible after fetching resumes. This gives the next assignment time to
  * arrive.
  */
 const WARNING_MS = 600_000;
@@ -141,9 +143,9 @@ export interface Fetched {
 }
 
 /**
- * Tracks which assignments may be given back, and slows the requests for work while they bring nothing of use. None of
- * this outlasts the process, because another program may begin an assignment before the next start. Times are in
- * milliseconds.
+ * Tracks which fetched assignments may be returned to the server, and backs off while requests bring only unusable
+ * work. This state is not saved, because another program may start an assignment before gimps-node runs again. Times
+ * are in milliseconds.
  */
 export class Intake {
 	/**
@@ -151,7 +153,10 @@ export class Intake {
 	 * is 0 once work has started.
 	 */
 	readonly #fetched = new Map<string, { readonly exponent: number; readonly at: number; attempts: number }>();
-	/** The lines that cannot be done, by their id or else their text. Undefined until the list has been seen. */
+	/**
+	 * The lines of worktodo.txt that cannot be run, each identified by its assignment id or else by its text. Undefined
+	 * until the first call of onUnusable().
+	 */
 	#unusable: ReadonlySet<string> | undefined;
 	#idsAtStart: ReadonlySet<string> = new Set();
 	#useless = 0;
@@ -189,8 +194,9 @@ export class Intake {
 	}
 
 	/**
-	 * Updates the set of lines that cannot be run. Returns whether one is new. Lines that arrive together count as
-	 * useless once. Those that were there at the start, or have no id, are not the server's fault.
+	 * Updates the set of worktodo.txt lines that cannot be run, and returns whether any is new. Lines that arrive
+	 * together count once towards MAX_USELESS. Lines that were present at start-up or have no assignment id don't count,
+	 * since they are not the server's fault.
 	 */
 	onUnusable(now: number, lines: readonly { readonly line: string; readonly id: string | undefined }[]): boolean {
 		const added = lines.filter(({ line, id }) => this.#unusable?.has(id ?? line) === false);
@@ -200,7 +206,8 @@ export class Intake {
 	}
 
 	/**
-	 * The assignments to return to the server now, unless the caller finds save files for them. Uses up one attempt each.
+	 * Lists the unusable assignments that should now be returned to the server, and counts an attempt for each. The
+	 * caller skips those that have save files.
 	 */
 	takeGiveBacks(): Fetched[] {
 		const chosen: Fetched[] = [];
@@ -235,8 +242,8 @@ export class Intake {
 }
 
 /**
- * Limits on a certificate's run time, since it expires within days. `requested` is lower than `accepted` because the
- * length is not known in advance.
+ * Limits on the estimated run time of a certificate assignment, which expires within days. The limit for requesting one
+ * is lower than for accepting one, because its length is unknown until it arrives.
  */
 const CERTIFICATE_SECONDS = { requested: 24 * 3_600, accepted: 3 * 24 * 3_600 } as const;
 /** A certificate's cost as a fraction of the test, for a proof of power 8. Most proofs have a higher power. */
@@ -264,8 +271,8 @@ export function whyTooLong(
 }
 
 /**
- * The PRP work preference to recommend for each first-time Lucas-Lehmer preference. With the latter, AutoPrimeNet asks
- * the server for a PRP test, but lists it as a Lucas-Lehmer test.
+ * Maps each --workpref value for first-time Lucas-Lehmer tests to the PRP value that we recommend instead. With the
+ * Lucas-Lehmer values, AutoPrimeNet asks the server for a PRP test but lists it as a Lucas-Lehmer test.
  */
 const PRP_INSTEAD: Readonly<Record<string, string>> = { 100: "150", 102: "152", 104: "153" };
 

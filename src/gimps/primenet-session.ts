@@ -1,9 +1,9 @@
-// Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, and carries out what primenet-rules.ts
-// decides.
+// Connects the workers of `gimps-node work --primenet` with AutoPrimeNet, the client of GIMPS's server, and carries out
+// what primenet-rules.ts decides.
 //
-// A line that cannot be run is "set aside". It stays in worktodo.txt, so AutoPrimeNet never closes it, and a
-// FetchPolicy excludes it from the amount of queued work. Its progress is still reported, unless it is "unsupported":
-// of a kind that this program never runs, such as ECM.
+// A line of worktodo.txt that cannot be run is "set aside". It stays in the file, so AutoPrimeNet never closes it,
+// and a FetchPolicy excludes it from the amount of queued work. Its progress is still reported, unless it is
+// "unsupported": of a kind that this program never runs, such as ECM.
 import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { excerpt } from "../common/printable-name.ts";
@@ -27,7 +27,10 @@ import type { Worktodo } from "./worktodo.ts";
 const REVIEW_INTERVAL_MS = 1_000;
 /** With --exit-when-done, the command exits rather than wait longer than this to request work. */
 const MAX_AWAITED_PAUSE_MS = 30_000;
-/** How long a warning is shown. A persistent cause recurs sooner, since AutoPrimeNet contacts the server every hour. */
+/**
+ * How long a warning about a server response is shown. AutoPrimeNet contacts the server every hour, so a lasting
+ * problem renews its warning in time.
+ */
 const WARNING_SHOWN_MS = 2 * 3_600_000;
 
 interface SessionOptions extends Omit<AutoPrimeNetOptions, "folder" | "onAnswer" | "certificateLimit" | "beforeStart"> {
@@ -48,7 +51,10 @@ export class PrimeNetSession {
 	readonly #warnings = new Map<string, number>();
 	/** The ids of the assignments that this process has fetched. */
 	readonly #fetchedIds = new Set<string>();
-	/** The exponents in worktodo.txt at the last review. Their saved progress has been published. */
+	/**
+	 * The exponents that were in worktodo.txt at the last #review(). Their progress files for AutoPrimeNet are already
+	 * written.
+	 */
 	#listedExponents: ReadonlySet<number> = new Set();
 	#held: rules.Held | undefined;
 	/** The warning shown while the assignment limit leaves a worker without work. */
@@ -92,7 +98,7 @@ export class PrimeNetSession {
 	}
 
 	/**
-	 * Takes over Prime95's unsent results, and records the existing assignments. Call this once the folder is recovered,
+	 * Takes over Prime95's unsent results, and records the existing assignments. Call this after WorkFolder.recover(),
 	 * and before work is fetched.
 	 */
 	async begin(): Promise<void> {
@@ -102,7 +108,7 @@ export class PrimeNetSession {
 		this.#intake.onStart(assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
 	}
 
-	/** Keeps AutoPrimeNet running, and follows its answers, until stop() is called. */
+	/** Keeps AutoPrimeNet running, and reacts to the server's responses, until stop() is called. */
 	start(): void {
 		this.#stopped = new AbortController();
 		this.#client.start();
@@ -146,12 +152,15 @@ export class PrimeNetSession {
 
 	/** Requests more work, unless fetching is paused. Call this while a worker is idle. */
 	requestWork(): void {
-		// At the limit, a restart only helps if there may be a line to give back.
+		// At the assignment limit nothing can be fetched, so restart AutoPrimeNet only if there may be an assignment to
+		// return to the server.
 		if (this.#limitWarning !== undefined && !this.#needsOtherWork) return;
 		if (this.#intake.pauseMs(performance.now()) === 0) this.#client.requestWork({ isUrgent: this.#needsOtherWork });
 	}
 
-	/** Has AutoPrimeNet return the first line for this exponent to the server, and remove it. */
+	/**
+	 * Runs AutoPrimeNet to return the first assignment for this exponent to the server and remove it from worktodo.txt.
+	 */
 	async unreserve(exponent: number): Promise<void> {
 		await this.#client.run("--unreserve", String(exponent));
 	}
@@ -198,7 +207,8 @@ export class PrimeNetSession {
 
 	async #giveBack({ id, exponent }: rules.Fetched): Promise<void> {
 		const { folder, dataDir, log, signal } = this.#options;
-		// AutoPrimeNet is told only the exponent, so it could pick another line that has it.
+		// Keep the assignment if another line has the same exponent: --unreserve takes only an exponent, so AutoPrimeNet
+		// could return the wrong one.
 		const isShared = (await folder.read()).linesAbout(exponent).some((line) => idOfLine(line) !== id);
 		if (isShared || hasBegun(dataDir, exponent) || hasPrime95Save(folder.path, exponent)) return;
 		signal.throwIfAborted();
@@ -249,7 +259,8 @@ export class PrimeNetSession {
 		const idsOf = (lines: readonly string[]): Set<string> => new Set(lines.flatMap((line) => idOfLine(line) ?? []));
 		const runnable = new Set(worktodo.assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
 		const unsupported = idsOf(setAside.filter((line) => parseLine(line) instanceof Unsupported)).difference(runnable);
-		// Unsupported work counts if our own request brought it, because the next request may bring more.
+		// An unsupported assignment counts towards the limit only if this process fetched it, because then the next request
+		// may bring more of the same.
 		const inherited = unsupported.difference(this.#fetchedIds);
 		const stuck = idsOf(setAside).difference(inherited);
 		this.#held = undefined;
@@ -262,7 +273,8 @@ export class PrimeNetSession {
 				this.#limitWarning = `fetching is paused: ${count} assignments are unfinished (limit ${limit}) and ${stuck.size} of them are set aside. Fix the cause and restart, or stop and return them with "gimps-node work --give-back EXPONENT"`;
 			}
 		}
-		// The wrapper compares its limit with all assignments in the file.
+		// bin/start-autoprimenet.py counts every assignment in worktodo.txt, so raise the limit by the number that we
+		// exclude.
 		const limitInFile = this.#held === undefined ? null : this.#held.limit + inherited.size;
 		this.#client.setPolicy({ setAside, unsupported: [...unsupported], limit: limitInFile });
 	}
@@ -272,7 +284,7 @@ export class PrimeNetSession {
 		for (const [id, reason] of this.#ended) {
 			const dropped = await folder.drop(id, reason);
 			this.#ended.delete(id);
-			// The answer may be about a line that has been finished meanwhile.
+			// The cancelled assignment may have been finished and removed from worktodo.txt in the meantime.
 			if (dropped === undefined) continue;
 			if (dropped.assignment !== undefined) workers.abandon(dropped.assignment);
 			log(`worktodo.txt: stopped and commented out: ${excerpt(dropped.line)} (${dropped.reason})`);

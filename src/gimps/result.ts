@@ -38,7 +38,7 @@ export interface GimpsResultOptions {
  */
 export type GimpsResult = Readonly<Record<string, unknown>>;
 
-/** What is known of a test. The fields for values that were not recorded are left out of its line. */
+/** The known details of a primality test. Values that were not recorded are omitted from the result line. */
 type KnownTest = Pick<ResidueResult, "exponent" | "prime" | "kind" | "res64" | "knownFactors" | "isCofactorPrime"> &
 	RunDetails & {
 		readonly shift?: number | undefined;
@@ -180,7 +180,8 @@ export function gimpsRecordResult(
 	if (record.kind === "factor") {
 		const { factor, b1 } = record;
 		if (b1 !== undefined) return gimpsResult({ ...details, exponent, prime: false, factor, b1 }, options);
-		// The range that was searched is not stored, so the line claims only a part of the factor's own bit level.
+		// The searched range is not stored, so report an incomplete search from 2^(bits-1) to 2^bits, the range that
+		// contains the factor.
 		const bits = BigInt(factor).toString(2).length;
 		return gimpsFactorResult({ method: "TF", exponent, factor, from: bits - 1, bits, seconds: 0 }, options);
 	}

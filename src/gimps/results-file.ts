@@ -22,7 +22,7 @@ export class ResultsFile {
 		return this.#linesByExponent.get(exponent) ?? [];
 	}
 
-	/** The length of the text, and whether its last line is complete. */
+	/** The length of the results file's text, and whether its last line is complete. */
 	get end(): { readonly offset: number; readonly isTerminated: boolean } {
 		this.refresh();
 		return { offset: this.#length, isTerminated: this.#isTerminated };
@@ -36,14 +36,14 @@ export class ResultsFile {
 		if (this.end.offset > offset) {
 			const tail = readText(this.path).slice(offset);
 			if (tail.includes(line)) return;
-			// After a power failure the file may end with the first part of this line.
+			// After a power failure the file may end with the first part of this line, so remove that part.
 			if (line.startsWith(tail)) truncateText(this.path, offset);
 		}
 		const cleanLength = this.end.offset;
 		try {
 			appendText(this.path, line);
 		} catch (error) {
-			// A full disk leaves half a line, which other programs must not see.
+			// Undo the partial write: a full disk leaves half a line, which other programs must not see.
 			attempt(() => truncateText(this.path, cleanLength), undefined);
 			throw error;
 		}

@@ -35,7 +35,7 @@ export async function readRunDetails(nodeFolder: string): Promise<(record: Resul
 	const path = join(nodeFolder, FILE);
 	const byRun = new Map<unknown, RunDetails>();
 	for await (const line of existsSync(path) ? createInterface(createReadStream(path)) : []) {
-		// After a crash or a full disk, a line may begin with a part of an earlier one.
+		// Parse only the last record on the line: a crash or a full disk may have left an incomplete one before it.
 		const { run, ...details } = attempt(() => JSON.parse(line.slice(line.lastIndexOf('{"run"'))), {});
 		byRun.set(run, details);
 	}

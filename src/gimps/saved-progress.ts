@@ -42,7 +42,10 @@ export function saveOf(assignment: Assignment, runs: readonly SavedRun[]): Saved
 	return assignment.type === "P-1" ? factoring : undefined;
 }
 
-/** Whether the run with this shift already has a result. Prime95's save file outlives it, but is not used again. */
+/**
+ * Whether the results file already has the run identified by this exponent and shift count. Prime95's save file remains
+ * after that run has finished, and must not be counted again.
+ */
 function hasResult(folder: string, exponent: number, shift: number): boolean {
 	return attempt(() => readText(join(folder, RESULTS_FILE)).split("\n"), [])
 		.filter((line) => line.includes(String(exponent)))

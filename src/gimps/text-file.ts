@@ -55,8 +55,8 @@ export function appendText(path: string, text: ByteString): void {
 }
 
 /**
- * If the file has `expected` at this offset, overwrites its beginning with `start`. Returns false if the text differs,
- * as it does in UTF-16, or if the file is read-only.
+ * If the file contains `expected` at this offset, overwrites the beginning of that text with `start`. Returns false if
+ * the file is read-only or its bytes differ, which is always the case in UTF-16.
  */
 export function overwriteStart(path: string, offset: number, expected: ByteString, start: ByteString): boolean {
 	const file = attempt(() => openSync(path, "r+"), undefined);

@@ -22,7 +22,10 @@ import { appendText, readText } from "./text-file.ts";
 export const RESULTS_FILE = "results.json.txt";
 export const REJECTED_FILE = "results_rejected.txt";
 const SENT_FILE = "results_sent.txt";
-/** Marks what uploadFrom() hides from AutoPrimeNet: as a result's rejection reason, and as a proof's file extension. */
+/**
+ * The marker for items that uploadFrom() hides from AutoPrimeNet. It serves as the rejection reason of a result line,
+ * and as an extra extension of a proof file.
+ */
 const WITHHELD = "withheld";
 
 export interface UploadState {
@@ -73,7 +76,7 @@ export async function takeOverFromPrime95(folder: string, options: FileLockOptio
 export function markSentByPrime95(folder: string, log: (line: string) => void): void {
 	if (!isSwitchPending(folder)) return;
 	const sent = sentByPrime95(folder, linesOf(folder, RESULTS_FILE));
-	// Even an empty file marks the switch as done.
+	// Write the file even if it is empty: its existence shows that the folder has been taken over from Prime95.
 	writeLines(folder, SENT_FILE, sent);
 	if (sent.length === 0) return;
 	log(
@@ -113,9 +116,9 @@ export function notAccepted({ unsent, rejected }: UploadState): ByteString[] {
 }
 
 /**
- * Runs an upload that sends the refused lines again, and leaves out the exponents below `lowest`. AutoPrimeNet cannot
- * be told to skip anything, so meanwhile their lines count as sent and refused, and their proofs have another
- * extension. After a crash the next call restores both.
+ * Runs `upload` so that rejected results are sent again and exponents below `lowest` are skipped. AutoPrimeNet has no
+ * option to skip anything, so the skipped results are temporarily listed as sent and rejected, and their proofs are
+ * renamed. After a crash, the next call undoes both changes.
  */
 export async function uploadFrom(folder: string, lowest: number, upload: () => Promise<unknown>): Promise<void> {
 	forgetRefusals(folder, (line, reason) => reason === WITHHELD || !(exponentOfLine(line) < lowest));

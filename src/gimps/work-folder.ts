@@ -6,7 +6,8 @@
 // may be killed in between, and no result may be lost or written twice. So the intended changes (a Recording) are first
 // saved in a write-ahead log, recordings.json, which recover() replays at the next start. Calls of read() and record()
 // are queued and run one at a time. On a full disk they wait until there is space (disk-reserve.ts). That can take
-// days, so a recording has a checksum. A damaged one is dropped, which leaves its line and its saves in place.
+// days, so a recording has a checksum. A recording that is corrupted meanwhile is dropped, and its assignment and save
+// files remain.
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -86,7 +87,10 @@ interface Recording {
 	 * stored null for none.
 	 */
 	readonly used?: string | null | undefined;
-	/** A checksum of the other fields, which only #update() may change. Earlier versions did not store it. */
+	/**
+	 * A checksum of the other fields. Change them only through #update(), which recomputes it. Earlier versions stored no
+	 * checksum.
+	 */
 	checksum?: number;
 }
 
@@ -122,10 +126,10 @@ export class WorkFolder {
 		const { folder, dataDir, log } = this.#options;
 		return this.#enqueue(async () => {
 			checkLink(folder);
-			// A results file that cannot be read is reported before any work is done.
+			// Read the results file now, so that an unreadable one is reported before any work is done.
 			this.#results.refresh();
 			this.#unconfirmed = new Worktodo(readText(this.#paths.unconfirmed));
-			// Earlier versions stored a single recording, in this file.
+			// Earlier versions kept a write-ahead log with a single entry, in recording.json.
 			const oldLog = join(dataDir, "recording.json");
 			const logged = [oldLog, this.#paths.recordings].flatMap(
 				(path) => (readJson(path) ?? []) as Recording | Recording[],
@@ -163,7 +167,7 @@ export class WorkFolder {
 		return this.#reserve.isFull();
 	}
 
-	/** Restores the lines that version 1.5.0 commented out. */
+	/** Restores the lines of worktodo.txt that version 1.5.0 commented out. */
 	restoreHiddenLines(): Promise<void> {
 		const file = this.#worktodo;
 		return this.#enqueue(async () => {
@@ -193,8 +197,9 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Writes the result, if any, and then removes or updates its line. Returns the result as written, with the assignment
-	 * id that the line has by then. Rejects with EngineError if the result was damaged while it waited.
+	 * Writes the result, if any, and then removes or updates the assignment's line in worktodo.txt. Returns the result as
+	 * written, with the line's current assignment id. Rejects with EngineError if the result was corrupted in memory
+	 * before it could be written.
 	 */
 	record(assignment: Assignment, result: GimpsResult | null, options: RecordOptions = {}): Promise<GimpsResult | null> {
 		const { factoringDone, onWait, isUnconfirmed = false } = options;
@@ -215,7 +220,8 @@ export class WorkFolder {
 			try {
 				await this.#reserve.retryWhileFull(() => this.#apply(recording), onWait);
 			} catch (error) {
-				// The user interrupted the work, or a file cannot be written. The next process will replay the recording.
+				// The user interrupted the work, or a file is unwritable. Save the write-ahead log for the next process to
+				// replay.
 				attempt(() => this.#saveRecordings(), undefined);
 				throw error;
 			}
@@ -250,8 +256,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * The path for a test's proof, in the folder that AutoPrimeNet uploads from. The proofs of different cofactors of one
-	 * number are numbered, because an earlier one may still be waiting there.
+	 * The path for a test's proof, in the folder that AutoPrimeNet uploads from. Proofs for different cofactors of one
+	 * Mersenne number get serial numbers, so that none overwrites a proof that awaits upload.
 	 */
 	proofFile({ exponent, knownFactors }: TestAssignment, power: number): string {
 		const proved = this.#provedNumbers(exponent);
@@ -261,8 +267,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * The power of a proof file whose result was never recorded, because the process was killed in between. Reusing that
-	 * power avoids a second proof file.
+	 * Looks for a proof file of this test whose result was never recorded because the process was killed, and returns its
+	 * proof power. Reusing that power avoids writing a second proof file.
 	 */
 	powerOfUnrecordedProof(test: TestAssignment): number | undefined {
 		const { exponent, knownFactors } = test;
@@ -290,30 +296,29 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Makes the changes that a recording describes. It can be repeated after a failure, because it skips the steps that
-	 * are done.
+	 * Makes the changes that an entry of the write-ahead log describes. It can be repeated after a failure, because it
+	 * skips the steps that are done.
 	 */
 	async #apply(recording: Recording): Promise<void> {
 		const { key, result, tested: testedExponent, used: certificateInput, unconfirmed } = recording;
 		await this.#worktodo.withLock(async () => {
 			const matches = this.#worktodo.current().matching(key);
 			const [line] = matches;
-			// 1. Append the result. AutoPrimeNet, the client of GIMPS's server, takes the two locks in the same order, so
-			//    there is no deadlock.
+			// 1. Append the result. AutoPrimeNet also locks worktodo.txt before the results file, so there is no deadlock.
 			const lockOptions = { signal: this.#options.signal, log: this.#onLongLockWait };
 			if (result !== null) {
 				await withFileLock(this.#results.path, lockOptions, () =>
 					this.#appendResult(recording, line && serverId(line)),
 				);
 			}
-			// 2. Remove or update the line. The count is not stored before step 1 succeeds, because users may edit the file
-			//    while a full disk delays that step.
+			// 2. Remove or update the line in worktodo.txt. The number of matching lines is stored only now, because users
+			//    may edit the file while a full disk delays step 1.
 			this.#update(recording, { count: recording.count ?? matches.length });
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
 			this.#worktodo.replace(key, updatedLine(recording, line));
 		});
-		// 3. List a prime for its second run.
+		// 3. If the test found a prime, add it to the list of primes that await a confirming run.
 		if (unconfirmed !== undefined && this.#unconfirmed.matching(key).length === 0) {
 			this.#saveUnconfirmed(this.#unconfirmed.appended(`${unconfirmed}\n`));
 		}
@@ -321,10 +326,10 @@ export class WorkFolder {
 		//    resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
-		// If the disk was unavailable, those deletions silently did nothing, so check that it is still there.
+		// Check that the folder is still available: during a disk outage the deletions above silently do nothing.
 		checkFences(this.path);
 		this.#pendingRecordings.delete(recording);
-		// If this fails, the next process replays the recording, and finds that it is complete.
+		// A failure to update the write-ahead log is harmless: the next process replays the entry and finds it complete.
 		attempt(() => this.#saveRecordings(), undefined);
 	}
 

@@ -1,6 +1,7 @@
-// Decides which line of worktodo.txt is done next: certificates, which expire within days, then the second runs of
-// primes, tests that the user has put back on the list, other work in progress, and the rest in file order. A line that
-// cannot be run is reported once and skipped. No decision scans the whole list.
+// Decides which line of worktodo.txt the workers (workers.ts) run next. Certificates (checks of other users' proofs)
+// come first, because they expire within days. Then come second runs that confirm a prime, tests that the user has put
+// back on the list, other work in progress, and the rest in file order. A line that cannot be run is reported once and
+// skipped. No decision scans the whole list.
 import { excerpt } from "../common/printable-name.ts";
 import { type Assignment, type CertAssignment, idOfLine, parseLine, Refusal } from "./assignment.ts";
 import { findStartValue, ignoredListsWarning } from "./folder-checks.ts";
@@ -11,7 +12,7 @@ import { keyOf, matchingIndexes, type UnusableLine, Worktodo } from "./worktodo.
 export type WaitingLines = Iterable<Assignment> & { readonly length: number };
 
 export class WorkQueue {
-	/** The exponents of work that has a save. */
+	/** The exponents whose work has been started and has a save file. */
 	readonly begun = new Set<number>();
 	/**
 	 * The exponents of started work whose lines were removed from worktodo.txt. If such a line is restored, it takes
@@ -22,11 +23,11 @@ export class WorkQueue {
 	readonly #log: (line: string) => void;
 	#worktodo = new Worktodo("");
 	readonly #whyNot: (certificate: CertAssignment) => string | undefined;
-	/** The lines that have failed, and certificates that cannot be begun, each with the reason. */
+	/** The assignments that have failed and the certificates that cannot be started, each with the reason. */
 	#blocked = new Map<Assignment, string>();
 	#hasMistakes = false;
 	#hasIgnoredLists = false;
-	/** The lines that the engine failed to do, by their attemptId(). */
+	/** The assignments on which the engine has failed, keyed by attemptId(). */
 	readonly #failures = new Map<string, { readonly exponent: number; readonly reason: string }>();
 	readonly #loggedMessages = new Set<string>();
 
@@ -40,12 +41,14 @@ export class WorkQueue {
 		this.#log = log;
 	}
 
-	/** Whether there is work that should be done but cannot be. */
+	/**
+	 * Whether any work is being skipped: a blocked assignment, a malformed line, or a work list that is being ignored.
+	 */
 	get hasSkippedWork(): boolean {
 		return this.#blocked.size > 0 || this.#hasMistakes || this.#hasIgnoredLists;
 	}
 
-	/** The lines that are understood, but cannot be done now. */
+	/** The lines of worktodo.txt that are valid but cannot be run at the moment. */
 	get blocked(): UnusableLine[] {
 		return Array.from(this.#blocked, ([assignment, reason]) => ({ line: this.#worktodo.lineOf(assignment), reason }));
 	}
@@ -96,8 +99,8 @@ export class WorkQueue {
 	next(running: readonly Assignment[]): Assignment | undefined {
 		const busy = new Set(running.map(({ exponent }) => exponent));
 		const worktodo = this.#worktodo;
-		// Another line for the exponent of an unconfirmed prime would resume from its save files, so it must not come
-		// before the second run.
+		// The groups are in order of priority. The run that confirms a prime must precede other lines for its exponent,
+		// which would otherwise resume from its save files.
 		const groups = [
 			worktodo.certificates,
 			this.#folder.unconfirmed,
@@ -111,7 +114,7 @@ export class WorkQueue {
 			.find((line) => !busy.has(line.exponent) && !this.#blocked.has(line));
 	}
 
-	/** The lines that can be done, and are not running. */
+	/** The assignments that are ready to run but not running yet. */
 	waiting(running: readonly Assignment[]): WaitingLines {
 		const [worktodo, { unconfirmed }] = [this.#worktodo, this.#folder];
 		const excluded = new Set(this.#blocked.keys());

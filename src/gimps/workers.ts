@@ -17,8 +17,8 @@ import { isOutage, retryAfterOutage } from "../platform/write-fence.ts";
 
 const POLL_INTERVAL_MS = 1_000;
 /**
- * A line counts as deleted only after this many polls, since it is briefly missing while its job ends or an editor
- * saves the file.
+ * A line of worktodo.txt counts as deleted only after this many polls, since it is briefly missing while its job ends
+ * or an editor saves the file.
  */
 const POLLS_UNTIL_DELETED = 3;
 
@@ -39,7 +39,7 @@ interface WorkersOptions extends JobDependencies {
 	readonly onFailure?: (cause: string) => void;
 	/** Called about once a second while a worker waits for a line, except during a pause. */
 	readonly onIdle?: () => void;
-	/** Returns a reason if a certificate that is not running should not be begun. */
+	/** Returns the reason why a waiting certificate must not be started, or undefined if it may start. */
 	readonly whyNot?: (certificate: CertAssignment) => string | undefined;
 }
 
@@ -62,7 +62,7 @@ export class Workers {
 	readonly #options: WorkersOptions;
 	readonly #lines: WorkQueue;
 	readonly #jobsByWorker = new Map<number, RunningJob>();
-	/** For how many polls in a row the line of each job has been missing. */
+	/** For each running job, the number of consecutive polls in which its line was missing from worktodo.txt. */
 	readonly #pollsWithoutLine = new WeakMap<RunningJob, number>();
 	#lastJobNumber = 0;
 	/** The `number` of each preempted job, which the next jobs reuse. */
@@ -84,7 +84,7 @@ export class Workers {
 		return this.#computations.size;
 	}
 
-	/** The lines that are understood but cannot be done, as of the last reading of the list. */
+	/** The lines that are valid but cannot be run, as of the last time that worktodo.txt was read. */
 	get blocked(): UnusableLine[] {
 		return this.#lines.blocked;
 	}
@@ -96,13 +96,13 @@ export class Workers {
 			.map(deletedLineWarning);
 	}
 
-	/** Reads the list, and returns all assignments that cannot be done. Also works outside run(). */
+	/** Reads worktodo.txt, and returns all assignments that cannot be done. Also works outside run(). */
 	async readUnusable(): Promise<UnusableLine[]> {
 		await this.#readLines(this.#options.signal);
 		return this.#lines.unusable;
 	}
 
-	/** Saves and ends the job of a line that has been taken off the list. */
+	/** Saves and stops the running job for an assignment that has been removed from worktodo.txt. */
 	abandon(line: Assignment): void {
 		for (const { preempt } of this.#jobsOf(line)) preempt.abort();
 	}
@@ -234,7 +234,7 @@ export class Workers {
 			});
 			if (assignment.type === "test") this.#lines.markTested(assignment.exponent);
 		} catch (error) {
-			// If the line is still in the file, it is taken again later.
+			// Preemption or a disk outage is not a failure: the job resumes later if its line is still in worktodo.txt.
 			if (error === preempt.signal.reason || isOutage(error, this.#options.folder.path)) {
 				this.#lines.begun.add(assignment.exponent);
 				this.#freedJobNumbers.push(number);

@@ -2,8 +2,8 @@
 // assignments by creating a file called worktodo.add. It is renamed to worktodo.adding, appended to the list, and
 // deleted, so that no line is lost or added twice if the process is killed.
 //
-// Removing a line means rewriting the file. So in a long list of short assignments, finished lines are crossed out in
-// place, and removed together from time to time.
+// Removing a line means rewriting the file. So in a long list of short assignments, finished lines are commented out
+// ("crossed out") in place, and removed together from time to time.
 import { statSync } from "node:fs";
 import { join } from "node:path";
 import { writeAtomicallySync } from "../platform/atomic-file.ts";
@@ -14,8 +14,8 @@ import { finishReplacing, overwriteStart, readText, replaceText } from "./text-f
 import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
 
 /**
- * The files with new lines. Windows hides the last extension, so users may save worktodo.add or worktodo.txt with an
- * extra ".txt" by mistake.
+ * The files whose lines are merged into worktodo.txt. Windows hides the last extension, so users may save worktodo.add
+ * or worktodo.txt with an extra ".txt" by mistake.
  */
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
 
@@ -91,7 +91,7 @@ export function openWorktodoFile(options: FolderOptions) {
 		return cached;
 	}
 
-	/** Like load(), but does not read a long list that seems unchanged. */
+	/** Like load(), but returns the cached content if worktodo.txt is long and appears unchanged. */
 	function current(): Worktodo {
 		return isRewriteDue() || fingerprint() !== cachedFingerprint ? load() : cached;
 	}
@@ -117,7 +117,7 @@ export function openWorktodoFile(options: FolderOptions) {
 	function mergeFrom(addPath: string): void {
 		if (!hasContent(addPath)) return;
 		try {
-			// Lines that are added from now on go to a new file, and are not deleted with this one.
+			// Rename the file first, so that lines added during the merge go to a new file and are not deleted.
 			renameSync(addPath, addingPath);
 		} catch (error) {
 			if (!["EBUSY", "EXDEV"].includes((error as NodeJS.ErrnoException).code ?? "")) throw error;
@@ -134,8 +134,8 @@ export function openWorktodoFile(options: FolderOptions) {
 		const text = readText(addingPath);
 		if (text === "") return;
 		const isMerged = `\n${readText(path)}`.includes(`\n${withoutBom(text)}`);
-		// If the process was killed after copying a mount point and before emptying it, the lines will be merged from
-		// there.
+		// worktodo.adding may be a copy of a mounted worktodo.add that was not emptied before the process was killed. Skip
+		// the copy then, since the original will be merged.
 		const isCopy = addPaths.some((addPath) => readText(addPath) === text);
 		if (!isMerged && !isCopy) save(load().appended(withoutBom(text)));
 		rmSync(addingPath, { force: true });

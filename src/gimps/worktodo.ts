@@ -1,6 +1,6 @@
 // The content of worktodo.txt, the list of assignments. Removing or replacing a line preserves every byte of the other
 // lines (see byte-string.ts). Users and other programs edit the file during the weeks that a test takes, so a line is
-// looked up by its content (keyOf), not its position. Finding a line and crossing it out take the same time however
+// looked up by its content (keyOf), not its position. Finding a line and commenting it out take the same time however
 // long the list is.
 import { getHeapStatistics } from "node:v8";
 import { EngineError } from "../engine/engine.ts";
@@ -78,7 +78,7 @@ export class Worktodo {
 		const known = new Map(previous && previous.#open.values().map((line) => [line.text, line.assignment]));
 		for (const { 0: line, index: offset } of text.matchAll(LINES)) {
 			this.#add({ text: line, offset, assignment: known.get(line) ?? this.#parse(line) });
-			// Equal lines get separate objects, so that they can be told apart.
+			// Reuse each parsed assignment only once, so that duplicate lines get distinct objects.
 			known.delete(line);
 		}
 	}
@@ -281,8 +281,8 @@ export function matchingIndexes(key: string, lines: readonly (Assignment | undef
 }
 
 /**
- * Returns a line's key without what AutoPrimeNet, the client of GIMPS's server, may change in a running line: its id,
- * its kind of test, and the parameters of the keyword Pfactor.
+ * Returns a line's key without the parts that AutoPrimeNet may change while the assignment runs: the assignment id, the
+ * kind of test, and the parameters of a "Pfactor=" line.
  */
 function stablePart(key: string): string {
 	const [keyword = "", , exponent, ...parameters] = key.split(",");

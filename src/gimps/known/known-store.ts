@@ -43,9 +43,11 @@ const UPSERT = `INSERT INTO known VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?) ON CONFLICT
  */
 const BUSY_TIMEOUT_MS = 20;
 
-/** Unverified reports about an exponent. */
+/** The factoring and testing that the imported lists report for an exponent. None of it has been verified. */
 export interface ReportedWork {
-	/** Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0 means not done. */
+	/**
+	 * Trial factoring has covered all factors below 2^bits, and P-1 was run with the bounds b1 and b2. 0 means not done.
+	 */
 	readonly bits: number;
 	readonly b1: number;
 	readonly b2: number;
@@ -91,7 +93,7 @@ export class KnownStore {
 		return existsSync(pathIn(dataDir));
 	}
 
-	/** Whether the open file was deleted. Another one may have taken its place. */
+	/** Whether the database file has been deleted or replaced since it was opened. */
 	get isDeleted(): boolean {
 		return inodeOf(this.#path) !== this.#inode;
 	}
@@ -181,8 +183,8 @@ export class KnownStore {
 	}
 
 	/**
-	 * Lets only one node at a time publish factors; returns null if another one does. The lock is a transaction in an
-	 * empty database, and ends when disposed of.
+	 * Takes the lock that lets one node at a time publish imported factors, or returns null if another node holds it. The
+	 * lock is a transaction in an empty database; dispose of the returned object to release it.
 	 */
 	lockPublishing(): Disposable | null {
 		const lock = openSqlite(`${this.#path}.turn`);

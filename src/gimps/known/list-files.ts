@@ -80,8 +80,8 @@ async function* decompressed(
 			.on("error", (error) => gunzip.destroy(error))
 			.pipe(gunzip);
 	} else if (compression === "xz") {
-		// Loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS module without
-		// named exports.
+		// xz-decompress is loaded only when needed, because its WebAssembly decoder takes time to start. It is a CommonJS
+		// module without named exports.
 		const { XzReadableStream } = createRequire(import.meta.url)("xz-decompress") as typeof import("xz-decompress");
 		yield* new XzReadableStream(ReadableStream.from(bytes));
 	} else yield* bytes;
@@ -133,7 +133,7 @@ async function* linesOf(name: string, chunks: AsyncIterable<Uint8Array>): AsyncG
 	try {
 		for await (const bytes of chunks) {
 			decoder ??= new TextDecoder(encodingOf(bytes));
-			// A chunk may end between CR and LF, so a CR at its end stays in the rest.
+			// A chunk may end between CR and LF, so a CR at its end is kept in `rest` for the next chunk.
 			const lines = (rest + decoder.decode(bytes, { stream: true })).split(/\r\n|\n|\r(?!\n|$)/);
 			if (lines.some((line) => line.length > MAX_LINE_LENGTH)) {
 				throw new StorageError(

@@ -10,7 +10,9 @@ export interface Fact {
 	readonly exponent: number;
 	/** A factor of 2^exponent - 1 in decimal. It was verified by division. */
 	readonly factor?: string;
-	/** Trial factoring has covered all factors below 2^bits, and P-1 was run with these bounds. 0 means not done. */
+	/**
+	 * Trial factoring has covered all factors below 2^bits, and P-1 was run with the bounds b1 and b2. 0 means not done.
+	 */
 	readonly bits?: number;
 	readonly b1?: number;
 	readonly b2?: number;
@@ -40,14 +42,16 @@ type ParsedRow = Fact | SkipReason;
 /** The index of each column by its name, reduced to lower-case letters and digits. */
 type Columns = ReadonlyMap<string, number>;
 
-/** The columns assumed until a header row is seen. Most lists of factors have none. */
+/** The columns assumed until a header row is seen. Most lists of factors have no header row. */
 const DEFAULT_COLUMNS: Columns = new Map(Object.entries({ exponent: 0, factor: 1 }));
 
 export class ListParser {
 	readonly #from: number;
 	readonly #to: number;
 	#columns: Columns = DEFAULT_COLUMNS;
-	/** The delimiter of the header row. Until there is one, it is detected for each line. */
+	/**
+	 * The cell delimiter, as detected in the header row. Until a header is seen, it is detected separately for each line.
+	 */
 	#delimiter: string | undefined;
 	/** The number of cells in the header row, and how many empty ones it starts with. */
 	#header = { width: 2, indent: 0 };
@@ -78,10 +82,10 @@ export class ListParser {
 
 	#parseRow(line: string): ParsedRow | null {
 		const delimiter = this.#delimiter ?? delimiterOf(line.trim());
-		// In a table with tabs, a tab at the start of a line follows an empty cell.
+		// Split the untrimmed line: in a tab-separated table, a leading tab means that the first cell is empty.
 		const cells = splitCells(line, delimiter);
-		// A spreadsheet pads the heading of a section with empty cells, and splits "1,234 Bad LL test results" at its
-		// comma.
+		// Look for a section heading in the first two non-empty cells. A spreadsheet pads a heading with empty cells, and
+		// splits "1,234 Bad LL test results" at its comma.
 		const heading = cells
 			.filter(Boolean)
 			.slice(0, 2)
@@ -89,7 +93,7 @@ export class ListParser {
 		const row = this.#align(cells);
 		const cell = (name: string): string => row[this.#columns.get(name) ?? -1] ?? "";
 		const exponent = parseExponent(cell("exponent"));
-		// A comment in a data row may look like a heading.
+		// A comment cell may look like a heading, so a row with an exponent and more than two cells counts as data.
 		if (heading !== undefined && (exponent === null || cells.filter(Boolean).length <= 2)) {
 			this.#section = heading;
 			return null;
@@ -113,7 +117,7 @@ export class ListParser {
 	#align(cells: readonly string[]): readonly string[] {
 		// The exponent is never empty, so if it comes first, any empty cells before it are indentation.
 		if (cells[0] === "" && this.#columns.get("exponent") === 0) return cells.slice(cells.findIndex(Boolean));
-		// A full-width row has cells under the unnamed columns too, such as a row number.
+		// A row as wide as the header also has cells under the leading unnamed columns, such as a row number. Drop them.
 		return cells.length >= this.#header.width ? cells.slice(this.#header.indent) : cells;
 	}
 
@@ -157,8 +161,8 @@ const ROW_PARSERS: Readonly<Record<string, (row: Row) => ParsedRow>> = {
 };
 
 /**
- * Parses and verifies a factor. A list gives either a factor q of 2^p - 1 itself, or the k of q = 2kp + 1, the form
- * that all factors have. Division tells which.
+ * Parses and verifies a factor. Every factor of 2^p - 1 has the form q = 2kp + 1, and a list may give either q or k, so
+ * both readings are tried.
  */
 function factorFact(exponent: number, text: string): ParsedRow {
 	const digits = digitsOf(text);
@@ -202,7 +206,7 @@ function parseResultLine(text: string, whySkipped: (exponent: number) => SkipRea
 	if (status === "F" && factor !== undefined) return factorFact(exponent, factor);
 	if (status === "NF" && field("rangecomplete") !== "false") {
 		if (worktype === "TF") return { exponent, bits: number("bithi"), b1: 0, b2: 0 };
-		// ECM and P+1 results have b1 and b2 as well, but these say nothing about P-1.
+		// Check the work type, because ECM and P+1 results also have b1 and b2 fields, which are not P-1 bounds.
 		if (["P-1", "PM1"].includes(worktype)) return { exponent, bits: 0, b1: number("b1"), b2: number("b2") };
 	}
 	if (fields.has("known-factors")) return "unsupported result type";
