@@ -1,6 +1,6 @@
-// Checks of the arguments that programs pass to the library, since JavaScript callers have no types. A reader returns
-// the value in the one form that the code behind it expects, or throws a RangeError that names the argument and what it
-// must be. Nothing here needs Node.
+// Validates the arguments that programs pass to the library, since JavaScript callers are not type-checked. A Reader is
+// a function that validates one argument: it returns the normalized value, or throws a RangeError that names the
+// argument and says what it must be. This file also runs in browsers.
 import { attempt } from "../common/attempt.ts";
 import { closestMatch, isWithinEditDistance } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
@@ -50,8 +50,9 @@ export function optionsOf<Table extends Readers, Needed extends keyof Table = ne
 }
 
 /**
- * The option that `key` misspells: "memory" stands for memoryMib, but "data" is too short for dataDir. Beyond a single
- * typo the value must suit the option too, so `progress: 0.5` is not taken for onProgress.
+ * Returns the option of which `key` is probably a misspelling, if any: "memory" suggests memoryMib, but "data" is too
+ * short to suggest dataDir. If the names differ by more than one typo, the value must also be valid for the option, so
+ * that `progress: 0.5` is not mistaken for onProgress.
  */
 function nearMissOf(key: string, value: unknown, options: readonly string[], table: Readers): string | undefined {
 	const word = key.toLowerCase();

@@ -1,6 +1,6 @@
 // Turns the arguments of `gimps-node/engine` into requests that a compute process can carry out, or throws a
-// RangeError. A compute process trusts its orders: a bad one could give a wrong verdict, or crash it, which the pool
-// would blame on its kernel.
+// RangeError. A compute process (a child process of the engine) does not validate requests. A bad one could produce a
+// wrong result, or a crash that would be blamed on the arithmetic kernel.
 import { accessSync, constants, mkdirSync, statSync } from "node:fs";
 import { dirname, resolve } from "node:path";
 import { fileURLToPath } from "node:url";
@@ -43,7 +43,8 @@ function orAuto(read: Reader<number>): Reader<number | "auto"> {
 	return (name, given) => (given === "auto" || given === "AUTO" ? "auto" : read(name, given));
 }
 
-// The option tables also accept the inner engine's undeclared options, which JavaScript callers could always set.
+// The validators for the options of createEngine(). Those marked undeclared() are internal options that are missing
+// from the public types, but that JavaScript callers have always been able to set.
 const ENGINE_OPTIONS = {
 	workers: wholeNumber(1, MAX_PARALLELISM),
 	threads: wholeNumber(1, MAX_PARALLELISM),
@@ -169,7 +170,7 @@ function readPMinusOneSearch(exponent: number, fields: unknown): FactorSearch {
 	return { method: "P-1", b1, b2 };
 }
 
-/** Checks that the exponent fits the transform. A composite exponent needs no arithmetic, so it is exempt. */
+/** Throws if the exponent is too large for the engine's FFT. A composite exponent needs no FFT, so it is exempt. */
 function checkFitsTransform(exponent: number): void {
 	if (exponent <= limits.MAX_TRANSFORM_EXPONENT || !limits.isPrime(exponent)) return;
 	refuse("exponent", `at most ${limits.MAX_TRANSFORM_EXPONENT}, except for trial factoring`, exponent);

@@ -32,7 +32,7 @@ export type EngineOptions = Partial<
 
 export type TestOptions = Pick<Inner.TestOptions, "kind" | "factorFirst" | "proof" | "signal" | "onProgress">;
 
-/** TestOptions with the kind in either letter case. */
+/** Like TestOptions, but `kind` may be in upper or lower case. */
 export type TestRequest = Omit<TestOptions, "kind"> & {
 	/** LL (Lucas-Lehmer) or PRP (Fermat). Default: PRP with a proof, otherwise LL. */
 	readonly kind?: Inner.TestKind | Lowercase<Inner.TestKind>;
@@ -63,9 +63,7 @@ export interface Engine extends Pick<Inner.Engine, "verifyProof" | "close">, Asy
 	): Promise<Inner.FactorResult>;
 }
 
-/**
- * Serializes the requests for one exponent in one data folder, which use the same files even if their engines differ.
- */
+/** Serializes requests that have the same exponent and data folder. They share save files, even across engines. */
 const exponentFiles = new KeyedMutex();
 
 /** Creates an engine. Rejects with RangeError if an option is wrong. */
@@ -131,7 +129,7 @@ function withoutUnprovenVerdict(result: Inner.TestResult): Inner.TestResult {
 }
 
 /**
- * Runs a test that must yield a proof or a factor, and throws EngineError otherwise. The pool on its own returns a
+ * Runs a test that must yield a proof or a factor, and throws EngineError otherwise. By itself, pool.test() returns a
  * result even if the proof could not be made.
  */
 async function testWithProof(

@@ -1,5 +1,6 @@
-// Implements on() and once() of a node. Listeners get every event, in order, and never in the middle of a step of the
-// node. Start-up events are held until the caller has had a chance to listen.
+// Implements on() and once() for the node that startNode() returns. Listeners receive every event in order, and are
+// called asynchronously, never while the node is updating its state. Start-up events are buffered until the caller has
+// had a chance to add listeners.
 import { EventEmitter } from "node:events";
 import { didYouMean } from "../common/closest-match.ts";
 import { describeValue } from "../common/describe-value.ts";
@@ -58,7 +59,7 @@ export class Listeners {
 		return promise;
 	}
 
-	/** Delivers the held events, and all later ones as they come. */
+	/** Delivers the buffered start-up events, and all later ones as they come. */
 	open(): void {
 		for (const [name, fields] of this.#held ?? []) this.#deliver(name, fields);
 		this.#held = null;

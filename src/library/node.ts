@@ -32,7 +32,7 @@ type TypedOptions = Omit<TableOptions, "port" | "respond"> & {
 	readonly logger?: Logger | null | undefined;
 };
 
-/** Any string. Unlike `string`, it leaves the literals of a union for an editor to suggest. */
+/** Any string. Unlike plain `string`, it does not absorb the literals in a union, so editors can still suggest them. */
 type Text = string & {};
 
 /** The options of `gimps-node run` in camel case. Each may also be a string, as on the command line. */
@@ -91,7 +91,7 @@ export function startNode<const Given extends OptionsOrTexts>(
 	options: (Given & CheckLiterals<Given>) | undefined,
 ): Promise<StartedNode>;
 export function startNode(options?: TypedOptions): Promise<StartedNode>;
-// Generic code, such as retry(startNode, options), sees only the last signature.
+// Keep this overload last: generic code, such as retry(startNode, options), sees only the last signature.
 export function startNode<Word extends string = never>(options?: DeclaredOptions<Word>): Promise<StartedNode>;
 export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	if (!isOptionsObject(options)) {
@@ -104,7 +104,7 @@ export async function startNode(options: unknown = {}): Promise<StartedNode> {
 	const isAnyPort = [0, 0n, "0"].some((zero) => zero === properties["port"]);
 	if (isAnyPort) delete properties["port"];
 	const config = readProperties(NODE_OPTIONS, properties);
-	// logLevel and logFormat have always been accepted here, so they cannot be refused.
+	// logLevel and logFormat have no effect here. Earlier releases accepted them, so warn instead of throwing.
 	for (const name of ["logLevel", "logFormat"]) {
 		const isSilentAnyway = properties[name] === "silent" && logger === undefined;
 		if (properties[name] === undefined || isSilentAnyway) continue;

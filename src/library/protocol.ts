@@ -13,9 +13,11 @@ export type { Input, Message, Output };
 
 export interface CoreOptions {
 	readonly id: number;
-	/** The first msg_id, larger than any that this id used in an earlier run. Default: 1. */
+	/** The node's first msg_id. It must be larger than any that a node with this id has sent before. Default: 1. */
 	readonly firstMessageId?: number;
-	/** Whether the core asks for primes with the output "search". Default: false. */
+	/**
+	 * Whether the node searches for primes. If so, it emits "search" outputs for the caller to act on. Default: false.
+	 */
 	readonly searches?: boolean;
 	/** Returns a number from 0 up to, but not including, 1. Default: Math.random. */
 	readonly random?: () => number;
@@ -35,7 +37,7 @@ export interface Core {
 	 * throws RangeError and changes nothing.
 	 */
 	handle(now: number, input: Input): readonly Output[];
-	/** When the input "timer" is due. It may change with every input. */
+	/** The time at which the caller must pass a "timer" input to handle(). It may change after every input. */
 	timerAt(): number;
 	status(): CoreStatus;
 }
@@ -55,7 +57,7 @@ export function createCore(options: CoreOptions): Core {
 	const settings = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
 	const node = new BaseNode(settings, { random, refutes: failsQuickCheck, rules: BASE_RULES });
 	return {
-		// The list is copied, because all nodes share one empty list of outputs.
+		// Return a copy that the caller may modify: an empty list of outputs is one array shared by all nodes.
 		handle: (now, input) => [...node.handle(readTime("now", now), readInput(input))],
 		timerAt: () => node.timerAt(),
 		status: () => {

@@ -1,5 +1,5 @@
-// Answers for exponents that are not odd primes, for which the engine's methods are not defined. 2^2 - 1 = 3 is prime,
-// and if d divides n, then 2^d - 1 divides 2^n - 1.
+// The results that `gimps-node/engine` returns for exponents that are not odd primes, for which the engine's methods
+// are not defined. 2^2 - 1 = 3 is prime, and if d divides n, then 2^d - 1 divides 2^n - 1.
 import type { FactorResult, FactorSearch, TestKind, TestResult } from "../engine/engine.ts";
 
 /** Returns the test result for an exponent that is 2 or composite, or undefined for an odd prime. */
@@ -7,7 +7,7 @@ export function trivialTest(exponent: number, kind: TestKind = "LL"): TestResult
 	const factor = algebraicFactor(exponent);
 	if (factor !== null) return { exponent, prime: false, factor, seconds: 0 };
 	if (exponent !== 2) return undefined;
-	// The residues by which each kind of test reports a prime.
+	// The final residue that means "prime" in each kind of test.
 	const residues = {
 		LL: { res64: "0".repeat(16) },
 		PRP: { res64: "1".padStart(16, "0"), res2048: "1".padStart(512, "0") },
