@@ -1,4 +1,5 @@
-// What a student's function can do for the network of a class, judged by the rules that it follows.
+// Works out whether a student's respond() function accepts and forwards primes, from the exercise rules that it passes.
+// class-links.ts uses this to decide which students' nodes the others can depend on.
 
 /**
  * Derives what a student's function can do. `rules` says whether each rule passes, in the fixed order of

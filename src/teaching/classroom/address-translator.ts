@@ -21,13 +21,16 @@ const MAX_UNREAD_BYTES = 1_048_576;
  */
 const INTEGERS = /("(?:msg_id|ttl|data)"\s*:\s*)?(?<![\w.-])\d+(?![\w.])/g;
 const FORWARDER = /"msg_forwarder"\s*:\s*(\d+)/;
-/** The limit for lines on one connection: many times what a node sends in a busy network of 100. */
+/**
+ * The rate limit for the lines that a program sends on one connection. It is many times what a node sends in a busy
+ * network of 100 nodes.
+ */
 const PROGRAM_RATE: Rate = { burst: 1_000, perSecond: 100 };
 
 interface TranslatorOptions {
 	/**
-	 * The id from which the relay injects test broadcasts. In the copies that a program forwards, it is replaced by the
-	 * program's own id.
+	 * The node id under which the relay injects test broadcasts. When a program forwards such a broadcast, this id is
+	 * replaced by the program's own.
 	 */
 	readonly injectorId: number;
 	readonly sendToRelay: (event: LinkEvent) => void;
@@ -40,8 +43,8 @@ interface TranslatorOptions {
 interface Connection {
 	readonly socket: Socket;
 	/**
-	 * The link that the connection carries, with the program as `from`. If the program dialled, this is null until its
-	 * first message identifies it.
+	 * The ends of the link that this connection carries, with the local program as `from`. If the program opened the
+	 * connection, this is null until its first message shows which program it is.
 	 */
 	ends: LinkEnds | null;
 	/** How many more lines the program may send outside the rate limit: one for each message that was delivered to it. */
@@ -118,8 +121,8 @@ export class AddressTranslator {
 
 	#onProxyConnection(peer: number, socket: Socket): void {
 		socket.on("error", () => {});
-		// The injector is not a real node. Its proxy accepts connections and closes them, since many programs crash if a
-		// connection is refused.
+		// The injector, which sends test broadcasts, is not a real node. Its proxy accepts connections and closes them,
+		// since many programs crash if a connection is refused.
 		if (peer === this.#options.injectorId) socket.resume().end();
 		else this.#forwardLines({ socket, ends: null, freeReplies: 0 }, peer);
 	}
@@ -136,8 +139,8 @@ export class AddressTranslator {
 	}
 
 	/**
-	 * Forwards to the relay the lines that the program sends to `peer` on this connection. They are dropped while it is
-	 * unknown which program dialled.
+	 * Forwards to the relay the lines that a program sends to `peer` on this connection. Lines are dropped until one of
+	 * them identifies the sending program.
 	 */
 	#forwardLines(connection: Connection, peer: number): void {
 		const onLine = (line: string): void => {

@@ -1,5 +1,5 @@
-// The files that a class keeps in its folder: class.json, from which it continues after a restart, and the teacher's
-// table of results (results-table.ts).
+// The files in which a classroom (classroom.ts) saves its students' progress: class.json, from which it resumes after a
+// restart, and the teacher's table of results (results-table.ts).
 import { join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
 import { fieldsOf, listOf } from "../../common/loose-json.ts";

@@ -10,10 +10,10 @@ import { abilitiesOf } from "./abilities.ts";
 const CHILDREN = 5;
 
 export interface ClassSnapshot {
-	/** The students in a browser whose nodes run, in the order of the chain. */
+	/** The students whose nodes are running in a browser, in the order in which they are chained together. */
 	readonly students: readonly { readonly id: number; readonly rules: readonly boolean[] }[];
 	readonly builtIn: readonly number[];
-	/** The nodes that have the newest prime that has had time to spread. */
+	/** The nodes that know the latest prime, not counting primes that are too recent to have spread. */
 	readonly informed: ReadonlySet<number>;
 	readonly links: readonly (readonly [number, number])[];
 }
@@ -28,7 +28,8 @@ export function planLinks({ students, builtIn, informed, links }: ClassSnapshot)
 		const peers = [index === 0 ? builtIn.at(-1) : students[index - 1]!.id];
 		if (relays) peers.push(id === tree[0] ? builtIn[0] : tree[Math.floor((tree.indexOf(id) - 1) / CHILDREN)]);
 		else if (accepts) peers.push(anchors[index % anchors.length]);
-		// Primes soon become rare. A node that has missed the newest gets it as the greeting on a new link.
+		// New primes soon become rare, so link a node that missed the latest one to a node that has it. That node sends the
+		// prime when the link opens.
 		if (accepts && !informed.has(id)) {
 			const linked = new Set(links.filter((link) => link.includes(id)).flat());
 			peers.push([...tree, ...builtIn].find((other) => informed.has(other) && !linked.has(other)));

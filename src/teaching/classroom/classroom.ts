@@ -22,13 +22,13 @@ import { newRecord } from "./student-record.ts";
 import { isLinkEvent, mayAccept, recordResult, recordScore } from "./student-reports.ts";
 
 /**
- * Limits the connections that have not asked to join yet. A whole class connects at once after the teacher's program
- * has restarted.
+ * The most connections that may be open without having asked to join. It is high because a whole class reconnects at
+ * the same time when the teacher's process restarts.
  */
 const MAX_PENDING_CONNECTIONS = 256;
 /** How long onChange() is delayed, so that several changes are reported together. */
 const CHANGE_DELAY_MS = 100;
-/** How often the links between students' nodes are planned again. A prime spreads in less time. */
+/** How often the links between students' nodes are recomputed. The interval is long enough for a prime to spread. */
 const PLAN_INTERVAL_MS = 2_000;
 const LEFT_CLASS: ExitStatus = {
 	description: "was stopped by the student",
@@ -72,8 +72,8 @@ export class Classroom {
 	/** The exponent of the largest prime when the links were last planned. */
 	#largestAtLastPlan = FIRST_EXPONENT;
 	/**
-	 * The tail of the queue of join requests. They wait until the cluster has started, and then run one at a time, or two
-	 * programs of one student could get the same id.
+	 * The tail of the queue of join requests. Requests wait until the cluster has started, and then run one at a time.
+	 * Otherwise two programs of the same student could get the same node id.
 	 */
 	#joinQueue: Promise<unknown> = this.#clusterStarted.promise;
 	#changeTimer: NodeJS.Timeout | undefined;
@@ -105,7 +105,8 @@ export class Classroom {
 	 */
 	admitStudents(finds: () => readonly Find[]): void {
 		this.#finds = finds;
-		// After a restart of the class, the programs find the same primes again. The original finders must keep the credit.
+		// Give the relay the original finder of each known prime. After a restart of the class, other programs find the
+		// same primes again and must not take the credit.
 		for (const { exponent, finder, found } of finds()) {
 			this.#options.relay.creditFinder(exponent, finder, found * 1_000);
 		}
@@ -158,7 +159,8 @@ export class Classroom {
 		if (!connection.isOpen) return null;
 		const returning = this.#roster.findReturning(identity);
 		await closePreviousConnection(returning);
-		// The previous node no longer exists if the class was restarted with other ports.
+		// Reuse a returning student's node, or add a new one. The old node is gone if the class was restarted on other
+		// ports.
 		const id = nodes().find((node) => node === returning?.record.id) ?? addNode();
 		if (id === null) {
 			connection.refuse("the class is full");
@@ -202,8 +204,8 @@ export class Classroom {
 			connection?.close();
 			return wasOpen;
 		};
-		// The node lasts as long as the connection. Without one it ends immediately, since only the student can start the
-		// program.
+		// A student's node ends when the student's connection closes. If the student is not connected, the node ends
+		// immediately, since only the student can start its program.
 		const ended = Promise.resolve(connection?.closed).then(() => {
 			relay.leave(id);
 			return LEFT_CLASS;
@@ -227,7 +229,8 @@ export class Classroom {
 		} else if (message.type === "passes") {
 			const [earlierRule, now] = [record.next, Date.now() / 1_000];
 			recordResult(record, message, now);
-			// The dashboard shows for how long a student has been working on the same rule.
+			// Restart the clock when the student moves on to another rule: the dashboard shows the time spent on the current
+			// one.
 			if (record.next !== earlierRule) student.since = now;
 			if (student.node !== null && !student.isManaged) {
 				student.node.acceptsBy = mayAccept(record) ? "receiving" : "sending";
@@ -316,7 +319,8 @@ export class Classroom {
 		this.#server.close();
 		clearInterval(this.#planTimer);
 		for (const { connection } of this.#roster.all) connection?.close();
-		// During a restart the primes are not known yet, and the files of the last run are up to date.
+		// Don't save if the class is closed while still restarting. The list of found primes is not loaded yet, and the
+		// files from the last run are up to date.
 		const isRestarting = this.#finds === null && this.#roster.all.length > 0;
 		if (!isRestarting) await this.#files.save();
 	}

@@ -11,8 +11,8 @@ export const HEARTBEAT_INTERVAL_MS = 5_000;
 /** A student who receives nothing for this long assumes that the connection is dead, and opens a new one. */
 export const TEACHER_SILENCE_MS = 3 * HEARTBEAT_INTERVAL_MS;
 /**
- * The longest line between teacher and student. A program's line has up to 64 KiB. Quoting it as JSON turns a byte into
- * as many as six.
+ * The longest line allowed between teacher and student. It must hold a program's line of up to 64 KiB as a JSON string,
+ * in which one byte may be escaped as six.
  */
 export const MAX_CLASS_LINE_BYTES = 512 * 1024;
 
@@ -41,7 +41,10 @@ export interface JoinRequest {
 	 * to MAX_CLASS_LINE_BYTES.
 	 */
 	readonly version?: number;
-	/** Whether the node dials the peers that the teacher names ("peers"), and reports what it accepts ("accepts"). */
+	/**
+	 * If true, the teacher chooses this node's peers with "peers" messages, and the node reports each prime that it
+	 * accepts with an "accepts" message.
+	 */
 	readonly isManaged?: boolean;
 }
 
@@ -66,7 +69,7 @@ export type StudentMessage =
 
 /** How far a student has got. */
 export interface Progress {
-	/** The highest level of the judge that the node passes. */
+	/** The highest level of the judge (the course's conformance test) that the node passes. */
 	readonly level: number;
 	/** The first rule that the node breaks; "" if none. */
 	readonly next?: string;

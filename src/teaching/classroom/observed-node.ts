@@ -42,8 +42,8 @@ export class ObservedNode implements NodeView {
 	readonly #finders = new Map<number, number>();
 	readonly #started = Date.now() / 1_000;
 	/**
-	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type). A PRIME may carry
-	 * the msg_id of another node.
+	 * The msg_id of the latest message other than a PRIME that the node sent (0 for an unknown type). PRIMEs are
+	 * excluded, because a forwarded one carries the msg_id of another node.
 	 */
 	#lastMessageId = 0;
 
@@ -82,7 +82,7 @@ export class ObservedNode implements NodeView {
 		const isShown = { receiving: true, sending: isSent, reporting: isSent && msg_originator === this.id }[
 			this.acceptsBy
 		];
-		// The credit for a prime that the node has accepted may have moved.
+		// Also call accept() for a prime that is already accepted, because its credited finder may have changed.
 		if (isShown || this.log.acceptedPrimes.some((prime) => prime.exponent === exponent)) {
 			this.accept(exponent, timestamp);
 		}
@@ -126,7 +126,7 @@ export class ObservedNode implements NodeView {
 			started: this.#started,
 			reset: null,
 			links: this.#dependencies.links().filter(({ peer }) => peers.has(peer)),
-			// What a program computes cannot be seen from outside.
+			// Report no search activity, since a user's program does not reveal what it computes.
 			search: NO_SEARCH,
 			unverified: [],
 			discoveries: this.log.acceptedPrimes,

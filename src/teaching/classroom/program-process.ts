@@ -12,8 +12,8 @@ import { PASSWORD_VARIABLE } from "../../daemon/config/password.ts";
 const POLL_INTERVAL_MS = 50;
 const IS_WINDOWS = process.platform === "win32";
 /**
- * Spawned in place of an invalid command: it fails with an "error" event, whereas spawn() throws for some invalid
- * commands.
+ * A path that is spawned in place of an invalid command, so that the failure always arrives as an "error" event. For
+ * some invalid commands spawn() would throw instead.
  */
 const NOT_A_PROGRAM = "/";
 
@@ -43,7 +43,7 @@ export function startProgram(command: readonly string[], { port, peers, folder }
 		stdio: ["ignore", "pipe", "pipe"],
 		// Makes the program the leader of a new process group.
 		detached: !IS_WINDOWS,
-		// Python would keep what it prints to a pipe in a buffer, which is lost when the program is ended.
+		// PYTHONUNBUFFERED stops Python from buffering its output, which would be lost when the program is killed.
 		env: {
 			...process.env,
 			[PASSWORD_VARIABLE]: undefined,

@@ -17,11 +17,11 @@ import type { Password } from "../../common/password.ts";
 /** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. */
 export const PORT_OFFSET = 100;
 /**
- * The number of node ids in one block of ports. The id after them is reserved for the relay, and the next PORT_OFFSET
- * ports for the programs.
+ * Ports are assigned in blocks, and this is the number of node ids per block. They are followed by one id for the
+ * relay, and then by PORT_OFFSET ports on which the programs listen.
  */
 const IDS_PER_BLOCK = PORT_OFFSET - 1;
-/** The user gets a warning if a program does not listen after this time. */
+/** How long a user's program may take to start listening before a warning is printed. */
 const SLOW_START_MS = 20_000;
 
 /** Returns the id of the node with this index in a network of programs. No id is the port of another node's program. */

@@ -1,4 +1,5 @@
-// The results of a class, as a table for a spreadsheet.
+// Formats results.csv, the teacher's spreadsheet of a class: one row per student, with the levels and rules passed and
+// the primes found. class-files.ts saves it.
 import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import { formatCsv } from "./csv.ts";
 import type { ClassData } from "./student-record.ts";

@@ -55,14 +55,16 @@ export class Roster {
 	}
 
 	/**
-	 * Among the student's nodes, returns the one that the program asks for, or else one that no other program is using.
+	 * Finds the node that a returning student gets back: the one that the join request names, or else any of the
+	 * student's nodes that is not in use.
 	 */
 	findReturning(identity: Identity): Student | undefined {
 		const { key, formerKeys, requestedId } = identity;
 		const requested = this.#all.find(
 			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
 		);
-		// Only a connection that answers heartbeats is known to be alive, because it has just been probed.
+		// An open connection proves that the node is in use only if it supports heartbeats, because such connections have
+		// just been probed.
 		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
 		if (requested !== undefined && !isInUse) return requested;
 		return this.studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
@@ -78,13 +80,13 @@ export class Roster {
 	}
 }
 
-/** The valid parts of a request to join. */
+/** The validated fields of a student's JoinRequest. */
 export type Identity = ReturnType<typeof identityOf>;
 
 export function identityOf(request: Partial<JoinRequest>) {
 	const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
 	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
-	// The first release knew a student's program by its name alone.
+	// The name counts as a former key too, because the first release identified students by name alone.
 	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
 	return { name, key, formerKeys, requestedId: request.id, isManaged: request.isManaged === true };
 }

@@ -1,5 +1,5 @@
-// Explains why a user's program cannot be started. The system says only EACCES or ENOENT, the latter even for a script
-// that exists, if its #! line is wrong.
+// Explains why a user's program cannot be started. The OS reports only EACCES or ENOENT, and it reports ENOENT even for
+// an existing script whose #! line is wrong.
 import { accessSync, closeSync, constants, existsSync, openSync, readSync, statSync } from "node:fs";
 import { basename, delimiter, extname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -24,7 +24,8 @@ const FIRST_LINE_BYTES = 256;
  */
 export function startProblem(program: string): string | undefined {
 	const runner = RUNNERS[extname(program).toLowerCase()];
-	// Windows has neither #! lines nor a permission to execute, and adds extensions to a name.
+	// The checks below don't apply on Windows, which has no #! lines or execute permission, and appends extensions such
+	// as .exe itself.
 	if (process.platform === "win32") return runner && `${program} is not a program: use "${runner} ${program}"`;
 	const path = program.includes("/") ? program : findOnPath(program);
 	if (path === undefined || !existsSync(path)) return explainMissing(program, runner);
@@ -51,7 +52,7 @@ function explainMissing(program: string, runner: string | undefined): string {
 
 function interpreterProblem(program: string, firstLine: string, runner = "NAME"): string | undefined {
 	const [interpreter = "", ...args] = firstLine.slice("#!".length).match(/[^ \t]+/g) ?? [];
-	// In "#!/usr/bin/env python3", env looks for python3.
+	// With a line such as "#!/usr/bin/env python3", the command that env runs must also be on the PATH.
 	const command = basename(interpreter) === "env" && /^\w[^/= ]*$/.test(args.join(" ")) ? args[0] : undefined;
 	const isFound = command === undefined || findOnPath(command) !== undefined;
 	if (interpreter === "" || (isExecutable(interpreter) && isFound)) return undefined;

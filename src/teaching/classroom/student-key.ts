@@ -8,9 +8,9 @@ import { attempt } from "../../common/attempt.ts";
 import type { JoinRequest } from "./messages.ts";
 
 /**
- * Returns a student's current and former keys. A laptop's network adapters come and go, and on macOS even its host name
- * depends on the network. So the key comes from a random token in the data folder. The machine's id, where there is
- * one, tells apart the computers of a lab that share an account and its files.
+ * Returns the key that identifies a student, and the key that earlier releases used. The current key is derived from a
+ * random token in the data folder, because a laptop's network adapters, and on macOS even its host name, can change.
+ * /etc/machine-id, if present, distinguishes lab computers that share an account and its files.
  */
 export function studentKeys(name: string, folder: string): Required<Pick<JoinRequest, "key" | "formerKey">> {
 	const machineId = attempt(() => readFileSync("/etc/machine-id", "utf8"), "");
@@ -29,7 +29,7 @@ function loadToken(folder: string): string {
 	return attempt(() => readFileSync(file, "utf8").trim(), "");
 }
 
-/** The key under which a class.json of an earlier release knows this student. */
+/** Computes the key that earlier releases stored for this student in class.json. */
 function versionOneKey(name: string): string {
 	const interfaces = Object.values(attempt(networkInterfaces, {})).flatMap((addresses) => addresses ?? []);
 	const macAddresses = new Set(interfaces.filter(({ internal }) => !internal).map(({ mac }) => mac));

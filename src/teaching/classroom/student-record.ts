@@ -32,7 +32,7 @@ export function newRecord(name: string): StudentRecord {
 
 export function parseRecord(raw: unknown): StudentRecord {
 	const record = s.parse(RECORD, raw);
-	// Earlier releases stored only the latest result.
+	// Earlier releases did not store `best`, so fall back to the latest result.
 	return { ...record, best: betterOf(record.best, record.rules) };
 }
 

@@ -9,9 +9,12 @@ import { betterOf, type StudentRecord } from "./student-record.ts";
 const MAX_JUDGE_LEVEL = 11;
 const MAX_RULES = 16;
 const MAX_NEXT_RULE_CHARACTERS = 200;
-/** The longest line of a program. It may have grown a little when its ports were replaced by node ids. */
+/**
+ * The longest line accepted from a student's program. The extra bytes allow for a line that grew when its port numbers
+ * were replaced by node ids.
+ */
 const MAX_TEXT_BYTES = MAX_LINE_BYTES + 1_024;
-/** The judge's level at which a program accepts primes. */
+/** The level of `gimps-node judge` from which a program is known to accept primes. */
 const GOSSIP_LEVEL = 4;
 
 type Report<Type> = Partial<Extract<StudentMessage, { type: Type }>>;

@@ -45,8 +45,8 @@ const CONNECT_TIMEOUT_MS = 5_000;
 /** Messages to the teacher are dropped while this many bytes are waiting to be sent. */
 const MAX_UNSENT_BYTES = 4 * 1024 * 1024;
 /**
- * How much of a crashed program's stderr is reported. The teacher's side cuts off the end of a very long text, which is
- * where the error is.
+ * How many characters from the end of a crashed program's stderr are sent to the teacher. A longer text could be
+ * truncated there, which would lose the error at its end.
  */
 const REPORTED_STDERR_CHARACTERS = 1_000;
 const CHECK_COMMAND = "check the command shown on the teacher's machine";
@@ -113,8 +113,8 @@ class Student {
 		readLines(socket, MAX_CLASS_LINE_BYTES, (line) => {
 			const message = attempt<TeacherMessage | null>(() => JSON.parse(line), null);
 			hasHeartbeats ||= message?.type === "heartbeat";
-			// A teacher sends the first heartbeat before the welcome. Earlier releases send none, so their silence must not
-			// end the connection.
+			// Disable the silence timeout if no heartbeat came before the welcome: the teacher then runs an earlier release,
+			// which sends none.
 			if (message?.type === "welcome" && !hasHeartbeats) clearTimeout(silence);
 			this.#handleMessage(message);
 		});
@@ -124,7 +124,7 @@ class Student {
 		clearInterval(heartbeat);
 		clearTimeout(silence);
 		this.#translator?.disconnect();
-		// Without any answer, the address is not a class. A node's own port, for example, closes the connection silently.
+		// If the other side never answered, it is not a class. A node's port, for example, closes the connection silently.
 		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});

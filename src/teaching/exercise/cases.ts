@@ -7,7 +7,10 @@ import { FIRST_ID } from "./trace.ts";
 import { nameOf, namesOf } from "./words.ts";
 
 export interface Case {
-	/** The rule that the case was made for. That rule fails if the call throws and no other rule explains that. */
+	/**
+	 * The rule that this case is designed to test. If the student's code throws here and no other rule's failure accounts
+	 * for it, this rule fails.
+	 */
 	readonly rule: RuleId;
 	/** The message for `respond`, or the routine to run. */
 	readonly input: Message | Routine;
@@ -19,8 +22,8 @@ export interface Case {
 	readonly silences: readonly number[];
 	readonly largest: { readonly exponent: number; readonly finder: number };
 	/**
-	 * How this case differs from a simpler one. `text` completes "The rule passes ...", and is shown only if the simpler
-	 * case passes.
+	 * How this case differs from a simpler one. `text` is shown after the words "The rule passes", and only if the
+	 * simpler case does pass.
 	 */
 	readonly contrast?: { readonly simpler: Case; readonly text: string };
 }
@@ -65,8 +68,8 @@ const LONG_CONVERSATION = Array.from({ length: 24 }, (_, index) =>
 );
 
 /**
- * Returns two cases for a new message: on its own, and after the `earlier` messages. `what` completes "but not after
- * ...".
+ * Returns two test cases for the message `input`: one where it arrives alone, and one where it follows the `earlier`
+ * messages. `what` describes those messages for the student, after the words "but not after".
  */
 function newAfterAll(earlier: readonly Message[], input: Message, what: string): Case[] {
 	const alone = simplest(input.msg_type === "PING" ? "pong" : "forward", input);
@@ -147,7 +150,9 @@ export function isDuplicate(message: Message, { earlier }: Case): boolean {
 	return earlier.some((other) => other.msg_originator === message.msg_originator && other.msg_id === message.msg_id);
 }
 
-/** Tells the student what led to the call, as far as it matters; "" if nothing does. */
+/**
+ * Describes for the student the relevant state of the node in this test case, such as its peers; "" if none matters.
+ */
 export function situationOf(testCase: Case): string {
 	const { input, earlier, id, peers, silences, largest } = testCase;
 	if (input === "send_pings_to_everyone") return `Its peers are ${namesOf(peers)}`;

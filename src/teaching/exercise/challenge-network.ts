@@ -1,7 +1,8 @@
 // Simulates the network of the challenge (challenge.ts) in virtual time, and scores the run.
 //
-// Equal behaviour gives an equal score, in whatever language or order the messages are sent: each direction of a link
-// has a random generator of its own for its losses, and each node has one for the student's draws.
+// Equivalent solutions get the same score, regardless of their language or the order in which they send messages. To
+// that end, each direction of a link has a random generator of its own for its losses, and each node has one for the
+// student's draws.
 import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";
@@ -57,7 +58,7 @@ export function runChallenge(program: Program, seed = 1): { readonly trace: Trac
 		const peers = [...own.keys()].map((peer) => FIRST_ID + peer);
 		return new ModelNode(FIRST_ID + node, peers, 0, draw);
 	});
-	/** The primes that each node has found or received. It cannot pass on or accept any other. */
+	/** For each node, the primes that it has found or received. A node cannot forward or accept any other prime. */
 	const known = nodes.map(() => new Set<number | null>([null, 2]));
 	const isFlooded = (): boolean => trace.messages.length >= MAX_MESSAGES;
 

@@ -1,6 +1,8 @@
-// The terms of the challenge, after the broadcast challenges of Gossip Glomers (https://fly.io/dist-sys/): bring each
-// new prime to all nodes, over links that fail, in as few messages as possible. challenge-network.ts simulates it.
-// Flooding misses all three targets.
+// The parameters, targets and hints of the challenge, an optional task that follows the exercise. The student must
+// deliver each new prime to all nodes, over unreliable links, in as few messages as possible; plain flooding misses all
+// three targets. The student writes `respond`, which handles a message, and `tick`, which runs periodically. The task
+// is modelled on the broadcast challenges of Gossip Glomers (https://fly.io/dist-sys/), and challenge-network.ts
+// simulates it.
 import { formatCount } from "./words.ts";
 
 export const CHALLENGE = {
@@ -34,7 +36,7 @@ export interface Score {
 	readonly isTickRandom: boolean;
 	/** Whether `respond` sent its largest prime back to a peer that was behind. */
 	readonly answersOutdated: boolean;
-	/** Whether `respond` sent something when it got the prime that it already had. */
+	/** Whether the student's `respond` sent any message on receiving a prime that the node already had. */
 	readonly repeatsKnown: boolean;
 }
 

@@ -70,9 +70,9 @@ export function passes(trial: Trial, rule: RuleId): boolean {
 }
 
 /**
- * Finds the first trial that breaks a rule. A call that throws does nothing, and so seems to break every rule. It
- * counts only against the rules that no other call has carried out: a typing error in the forwarding does not undo rule
- * 1.
+ * Finds the first test case in which the student's code breaks a rule. A call that throws performs no actions, and so
+ * appears to break every rule. It is therefore ignored for a rule that another call has actively satisfied: a typo in
+ * the forwarding code must not fail rule 1.
  */
 function firstFailure(rule: RuleId, trials: readonly Trial[]): Trial | undefined {
 	const isCarriedOut = trials.some((trial) => passes(trial, rule) && breaks(violationsOf(trial.testCase, []), rule));
@@ -86,7 +86,7 @@ export function runCase(testCase: Case, program: Program, language: Language): T
 	for (const [index, peer] of peers.entries()) node.lastHeard[peer] = NOW - (silences[index] ?? 0);
 	for (const message of earlier) node.perform(program.respond(node.state(NOW), message), message, NOW);
 	let state = node.state(NOW);
-	// A real node would help Python to recognise its own message. Here the code has to do that.
+	// Python code must recognize its own messages by itself, so disable hasSeen(), which would do that for it.
 	if (language === "py" && earlier.length === 0) state = { ...state, hasSeen: () => false };
 	const before = snapshotOf(state);
 	if (typeof input === "string") program.respond.routines![input]!(state);

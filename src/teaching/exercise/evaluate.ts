@@ -1,6 +1,6 @@
-// Runs one version of the student's file: through the rules and in the exercise's network, or in the challenge. This is
-// the only checker of functions: the page's editor calls it, and so does the grading of files (grade-submission.ts). It
-// needs neither a browser nor Node.
+// Evaluates one version of a student's `respond` file. For the exercise, it checks the rules (rules.ts) and simulates a
+// network; for the challenge (challenge.ts), it computes the score. This is the only checker for such files: the page's
+// editor calls it, and so does the grading of files (grade-submission.ts). It needs neither a browser nor Node.
 import { simulateNetwork } from "./base-network.ts";
 import { openBlanks } from "./blanks.ts";
 import { runChallenge } from "./challenge-network.ts";
@@ -53,7 +53,10 @@ export interface Evaluation extends Code {
 	/** Loads the student's file, or a changed copy of it. */
 	readonly load: (code: string) => Promise<LoadedFunction>;
 	readonly observer: CallObserver;
-	/** The slow steps to skip. Neither affects the rules' statuses. */
+	/**
+	 * The slow steps to skip: the network simulation, or the search for a fix (repair.ts). Neither affects which rules
+	 * pass.
+	 */
 	readonly skips?: readonly ("simulation" | "repair")[];
 }
 

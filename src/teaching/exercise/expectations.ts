@@ -10,7 +10,7 @@ export interface Violation {
 	readonly rule: RuleId;
 	/** The expected behaviour, in words that complete "It should ...". */
 	readonly should: string;
-	/** A fact of the protocol, which is the mildest hint. */
+	/** A reminder of what the protocol requires. It is shown as the first and least revealing hint. */
 	readonly reminder: string;
 }
 

@@ -1,6 +1,6 @@
-// Decides what a student is told, in the page's panel, the terminal and the dashboard. It says one thing at a time: the
-// question of an open blank, or else the error, or else the first rule that fails, or else what to do next. Unasked, it
-// says only what the checker has observed; hints (hints.ts) come on request.
+// Chooses the feedback that a student sees on the exercise page, in the terminal and on the dashboard. It shows one
+// thing at a time, in this order of priority: a question about an unfilled blank (___), an error, the first failing
+// rule, or what to do next. Feedback states only what the checker observed; hints (hints.ts) appear on request.
 import { BLANK } from "./blanks.ts";
 import { situationOf } from "./cases.ts";
 import { averageReach, CHALLENGE, nextStep, reachesAll, TARGETS, techniquesOf } from "./challenge.ts";
@@ -46,7 +46,7 @@ export interface Row {
 	readonly fields?: readonly string[];
 }
 
-/** What the panel's button does. */
+/** The action that the button in the feedback panel offers to the student. */
 export type Offer =
 	| { readonly type: "step"; readonly code: string }
 	| { readonly type: "move"; readonly language: Language }
@@ -80,7 +80,8 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
-	// Also sample the simulation's output, because a print statement may be reached only by other calls.
+	// Also show some output from the network simulation, since the failing call may not reach the student's print
+	// statements.
 	const others = outcome.trace.printed
 		.slice(0, SAMPLE_LINES)
 		.map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);
@@ -152,7 +153,8 @@ function adviceOnError({ reason, line }: CodeError, source: Code): Advice {
 		const lines = stepFor(source, id)?.lines ?? [];
 		const closed = commentedLines(source, id);
 		const isHalfOpen = closed.length > 0 && closed.length < lines.length;
-		// A block without a body is reported at the next statement, which may be far below.
+		// Blame a partly uncommented block for any error at or after its start: a missing block body is reported at the
+		// next statement, which may be far below.
 		if (isHalfOpen && (line === null || line >= lines[0]!)) return adviceToUncomment(closed, source);
 	}
 	return { advice: explainError(reason) };

@@ -198,8 +198,8 @@ export interface Step {
  */
 export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 	const rule = RULES.findIndex((each) => each.id === id) + 1;
-	// Lines still match after their comment marks are removed. Drafts of the first release have
-	// "..." for a blank.
+	// Normalizes a line so that it matches with or without its comment mark. Drafts saved by the first release write a
+	// blank as "...".
 	const essence = (line: string): string =>
 		line.replace(COMMENT[language], "").replaceAll(BLANK, "...").replaceAll(/\s/g, "");
 	const written = code.split("\n");
@@ -213,7 +213,7 @@ export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 			sought.every((line, offset) => essence(written[at + offset] ?? "") === line),
 		);
 		if (start < 0) return null;
-		// Python lines must have the template's indentation, which a complete node.py, for example, may not.
+		// Offer no edit if the Python code is indented differently from the template, as a complete node.py may be.
 		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
 		changed.fill("", start, start + sought.length);
 		changed[start] = versions[index]!.text;

@@ -1,5 +1,5 @@
-// The hints that a student can ask for, the mildest first: what the protocol says; then where the mistake is, if an
-// experiment has found it (repair.ts); and last what to write.
+// The hints that a student can ask for when a rule fails, from least to most revealing: what the protocol requires,
+// where the mistake is (if repair.ts has found it), and what to write.
 import type { Evidence } from "./check-rules.ts";
 import { type Code, type Language, withoutComments } from "./languages.ts";
 import type { Repair } from "./repair.ts";
@@ -58,7 +58,9 @@ const SUGGESTIONS: Readonly<Record<RuleId, Readonly<Record<Language, string>>>> 
 
 const EVICTION_WRITTEN = { js: /"evict"/, py: /del.*STATE|\.pop\(/ };
 
-/** Patterns that detect, in code without whitespace, whether the student has already written what SUGGESTIONS suggests. */
+/**
+ * Patterns that detect, in code without whitespace, whether the student has already written what SUGGESTIONS suggests.
+ */
 const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
 	alive: { js: /peer:[\w.]*msg_forwarder/, py: /update_last_heard_from\((peer=)?msg_forwarder\)/ },
 	pong: { js: /msg_type["']?:["']PONG/, py: /msg_type["']?[:=]["']?PONG/ },
@@ -78,7 +80,7 @@ const WRITTEN: Readonly<Record<RuleId, Readonly<Record<Language, RegExp>>>> = {
 };
 
 export function hintsFor({ rule, violations, call }: Evidence, repair: Repair | null, source: Code): string[] {
-	// An error may come from the code for any rule, so only an experiment can say more about it.
+	// An exception may come from the code for any rule, so give hints only if repair.ts has found a fix.
 	if (call.error !== null) return repair === null ? [] : describeRepair(repair, "the error is gone");
 	const { reminder } = violations.find((violation) => violation.rule === rule)!;
 	if (repair !== null) return [reminder, ...describeRepair(repair, "this rule passes")];

@@ -29,6 +29,6 @@ export function lineAt(code: string, index: number): number {
 }
 
 export function uncomment(line: string, language: Language): string {
-	// An even number of spaces after the mark is the indentation of the code.
+	// Remove the comment mark. If an odd number of spaces follows it, also remove one space; the rest is indentation.
 	return line.replace(new RegExp(`${COMMENT[language]}( (?=(  )*[^ ]))?`), "");
 }

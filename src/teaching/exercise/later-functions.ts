@@ -1,5 +1,5 @@
-// The sample code for what follows `respond` (functions.ts): the two routines of hard mode, and the
-// function with which the challenge starts.
+// Sample code for the tasks that follow the basic exercise (functions.ts): the ping and eviction routines that students
+// write in hard mode, and the starter code of the challenge (challenge.ts).
 import type { Language } from "./languages.ts";
 import type { Routine } from "./rules.ts";
 

@@ -1,4 +1,5 @@
-// Turns an open blank into a question with answers to tap, so that the exercise needs no keyboard.
+// Turns an unfilled blank (___) in the starter code into a multiple-choice question, so that the exercise can be done
+// without a keyboard.
 import { BLANK, openBlanks } from "./blanks.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
 import { type RuleId, RULES } from "./rules.ts";
@@ -15,7 +16,7 @@ export interface Answer {
 	readonly text: string;
 	/** The file with this answer in the blank; null if the answer is wrong. */
 	readonly code: string | null;
-	/** What the answer stands for, which explains a wrong one. */
+	/** What this answer's expression means. It is shown to explain why a wrong answer is wrong. */
 	readonly meaning: string;
 }
 
@@ -99,7 +100,7 @@ const TOPICS: readonly Topic[] = [
 	},
 ];
 
-/** Asks about the open blank of the earliest rule; null if there is none. */
+/** Returns the question for the unfilled blank that belongs to the earliest rule; null if no blank is left. */
 export function questionOn(source: Code): Question | null {
 	const questions = openBlanks(source).map((index) => questionAt(index, source));
 	const order = ({ rule }: Question): number => RULES.findIndex(({ id }) => id === rule);
@@ -139,7 +140,10 @@ const CONDITIONS = [
 	},
 ];
 
-/** Adds the condition that this rule still lacks, with a blank; null if there is none to add. */
+/**
+ * Returns the student's code with this rule's missing condition inserted, leaving a blank to fill in; null if no
+ * condition is missing.
+ */
 export function withCondition(source: Code, rule: RuleId): string | null {
 	const bare = withoutComments(source);
 	const condition = CONDITIONS.find(

@@ -1,6 +1,6 @@
 // Finds the cause of a broken rule by experiment ("mutation-based fault localisation"): it makes one small change to a
-// copy of the student's code, and checks the rules again. A change counts only if the rule then holds and no other is
-// lost, so the panel never has to guess.
+// copy of the student's code, and checks the rules again. A change counts as a repair only if it fixes that rule
+// without breaking another, so the hints based on it are never guesses.
 import { checkRules, type Evidence, passes, runCase, type Verdict } from "./check-rules.ts";
 import { stepFor } from "./functions.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
@@ -34,7 +34,7 @@ const MAX_LOADED_CHARACTERS = 400_000;
 
 const slip = (pattern: RegExp, ...meant: string[]): Slip => ({ pattern, meant });
 
-/** A slip that matches an unknown property of `object`, and tries each of the real `fields` instead. */
+/** Builds the Slip (typical mistake) for a misspelt property of `object`. Its replacements are the real `fields`. */
 function unknownField(object: string, fields: readonly string[]): Slip {
 	return {
 		pattern: new RegExp(`\\b(${object})\\.(?!(?:${fields.join("|")})\\b)\\w+`, "g"),
@@ -147,7 +147,7 @@ const SLIPS: Readonly<Record<Language, readonly Slip[]>> = {
 const NAME_OR_ID = String.raw`(?:\w+\.)?(?:msg_(?:type|id|forwarder|originator)|MY_PORT|id|peer|p)\b`;
 /** Patterns that disqualify a repair: code that may pass the rules, but that nobody would write on purpose. */
 const NONSENSE: readonly RegExp[] = [
-	// A term without effect.
+	// Arithmetic that has no effect, such as "+ 0" or "* 1".
 	/[-+] ?0(?![\w.])|[*/] ?1(?![\w.])/g,
 	// A condition that is always true, or never.
 	/\bttl["']?\]? ?(?:>=|<) ?0\b|\bdata ?(?:[<>]=?|[!=]==?) ?[01]\b|\bif \(?(?:True|False)\b/g,
@@ -155,7 +155,7 @@ const NONSENSE: readonly RegExp[] = [
 	/(?<![\w.])([\w.]+)(?: ?(?:[<>]=?|[!=]==?|,) ?| is (?:not )?)\1(?![\w.[(:])/g,
 	// A message type or an id that is compared with < or >.
 	new RegExp(String.raw`\b${NAME_OR_ID} ?[<>]|[^=][<>]=? ?${NAME_OR_ID}`, "g"),
-	// A second condition makes the check of the type pointless.
+	// A test of the message type that is made pointless by "or" with an unrelated condition.
 	/(?:PING|PONG|PRIME)["']? (?:\|\||or) (?![\w.]*msg_type)/g,
 ];
 
@@ -181,7 +181,7 @@ export async function findRepair(
 	const unchecked = ALL_RULES.filter(({ id }) => isUnknown(id) && stepFor(source, id) === null);
 	let best: { readonly repair: Repair; readonly holding: number } | undefined;
 	for (const repair of [...candidates(source, evidence)].slice(0, MAX_LOADED_CHARACTERS / source.code.length)) {
-		// A change may well be a syntax error.
+		// Skip a candidate that fails to load: many of the edits are syntax errors.
 		const program = await load(repair.code).catch(() => null);
 		if (program === null) continue;
 		const isPromising = passes(runCase(testCase, program, source.language), rule);
@@ -200,7 +200,8 @@ export async function findRepair(
 function* candidates(source: Code, evidence: Evidence): Generator<Repair> {
 	const { code, language } = source;
 	const bare = withoutComments(source);
-	// A change must not make a loop endless, since JavaScript cannot be interrupted.
+	// Try no edits on JavaScript with an open-ended loop. An edit could make it endless, and JavaScript cannot be
+	// interrupted.
 	if (language === "js" && /\bwhile\b|\bfor ?\(.*;\s*[;)]/.test(bare)) return;
 	const changeable = bare.replaceAll(/\bfor ?\([^;\n]*;[^;\n]*;[^)\n]*|\bdef [^)\n]*/g, (text) =>
 		" ".repeat(text.length),

@@ -1,5 +1,6 @@
 // The rules that the student's file has to follow, as the page lists them. cases.ts checks them. All but one come from
-// the text of the original exercise; the last three are its hard mode.
+// the text of the original exercise; the last three belong to its hard mode, in which students also write the ping and
+// eviction routines.
 import type { CheckId } from "../judge/checks.ts";
 
 /** The routines of hard mode, by their names in the original exercise. */
@@ -128,7 +129,7 @@ export function isFinishedList(rules: readonly boolean[]): boolean {
 	return REQUIRED_RULES.every((_, index) => rules[index] === true);
 }
 
-/** How far a student has come, as a class shows it. */
+/** A student's progress, as shown to the teacher of a class. */
 export interface Grade {
 	/** The equivalent level of `gimps-node judge`: one below the lowest level with a failing rule. */
 	readonly level: number;

@@ -26,7 +26,7 @@ export function adviceOf(report: Report): Advice {
 		const bonus = hasHardMode ? [{ ...status, label: "Bonus" }] : rest.map(({ text }) => ({ label: "Optional", text }));
 		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
 	}
-	// The call that breaks the bonus rule would look like another failure, so it becomes the first hint.
+	// Show the call that breaks the bonus rule only as the first hint. In the details it would look like a failure.
 	const call = rest.map(({ label, text }) => `${label}: ${text}`).join("\n");
 	return { ...done, details: [status, ...LATER_STEPS, ...printed], hints: [call, ...hints] };
 }

@@ -1,5 +1,5 @@
-// Gives random access to the bytes of a zip archive, which may be too large to hold in memory. That is easy for a file,
-// and for an archive that another one has stored without compression. A compressed archive can only be unpacked from
+// Gives random access to the bytes of a zip archive, which may be too large to hold in memory. That is easy for a file
+// on disk, and for a nested archive that is stored uncompressed. A compressed nested archive can only be unpacked from
 // its start, so it is unpacked twice: once to get the directory at its end, and once to pick out the files that the
 // directory lists as code.
 

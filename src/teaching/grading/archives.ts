@@ -1,5 +1,5 @@
 // Lets zip archives be read as folders: the files of ann.zip have paths such as ann.zip/respond.py. A file is unpacked
-// only when it is read, and only into memory. The limits are enforced here.
+// only when it is read, and only into memory. The size limits of limits.ts are enforced here.
 import { type FileSource, isZip } from "./file-source.ts";
 import { ARCHIVE_LIMITS as LIMITS, MAX_SOURCE_BYTES } from "./limits.ts";
 import { languageOf, type ReadFile } from "./submissions.ts";
@@ -12,7 +12,9 @@ interface Totals {
 	innerBytes: number;
 }
 
-/** Limits the cache for parts of large inner archives (zip.ts), which would take seconds to unpack again. */
+/**
+ * The size limit of the cache for unpacked parts of large nested archives, which would take seconds to unpack again.
+ */
 const MAX_CACHED_BYTES = 300e6;
 
 /**
@@ -97,7 +99,7 @@ export class FilesWithArchives {
 		this.#totals.set(path, { entries: 0, codeBytes: 0, innerBytes: 0 });
 		const around = this.#archivesAround(`${path}/`);
 		if (around.length > LIMITS.nesting) throw exceeds(`${LIMITS.nesting} nested archives`);
-		// The download itself has no shared quota, so that one student cannot exhaust it for the others.
+		// The archive of the whole class has no overall quota, so that one student cannot exhaust it for the others.
 		const totals = around.filter((each) => each !== this.#download).map((each) => this.#totals.get(each)!);
 		charge(totals, "innerBytes", innerBytes, LIMITS.innerBytes, `${inMb(LIMITS.innerBytes)} of inner archives`);
 

@@ -25,7 +25,8 @@ export async function readDownload(download: string): Promise<Download> {
 	const root = join(download, statSync(download).isDirectory() ? "/" : "")
 		.replaceAll(sep, "/")
 		.replace(/^\.\/$/, "");
-	// An archive from Windows may unpack to names that are not UTF-8. Only their bytes can open them.
+	// The raw bytes of each path that is not valid UTF-8, as may come from a Windows archive. Such a file can be opened
+	// only by those bytes.
 	const rawPaths = new Map<string, Buffer>();
 	const list = (path: string): string[] => {
 		const parent = rawPaths.get(path) ?? Buffer.from(path || "./");

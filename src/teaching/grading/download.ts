@@ -54,8 +54,8 @@ export async function openDownload(path: string, source: FileSource): Promise<Do
 }
 
 /**
- * Reads all downloads as one class, because students are compared with each other to infer their names and, without a
- * template, the handouts.
+ * Reads all the chosen folders and archives as one class. They must be read together, because submissions are compared
+ * with each other to infer the students' names and, if there is no template, which files were handouts.
  */
 export async function readClass(
 	downloads: readonly Download[],
@@ -124,7 +124,8 @@ function studentsIn(tree: Entry, layout: Layout, hasTemplate: boolean): ReturnTy
 
 async function identifyAll(parts: readonly (Download & { readonly students: readonly Student[] })[], layout: Layout) {
 	const isPathList = parts.length > 1;
-	// A shell pattern such as download/* lists the entries that the platform named.
+	// With a shell pattern such as download/*, the arguments themselves have the names that the learning platform
+	// generated, so detect the platform from them.
 	const children = parts.map(({ tree }) => ({ ...tree, name: /([^/]*)\/?$/.exec(tree.path)![1]!, children: null }));
 	const listedPlatforms = isPathList ? detectPlatforms({ name: "", path: "", children }, layout) : [];
 	const origins = parts.flatMap(({ tree, files, students }) => {

@@ -1,4 +1,4 @@
-// Names and packs the feedback files (feedback-text.ts), including the copies for a platform's bulk upload.
+// Names and packs the feedback files (feedback-text.ts), including the copies for bulk upload to Moodle or Canvas.
 import { Uint8ArrayReader, Uint8ArrayWriter, ZipWriter } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { sanitize } from "../../common/printable-name.ts";
 import { feedbackText } from "./feedback-text.ts";

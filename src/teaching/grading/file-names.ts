@@ -1,4 +1,5 @@
-// What the name of a file or folder says about its owner and its version.
+// Infers a submission's owner and version from its file or folder name. This includes the names that the learning
+// platforms (Canvas, Moodle, Blackboard and Gradescope) generate in a download of a class's submissions.
 
 /**
  * The pattern for a Canvas group name such as group_7. An original file name can start with a number too, so a number
@@ -14,9 +15,9 @@ const CANVAS = new RegExp(
 	"is",
 );
 const PATTERNS = {
-	// NAME_ID_assignsubmission_file is a folder, or the start of each file's name.
+	// Moodle uses NAME_ID_assignsubmission_file either as a folder name or as a prefix of each file name.
 	Moodle: /^(?<name>.+?)_assign(?:submission|feedback)_[a-z]+_?(?<original>.*)$/s,
-	// ASSIGNMENT_USER_attempt_TIME_ORIGINAL, with a receipt ASSIGNMENT_USER_attempt_TIME.txt.
+	// Blackboard names files ASSIGNMENT_USER_attempt_TIME_ORIGINAL, and adds a receipt ASSIGNMENT_USER_attempt_TIME.txt.
 	Blackboard: /^(?<name>.+)_(?:attempt|poging)_(?<attempt>\d{4}(?:-\d\d){5})(?:_(?<original>.*)|\.txt)?$/s,
 	Gradescope: /^submission_(?<id>\d+)$/,
 	Canvas: CANVAS,
@@ -49,7 +50,7 @@ const VERSION_NUMBER = /[ _-]?(?<![a-z])(?:attempt|version|v)[ _-]?(\d\d?)(?!\d)
 
 /**
  * Parses a file name that a learning platform has generated. `original` is the name that the student gave. `attempt`
- * and `upload` grow with time, or are 0.
+ * and `upload` are higher for later submissions, and 0 if the platform does not provide them.
  */
 export function parsePlatformName(text: string, platforms: readonly Platform[]) {
 	const platform = platforms.find((each) => PATTERNS[each].test(text));

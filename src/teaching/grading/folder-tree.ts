@@ -1,6 +1,6 @@
-// Reads the download that a lecturer has chosen into a tree, and marks the files that may be solutions. The tree has
-// neither clutter nor the files that came with a cloned repository. A zip archive is a folder whose path has no final
-// slash.
+// Reads a class's submissions (a folder or zip archive) into a tree of entries, and marks the files that may be
+// solutions. The tree omits clutter such as node_modules, and the files that came with a cloned repository. A zip
+// archive is represented as a folder whose path has no trailing slash.
 import { decodeSource } from "../../common/text-encoding.ts";
 import { starterOf } from "../exercise/functions.ts";
 import type { Code, Language } from "../exercise/languages.ts";
@@ -23,7 +23,10 @@ export interface Entry {
 	readonly unchanged?: "starter" | "handout" | undefined;
 	/** Why the file or folder could not be read. */
 	readonly problem?: string;
-	/** What a source file does with `respond`. A file that "exports" it has it by another name, or from an import. */
+	/**
+	 * How a source file provides the function `respond`: it "defines" it, "exports" it from an import or under another
+	 * name, or is the untouched "starter" code.
+	 */
 	readonly respond?: "defines" | "exports" | "starter" | undefined;
 	readonly source?: Code;
 }
@@ -38,11 +41,17 @@ export interface OwnFile extends Entry {
 	readonly series: string;
 	/** The version number in the file's name (2 for respond_v2.py), or 0. */
 	readonly version: number;
-	/** The student whom the platform names as the file's owner. */
+	/** The student whom the learning platform names as the file's owner. */
 	readonly student: string | undefined;
-	/** Higher for a later attempt. 0 unless the platform dates attempts, as Blackboard does. */
+	/**
+	 * Orders a student's attempts: a later one has a higher value. 0 unless the learning platform dates attempts, as
+	 * Blackboard does.
+	 */
 	readonly attempt: number;
-	/** Higher for a later upload. 0 unless the platform numbers uploads, as Canvas does. */
+	/**
+	 * Orders a student's uploads: a later one has a higher value. 0 unless the learning platform numbers uploads, as
+	 * Canvas does.
+	 */
 	readonly upload: number;
 	/** Whether the same attempt has a later version of this file. */
 	readonly isSuperseded: boolean | undefined;
@@ -174,7 +183,8 @@ function isUnpacked(archive: Entry, codes: ReadonlyMap<string, string | undefine
 		source ? { name: path.slice(insideOf(archive).length), ...source } : [],
 	);
 	const isIn = (folder: string): boolean => files.every(({ name, code }) => codes.get(folder + name) === code);
-	// A single matching file next to the archive could be another student's identical solution.
+	// One matching file next to the archive could be another student's identical solution, so require several files, or
+	// one that is named after the archive.
 	const isDistinctive = files.length > 1 || files.some(({ name }) => name.startsWith(archive.name.slice(0, -4)));
 	return (
 		files.length > 0 && (isIn(archive.path.replace(/\.zip$/i, "/")) || (isDistinctive && isIn(folderOf(archive.path))))

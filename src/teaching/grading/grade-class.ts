@@ -13,7 +13,7 @@ interface Dependencies {
 	readonly graders: readonly Grade[];
 	/** Stops grading immediately. Students without a result then count as not graded. */
 	readonly signal: AbortSignal;
-	/** Gets the rows so far, in their final order. */
+	/** Called after each student with the rows graded so far, in their final order. */
 	readonly onProgress: (rows: readonly Row[]) => void;
 }
 

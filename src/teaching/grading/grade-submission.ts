@@ -1,5 +1,5 @@
-// The side of grading that runs in a worker, together with the student's code: a thread of a command, or a Web Worker
-// of the page. supervise.ts is the other side.
+// The part of grading that runs in the same worker as the student's code: a worker thread in the CLI, or a Web Worker
+// on the grading page. It checks one submission and posts the findings to supervise.ts.
 import { evaluate, type Outcome } from "../exercise/evaluate.ts";
 import { feedbackOn } from "../exercise/feedback.ts";
 import type { loadJavaScript } from "../exercise/load-javascript.ts";
@@ -18,7 +18,10 @@ export interface Job {
 	readonly submission: Submission;
 	/** Whether to compute hints, which needs experiments on the code and can take several seconds. */
 	readonly wantsHints: boolean;
-	/** The routines that had to be stopped in an earlier job. They are not run again, and their rules fail. */
+	/**
+	 * The student's routines that had to be stopped in an earlier run of this submission. They are skipped, and their
+	 * rules fail.
+	 */
 	readonly failedRoutines: readonly Routine[];
 }
 
@@ -39,7 +42,7 @@ interface Dependencies {
 	readonly post: (message: WorkerMessage) => void;
 	/** Reads this thread's CPU time. Browsers do not provide it. */
 	readonly readUsage?: ReadUsage;
-	/** Finds a JavaScript syntax error for which the engine has named no line. */
+	/** Finds the line of a JavaScript syntax error, for runtimes whose error does not include it. */
 	readonly findSyntaxErrorLine?: (code: string) => number | null;
 }
 
@@ -58,7 +61,7 @@ export class SubmissionChecker {
 		this.#dependencies = dependencies;
 	}
 
-	/** Checks a job, and ends by posting either "findings" or "broken". */
+	/** Checks the job's submission, and ends by posting either a "findings" or a "broken" message. */
 	async check(job: Job): Promise<void> {
 		const { post, findSyntaxErrorLine } = this.#dependencies;
 		const { code, language } = job.submission;
@@ -80,8 +83,8 @@ export class SubmissionChecker {
 		const { code, language } = submission;
 		const loadText = await this.#prepareLanguage(submission);
 		const onCall = (call: CallInput | null): void => {
-			// Each case imports the file again, so collect the garbage of earlier cases before it counts against the memory
-			// limit.
+			// Each test case imports the student's file again, so collect the garbage of earlier cases before it counts
+			// against the memory limit.
 			if (this.#interpreter?.memory.isLarge === true) this.#interpreter.gc.collect();
 			this.#dependencies.post({ type: "calling", call });
 		};
@@ -148,7 +151,7 @@ function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Fin
 		title: withCause(title.replace(/^Line \d+: /, ""), submission),
 		line,
 		details,
-		// Without the experiments, only the first hint is the one that the student would get.
+		// Later hints depend on the search for a fix (repair.ts), so keep only the first hint if that search was skipped.
 		hints: hints.slice(0, wantsHints ? undefined : 1),
 	};
 }

@@ -1,6 +1,6 @@
-// Grades submissions for the commands, one at a time, in a child process for each language (grading-process.ts). A
-// thread alone would not do: it cannot be stopped inside a built-in function, and some failed allocations abort its
-// whole process. Either costs only one submission's grade.
+// Grades submissions for the CLI, one at a time, in a child process for each language (grading-process.ts). A thread
+// alone would not do: it cannot be stopped inside a built-in function, and some failed allocations abort its whole
+// process. With a child process, either failure affects only one submission.
 import { type ChildProcess, fork } from "node:child_process";
 import { once } from "node:events";
 import { extname } from "node:path";
@@ -88,14 +88,14 @@ function runIn(child: ChildProcess, job: Job): Promise<Run> {
 		const { file } = job.submission;
 		if (isOutOfMemory) resolve({ report: failureReport(file, OUT_OF_MEMORY), stoppedIn: running, isReusable: false });
 		else {
-			// The process may have been killed from outside, for example by the OS when memory is low.
+			// Don't blame the submission: the process may have been killed from outside, for example when memory ran low.
 			const report = notGradedReport(file, `The check was cut short: ${ending}.`);
 			resolve({ report, stoppedIn: null, isReusable: false });
 		}
 	};
 	child.stderr?.on("data", onOutput);
 	child.on("message", onMessage).on("error", onError).on("close", onClose);
-	// If the job cannot be sent, one of the events above says why.
+	// Ignore a failure to send the job: the child's "error" or "close" event reports the cause.
 	child.send(job, () => {});
 	return promise.finally(() => {
 		child.stderr?.off("data", onOutput);

@@ -1,4 +1,4 @@
-// The child process in which a command grades the submissions of one language (grader.ts). Their code runs in a thread
+// The child process in which the CLI grades the submissions of one language (grader.ts). Their code runs in a thread
 // (grading-thread.ts), while the main thread watches its time and memory. Each job gets a new thread, which has ended
 // before the next one starts.
 import { once } from "node:events";
@@ -38,7 +38,8 @@ const MEMORY_POLL_INTERVAL_MS = 50;
 
 let snapshot: PythonSnapshot | undefined;
 
-// The parent decides what Ctrl-C means. process.exit() would wait for a thread that is stuck.
+// Ignore Ctrl-C, which the parent handles. When the parent disconnects, exit by SIGKILL, because process.exit() would
+// wait for a stuck thread.
 process.on("SIGINT", () => {});
 process.on("disconnect", () => process.kill(process.pid, "SIGKILL"));
 process.on("message", (job: Job) => {

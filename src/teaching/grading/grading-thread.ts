@@ -1,12 +1,13 @@
-// The thread in which a command grades one submission (grading-process.ts), or makes the snapshot of Python. The
-// student's code sees the same environment as on the grading page, so both give the same verdict.
+// The thread in which the CLI grades one submission (grading-process.ts), or makes the memory snapshot from which
+// Python starts (python-snapshot.ts). The student's code sees the same environment as on the grading page, so both give
+// the same verdict.
 import { Script } from "node:vm";
 import { parentPort, workerData } from "node:worker_threads";
 import { type Job, SubmissionChecker } from "./grade-submission.ts";
 import { buffersOf, hideNode, makeSnapshot, type PythonSnapshot, startFromSnapshot } from "./python-snapshot.ts";
 
 export interface ThreadData {
-	/** The submission to grade. Without one, the thread makes the snapshot of Python. */
+	/** The submission to grade. Without one, the thread makes a snapshot of Python's memory instead. */
 	readonly job?: Job;
 	readonly snapshot?: PythonSnapshot | undefined;
 }

@@ -1,6 +1,7 @@
-// Infers which files came with the class template, such as an example from the lecture, if the lecturer has not named
-// it (template.ts). They must neither earn a grade nor be mistaken for students. A main answer is never a handout:
-// students who follow the starter often end up with identical files.
+// Infers which submitted files are handouts: files that the lecturer gave to everyone, such as an example from the
+// lecture. This is needed only if the lecturer has not supplied the template (template.ts). Handouts must neither earn
+// a grade nor be mistaken for students. A student's main answer is never a handout, because students who follow the
+// starter code often end up with identical files.
 import { hasStandardName, isBackup, ownerIn } from "./file-names.ts";
 import { folderOf } from "./file-source.ts";
 import { type Entry, hasOnlyTemplateSolutions, isSolution, leavesOf, type OwnFile } from "./folder-tree.ts";
@@ -25,7 +26,7 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 	for (const copies of byContent.values()) {
 		if (copies.length < 2 || copies[0]!.file.respond === "starter") continue;
 		const additional = copies.filter(({ file, work }) => isAdditional(file, work, countCopies));
-		// Matching by name includes a student who submitted nothing but the handout.
+		// Also match copies by file name, to cover a student who submitted nothing but the handout.
 		const names = new Set(additional.map(({ file }) => file.plain));
 		const handouts = copies.filter(
 			(copy) => additional.includes(copy) || (names.has(copy.file.plain) && !hasGenericName(copy.file.name)),
@@ -33,7 +34,8 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 		const count = countStudents(handouts);
 		const evidence = handouts.filter((copy) => additional.includes(copy) || isBackup(copy.file.name));
 		if (countStudents(evidence) < Math.max(2, count / 2)) continue;
-		// Partners may share an answer under a name of their own, and leave the starter next to it.
+		// The file is not a handout if only some students have it and it is their only answer. They are probably partners
+		// who saved their shared solution under a new name, next to the starter.
 		if (count < works.length && handouts.every(({ file, work }) => isOnlyAnswer(file, work))) continue;
 		for (const { file } of handouts) paths.add(file.path);
 		notes.push(`Skipped ${handouts[0]!.file.name} as a handout: ${count} students have an identical copy.`);
@@ -42,8 +44,9 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 }
 
 /**
- * Flags the files that accompany a respond file, with the same name and content, in several folders. This runs before
- * the students are known, so that such files do not look like other people's work.
+ * Sets `isFromTemplate` on extra files that appear, with the same name and content, next to the main solution in
+ * several folders. This runs before the students are identified, so that such files are not mistaken for other people's
+ * work.
  */
 export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
 	const extras = trees.flatMap(foldersIn).flatMap((folder) => {

@@ -1,4 +1,5 @@
-// Determines each student's name and platform ids once, for the table, the CSV and the feedback.
+// Determines each student's name and learning-platform id from the names of the submitted files, for the table, the CSV
+// and the feedback.
 import { ownerIn, parsePlatformName, type Platform, withoutExtension } from "./file-names.ts";
 import { isOtherArchive, isZip } from "./file-source.ts";
 import type { Rosters } from "./rosters.ts";
@@ -18,7 +19,10 @@ export interface Identity {
 
 interface Upload {
 	readonly path: string;
-	/** Where to write feedback so that the bulk upload attaches it to this upload; "" if it would not open there. */
+	/**
+	 * The path under which feedback must be saved for the platform's bulk upload to attach it to this file; "" if the
+	 * student could not open it there.
+	 */
 	readonly feedbackPath: string;
 }
 
@@ -26,7 +30,7 @@ interface Upload {
 export interface Origin {
 	/** The student's top-level files and folders. */
 	readonly paths: readonly string[];
-	/** The platforms that may have named `paths`. */
+	/** The learning platforms that may have generated the names in `paths`. */
 	readonly platforms: readonly Platform[];
 	readonly rosters: Rosters;
 }
@@ -44,7 +48,10 @@ export function named(name: string): Identity {
 	return { name, id: "", email: "", partners: "", uploads: [] };
 }
 
-/** The path of a row's feedback in the bulk upload, or "". It replies to the graded file if possible. */
+/**
+ * The path of a student's feedback file in the bulk upload to Moodle or Canvas; "" if there is none. If possible, the
+ * path attaches the feedback to the file that was graded.
+ */
 export function uploadPathOf({ student, file }: { readonly student: Identity; readonly file: string }): string {
 	const usable = student.uploads.filter(({ feedbackPath }) => feedbackPath !== "");
 	return (usable.find(({ path }) => `${file}/`.startsWith(`${path}/`)) ?? usable[0])?.feedbackPath ?? "";
@@ -139,12 +146,12 @@ function fromCanvas(labels: readonly Label[]): Identity {
 }
 
 /**
- * The extension for the feedback on an upload; undefined if no format fits. Canvas gives the feedback the name of the
- * upload, so it opens only if both have the same format.
+ * The file extension for feedback on a Canvas upload; undefined if no format fits. Canvas renames the feedback to the
+ * upload's file name, so it can be opened only if both have the same format.
  */
 function feedbackExtension({ original, upload, isFolder }: Label, all: readonly Label[]): "txt" | "zip" | undefined {
 	if (all.some((other) => other.upload === upload && isOtherArchive(other.original))) return undefined;
-	// A folder is an upload that the lecturer has extracted.
+	// Treat a folder as a zip upload that the lecturer has extracted.
 	if (isZip(original) || isFolder) return "zip";
 	return languageOf(original) !== null || /\.(txt|md)$/i.test(original) ? "txt" : undefined;
 }
@@ -172,7 +179,7 @@ function nameFromPath(path: string, allSegments: readonly string[][], sharedDept
 	const segments = segmentsOf(path);
 	const isPersonal = (segment: string): boolean => {
 		const count = allSegments.filter((each) => each.includes(segment)).length;
-		// Even in a small class, two students may have the same name.
+		// A name shared by just two students still counts as personal, unless they are the whole class.
 		const isCommon = count === allSegments.length || count > Math.max(2, allSegments.length / 2);
 		return ownerIn(segment) !== "" && !isCommon;
 	};

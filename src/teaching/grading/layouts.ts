@@ -1,4 +1,5 @@
-// The layouts that a lecturer can name, with --layout or in the page, and who is a student in each.
+// The layouts that a lecturer can choose with --layout or on the grading page. A layout determines how the submitted
+// files are divided among students.
 
 export const LAYOUTS = {
 	auto: "Detect the layout",

@@ -1,5 +1,5 @@
-// What one submission may use. docs/course/grading.md states these limits, and the report on a submission names the one
-// that it has exceeded.
+// The limits on the size and memory use of a student's submission. docs/course/grading.md states these limits, and the
+// report on a submission names the one that it has exceeded.
 
 /** The size limit for each source file. The original exercise's node.py is about a hundredth of this. */
 export const MAX_SOURCE_BYTES = 1_000_000;
@@ -8,7 +8,7 @@ export const MAX_IMPORTED_FILES = 50;
 export const MAX_SOLUTIONS = 10;
 /** The maximum depth below the chosen folder: enough for a clone inside a few unpacked archives. */
 export const MAX_DEPTH = 16;
-/** A submission's memory limit. With it, grading fits into a machine or CI job with 2 GiB. */
+/** A submission's memory limit. It lets grading run on a machine or in a CI job with 2 GiB. */
 export const MAX_MEMORY_MIB = 512;
 
 export const ARCHIVE_LIMITS = {
@@ -22,7 +22,10 @@ export const ARCHIVE_LIMITS = {
 	totalCodeBytes: 500e6,
 	/** The combined size of a student's archive and its nested archives. A built clone takes 230 MB. */
 	innerBytes: 2e9,
-	/** The memory limit for the parts of a compressed nested archive that are kept: its code and its own archives. */
+	/**
+	 * The memory limit for the parts of a compressed nested archive that stay unpacked: its source files and any archives
+	 * inside it.
+	 */
 	keptBytes: 200e6,
 	nesting: 4,
 } as const;

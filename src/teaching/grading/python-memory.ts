@@ -1,5 +1,5 @@
-// Limits the memory of Python in a worker that grades. Pyodide has no option for that, but its heap can grow only
-// through WebAssembly.Memory.grow(), which is replaced here for the whole worker.
+// Limits the memory of Python in a grading worker. Pyodide has no option for that, but its heap can grow only through
+// WebAssembly.Memory.grow(), which is replaced here for the whole worker.
 import { MAX_MEMORY_MIB } from "./limits.ts";
 
 interface Memory {

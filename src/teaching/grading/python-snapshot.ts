@@ -73,8 +73,8 @@ function compileGlue({ glue }: PythonFiles, cachedData?: Uint8Array): Script {
 }
 
 async function start({ folder, module, library, lock }: PythonFiles, glue: Script, options: object): Promise<Pyodide> {
-	// loadPyodide() has no options for the library's bytes and a compiled module, so its two requests are answered from
-	// memory.
+	// loadPyodide() cannot be given the standard library's bytes or a compiled module, so replace fetch() and
+	// instantiateStreaming() with versions that return them from memory.
 	const fetch = async () => ({ ok: true, arrayBuffer: async () => library });
 	const instantiateStreaming = async (_: unknown, imports: object) => ({
 		module,

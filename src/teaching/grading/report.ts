@@ -1,5 +1,5 @@
-// The report on one file: which rules hold, and the advice that the page would give. It is plain data, from which the
-// terminal, the dashboard, the page's table and the CSV are all made.
+// The grading report on one student's file: which rules hold, and the advice that the page would give. It is plain
+// data, from which the terminal, the dashboard, the page's table and the CSV are all made.
 import * as s from "../../common/lenient.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -70,7 +70,7 @@ export function verdictOf(report: Report): string {
 	return report.isGraded ? `${countHeld(report).required} of ${REQUIRED_RULES.length} rules pass` : "not graded";
 }
 
-/** The cells "finished", "rules" and "bonus" of a table for people. */
+/** Formats the "finished", "rules" and "bonus" cells of the human-readable grade table. */
 export function scoreCells(report: Report): readonly [finished: string, rules: string, bonus: string] {
 	if (!report.isGraded) return ["", "", ""];
 	const { required, bonus } = countHeld(report);
@@ -78,12 +78,15 @@ export function scoreCells(report: Report): readonly [finished: string, rules: s
 	return [finished, `${required} of ${REQUIRED_RULES.length}`, `${bonus} of ${BONUS_COUNT}`];
 }
 
-/** The title, with the file before an error, as in "respond.py:7: NameError ...". */
+/** The report's title. An error is prefixed with its file and line, as in "respond.py:7: NameError ...". */
 export function headingOf({ file, isError, title, line }: Report): string {
 	return isError ? `${file}${line === null ? "" : `:${line}`}: ${title}` : title;
 }
 
-/** What is left to do and what was not graded, in one line; "" if there is neither. */
+/**
+ * The remark in a student's row of the grade table: the next step, and any notice about other submitted files; "" if
+ * there is neither.
+ */
 export function remarkOf(row: Row): string {
 	return [nextStepOf(row), row.notice && `(${row.notice})`].filter(Boolean).join(" ");
 }

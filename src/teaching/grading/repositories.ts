@@ -35,7 +35,7 @@ const EMPTY_RESPOND = {
 	js: /\brespond\([^()]*\): Action\[\] \{\s*const actions: Action\[\] = \[\];\s*return actions;/,
 };
 
-/** Whether `respond` is unchanged from one of the skeletons. */
+/** Whether `respond` is still the empty function that came with this repository or with the original exercise. */
 export function isSkeleton(source: Code): boolean {
 	return EMPTY_RESPOND[source.language].test(withoutComments(source));
 }

@@ -1,6 +1,7 @@
-// Collects the solutions among the files of one student, and reads each with the files that it imports, by the names
-// that they had before the upload. Names do not decide which solution counts: all that differ are graded
-// (grade-class.ts). Every other solution is named in the student's row.
+// Collects the solutions among one student's files, and reads each together with the files that it imports. Imports are
+// resolved by the file names from before the upload, which a learning platform may have changed. All distinct solutions
+// are graded, whatever their names, and the best one counts (grade-class.ts). The others are listed in the student's
+// row of the grade table.
 import {
 	hasStandardName,
 	isBackup,
@@ -28,7 +29,7 @@ import type { Template } from "./template.ts";
 import { findUnchecked } from "./unchecked-files.ts";
 
 export interface Student {
-	/** The platforms that may have named the entries. */
+	/** The learning platforms that may have generated the names of `entries`. */
 	readonly platforms: readonly Platform[];
 	readonly entries: readonly Entry[];
 	readonly files: readonly OwnFile[];
@@ -163,7 +164,8 @@ export async function readWork(
 		problems,
 		doubts,
 	});
-	// The real work is likely to be in the file that could not be read.
+	// If a file is unreadable and no readable one has the student's own code, the solution is probably the unreadable
+	// file.
 	const isWorkUnread = unread.length > 0 && !current.some(isWritten);
 	if (current.length === 0 || isWorkUnread) {
 		const handout = student.files.find(isHandout);
@@ -233,7 +235,10 @@ function resolveStarter(file: OwnFile, { files, helpers }: Student): OwnFile {
 	return hasOwnCode ? { ...file, unchanged: undefined } : { ...file, respond: "starter" };
 }
 
-/** Explains in what way a score from `file` would not be the score of the student's main answer. */
+/**
+ * Lists warnings for the lecturer in case the score comes from `file`: for example, that it is not the student's main
+ * answer, or that it imports a handout.
+ */
 function caveatsOf(file: OwnFile, main: OwnFile, student: Student, isHandout: (file: Entry) => boolean): string[] {
 	const caveats: string[] = [];
 	if (file !== main) caveats.push(`The score comes from ${file.name}, not from ${main.name}.`);
@@ -253,7 +258,10 @@ function listNames(label: string, files: readonly OwnFile[]): string[] {
 	return files.length === 0 ? [] : [`${label}: ${files.map(({ name }) => name).join(", ")}.`];
 }
 
-/** Points out files that may be another person's, and different code that a later upload replaced. */
+/**
+ * Returns notes for the lecturer about files that may belong to another person, and about solutions that a later upload
+ * replaced.
+ */
 function describeAssumptions(current: readonly OwnFile[], passedOver: readonly OwnFile[]): string[] {
 	const notes: string[] = [];
 	const [main, ...others] = current.filter((file) => isSolution(file) && !isBackup(file.name) && !file.isSuperseded);
@@ -305,7 +313,8 @@ function isWritten(file: OwnFile): boolean {
 }
 
 function readMain(main: OwnFile, { entries, files, helpers }: Student, read: ReadFile) {
-	// A solution in a folder may also import the files of its clone, which the tree leaves out.
+	// A solution in a folder may also import files of a cloned repository. Those are not in `files`, so they are read by
+	// path.
 	const isInFolder = entries.every(({ path }) => path !== main.path);
 	return readSubmission(main.path, read, async (path) => {
 		const found = findImport(main, path, [...files, ...helpers]);

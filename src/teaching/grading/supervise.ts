@@ -9,7 +9,10 @@ import { describeTimeLimit, OUT_OF_MEMORY } from "./limits.ts";
 import { failureReport, notGradedReport, parseReport, type Report } from "./report.ts";
 import type { Submission, Unreadable } from "./submissions.ts";
 
-/** The time limit for one call. Python stops a long call itself and names the line, unless it is stuck in C. */
+/**
+ * The time limit for one call of the student's code. For Python it is a fallback for code stuck in a C function:
+ * otherwise the interpreter stops a long call itself and reports the line.
+ */
 const CALL_LIMIT_MS: Readonly<Record<Language, number>> = { js: 2_000, py: 4_000 };
 const LOAD_LIMIT_MS: Readonly<Record<Language, number>> = { js: 4_000, py: LOAD_TIMEOUT_MS + 4_000 };
 /** The time limit for all calls of a submission together. */
@@ -32,10 +35,13 @@ export interface WorkerListener {
 	readonly onOutOfMemory: () => void;
 }
 
-/** The outcome of one job. */
+/** The outcome of running a submission once in a grading worker. */
 export interface Run {
 	readonly report: Report;
-	/** The function in which the code was stopped: "" if that was while it loaded, null if it was not. */
+	/**
+	 * The name of the student's function that was running when the code had to be stopped; "" if the file was still
+	 * loading, and null if the code was not stopped.
+	 */
 	readonly stoppedIn: string | null;
 	/** Whether the worker has finished its job, so the process or frame around it can start another worker. */
 	readonly isReusable: boolean;
@@ -51,8 +57,8 @@ interface Dependencies {
 }
 
 /**
- * Grades a submission in as many jobs as it needs. If the code is stopped in a routine of hard mode, it is checked
- * again without running that routine, which therefore costs only its own bonus.
+ * Grades a submission, running it more than once if necessary. If an optional hard-mode routine has to be stopped, the
+ * submission is checked again without it, so that the student loses only that routine's bonus.
  */
 export async function gradeWith(submission: Submission | Unreadable, run: (job: Job) => Promise<Run>): Promise<Report> {
 	if ("reason" in submission) return notGradedReport(submission.file, submission.reason);
@@ -84,7 +90,10 @@ function missingModuleIn({ isError, title, statuses }: Report): string | undefin
 	return isError && !isInBonus ? MISSING_MODULE.exec(title)?.[1] : undefined;
 }
 
-/** Runs one job within the time limits. The caller must terminate the worker. Rejects with a GradingError. */
+/**
+ * Runs one submission in a worker within the time limits. The caller must terminate the worker. Rejects with a
+ * GradingError.
+ */
 export function supervise({ file, language }: Submission, { start, elapsedMs, onEnter }: Dependencies): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
 	/** The current call: undefined until the student's code runs, and null while its file is loading. */

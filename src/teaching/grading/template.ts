@@ -75,7 +75,7 @@ export function applyTemplate(entry: Entry, template: Template, isBesideAnswer =
 		const children = entry.children.map((child) =>
 			applyTemplate(child, template, hasAnswer && child.children !== null),
 		);
-		// A folder with any other name belongs to a student, even one who has written nothing.
+		// A folder whose name is not from the template belongs to a student, even if all its files are unchanged.
 		return { ...entry, children, isFromTemplate: hasTemplateName && hasOnlyTemplateSolutions(children) };
 	}
 	if (entry.source === undefined) return { ...entry, isFromTemplate: hasTemplateName };

@@ -31,8 +31,8 @@ const MAX_PATH_CHARACTERS = 4_096;
  */
 const TAIL_BYTES = 32e6;
 /**
- * The minimum kept at each end of a nested archive. zip.js reads the first bytes of an archive, and searches this far
- * for the end of its directory.
+ * The minimum number of bytes kept in memory from each end of a nested archive. zip.js reads an archive's first bytes,
+ * and searches this far from the end for its directory.
  */
 const EDGE_BYTES = 2 ** 17;
 /** The header before each file's data: its length without the name and extra field, and where their lengths are. */
@@ -103,7 +103,7 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 	for await (const entry of new ZipReader(reader, READER_OPTIONS).getEntriesGenerator()) {
 		if (offsets.push(entry.offset) > LIMITS.entries) throw exceeds(`${LIMITS.entries} entries`);
 		dataEnd = Math.max(dataEnd, entry.offset + entry.compressedSize);
-		// Like unzip, this drops "." and "..".
+		// Drop "." and ".." from the path, as unzip does.
 		const names = entry.filename.split("/").filter((name) => !/^\.{0,2}$/.test(name));
 		const end = names.findIndex((name, depth) => isClutter(name) || depth > MAX_DEPTH);
 		const kept = [path, ...(end === -1 ? names : names.slice(0, end))].join("/");
@@ -116,8 +116,8 @@ async function listFiles(bytes: Bytes, path: string): Promise<Archive> {
 		hasUnknownCodePage ||= !entry.filenameUTF8 && /\P{ASCII}/u.test(kept.slice(path.length));
 	}
 	offsets.sort((a, b) => a - b);
-	// A truncated download may end just after a student's nested archive, whose directory zip.js then mistakes for the
-	// outer one.
+	// Detect a truncated download that ends just after a student's nested archive. zip.js would mistake the nested
+	// archive's directory for that of the whole download.
 	if (offsets[0] !== 0 && (await beginsWithFile(bytes))) throw new ArchiveError(DAMAGED);
 	return { bytes, files, folders: foldersOf(paths), offsets, dataEnd, hasUnknownCodePage };
 }

@@ -30,8 +30,8 @@ export interface Check {
 }
 
 /**
- * The checks, grouped by trial: the function of the same name in levels/ runs them against one copy of the node.
- * "always" applies to all trials.
+ * The checks, grouped by trial. A trial is a test scenario: the function of the same name in levels/, which runs
+ * against one copy of the node. The checks under "always" apply to all trials.
  */
 export const TRIALS = {
 	answering: checksOf("1", {

@@ -12,7 +12,7 @@ import type { Connection, TrialDependencies } from "./dependencies.ts";
  */
 const MAX_LINE_BYTES = 1_048_576;
 const LINE_FEED = 10;
-/** A peer's msg_ids start at its id times this, so that two peers rarely use the same msg_id by accident. */
+/** A fake peer's first msg_id is its id multiplied by this number, so that two peers rarely use the same msg_id. */
 const MESSAGE_IDS_PER_PEER = 1_000;
 
 /** Some or all fields of a message. */

@@ -65,7 +65,7 @@ interface JudgeOptions extends Omit<TrialOptions, "firstPort"> {
 
 export interface Verdict {
 	readonly checks: readonly (Check & { readonly id: CheckId; readonly outcome: Outcome })[];
-	/** The processes of the trials in which a check did not pass, not counting the invariants. */
+	/** The node processes from the trials in which a check did not pass. Failed INVARIANTS don't count. */
 	readonly failedNodes: readonly NodeUnderTest[];
 }
 
@@ -101,7 +101,7 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 				mkdtempSync(join(folder, "node-")),
 				done.signal,
 			);
-			// This affects only the checks that have no outcome yet.
+			// Mark the trial's remaining checks as not reached. setOutcome() ignores those that already have an outcome.
 			for (const id of ids) setOutcome(id, { is: "not reached", reason });
 			return trial;
 		});

@@ -211,7 +211,7 @@ class TestNetwork {
 
 	async #reportCrash(id: number, program: Program): Promise<void> {
 		const { description, stderrTail } = await program.ended;
-		// Nodes that the judge has killed are no longer in the map.
+		// Report only unexpected exits: nodes that the judge has killed are no longer in #running.
 		if (this.#running.get(id) === program) this.#options.report(`a node ${description}\n${stderrTail.trim()}`);
 	}
 

@@ -11,7 +11,7 @@ import { Conversation, type Entry } from "./conversation.ts";
 import type { NodeUnderTest, TrialDependencies } from "./dependencies.ts";
 import { type FakeLink, FakePeer } from "./fake-peer.ts";
 
-/** The periods of the node under test in milliseconds, by the names of its options. */
+/** The timer intervals of the node under test in milliseconds, keyed by the names of its command-line options. */
 type Periods = Readonly<Record<"ping-every" | "evict-every" | "stale-after" | "generate-every", number>>;
 
 /** A trial is aborted after this time, plus the time that the node may take to start. */
@@ -90,7 +90,7 @@ export class Trial {
 	readonly evictWithinMs: number;
 	readonly conversation: Conversation;
 	readonly peers: FakePeer[] = [];
-	/** Each run of the node under test. There are several if it was restarted. */
+	/** The processes of the node under test. There are several if it was restarted. */
 	readonly processes: NodeUnderTest[] = [];
 	readonly #options: TrialOptions;
 	readonly #dependencies: TrialDependencies;
@@ -149,14 +149,14 @@ export class Trial {
 		await this.wait(QUIET_MS);
 	}
 
-	/** Waits until the node has answered all PINGs on the link, or its time for that is over. */
+	/** Waits until the node has answered all PINGs on the link, or RESPONSE_MS has passed. */
 	async waitForPongs(link: FakeLink): Promise<void> {
 		await this.poll(() => !link.isOpen || link.owedPongs === 0, RESPONSE_MS);
 	}
 
 	/**
-	 * Fails the current check if the node answers the message that has just been sent on the link. It may still send the
-	 * PONGs that it owes, and one for the PING of sync().
+	 * Fails the current check if the node answers the message that has just been sent on the link. PONGs for earlier
+	 * PINGs don't count, nor does the one for the PING that sync() sends.
 	 */
 	async assertUnanswered(link: FakeLink, reason: string, ...evidence: Evidence[]): Promise<void> {
 		const earlierPongs = link.messages("PONG").length + link.owedPongs;
@@ -172,7 +172,8 @@ export class Trial {
 	async start(peers: readonly number[] = []): Promise<void> {
 		const { startWithinMs, onSlowStart } = this.#options;
 		const { now, canConnect, explainUnreachable } = this.#dependencies;
-		// A killed process may accept connections for another moment, and must not be mistaken for the new one.
+		// On a restart, wait until the port is closed. The killed process may briefly keep accepting connections, and must
+		// not be mistaken for the new one.
 		const releaseDeadline = now() + PORT_RELEASE_MS;
 		while (this.processes.length > 0 && now() < releaseDeadline && (await canConnect(this.id))) {
 			await this.wait(QUIET_MS);
@@ -187,7 +188,7 @@ export class Trial {
 		if (!isListening) throw new NotReached(await explainUnreachable(this.id, `after ${startWithinMs / 1_000} s`));
 	}
 
-	/** The latest run of the node. */
+	/** The most recently started process of the node under test. */
 	get process(): NodeUnderTest {
 		return this.processes[this.processes.length - 1]!;
 	}
@@ -229,7 +230,7 @@ export class Trial {
 				return { is: "failed", reason: `the node ${this.process.ending}`, conversation };
 			}
 			if (!(error instanceof CheckFailure)) throw error;
-			// A beginner's mistake on any link, such as a missing newline, is the likely cause.
+			// Mention any beginner's mistake seen on a link, such as a missing newline, since it probably caused the failure.
 			const [mistake] = this.peers.flatMap(({ links }) => links).flatMap((link) => link.mistake ?? []);
 			return {
 				is: "failed",
@@ -239,7 +240,10 @@ export class Trial {
 		}
 	}
 
-	/** Adds the entries in which the node closed one of these links, since that often explains a missing answer. */
+	/**
+	 * Extends a failed check's evidence with the transcript entries in which the node closed one of the links involved,
+	 * since that often explains a missing answer.
+	 */
 	#withHangUps(evidence: readonly Entry[]): Entry[] {
 		const links = new Set(evidence.map(({ link }) => link));
 		const hangUps = this.conversation.entries.filter(

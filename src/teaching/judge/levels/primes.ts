@@ -64,8 +64,8 @@ export async function gossiping(trial: Trial): Promise<void> {
 		await trial.sync(link);
 		await trial.assertUnanswered(link, "both are answered", ping, link.sendUnanswerable("PING", { msg_id }));
 	});
-	// Each remaining check sends one more PRIME. They come from several peers, since a node may limit how many unverified
-	// claims it accepts from each.
+	// Each remaining check sends one more PRIME. The PRIMEs come from several peers, since a node may limit how many
+	// unverified claims it accepts from each.
 	const checkForwarded = (id: CheckId, from: FakePeer, prime: Fields, expected: Fields = {}): Promise<void> =>
 		trial.check(id, async () => {
 			const original = from.link.send("PRIME", { ttl: TTL, ...prime });
@@ -209,7 +209,7 @@ export async function handingOver(trial: Trial): Promise<void> {
 		const { ttl, msg_forwarder, msg_originator, msg_id } = requireReceivedPrime();
 		assert(ttl === 0, `ttl is ${ttl}`, sent, received);
 		assert(msg_forwarder === trial.id, `msg_forwarder is ${msg_forwarder}`, sent, received);
-		// A wrong originator fails the next check instead.
+		// Compare msg_id only if the originator is right. The "credit" check reports a wrong originator.
 		assert(msg_originator !== originator || msg_id === original.msg_id, `msg_id is ${msg_id}`, sent, received);
 	});
 	await trial.check("credit", () => {
@@ -231,7 +231,8 @@ export async function handingOver(trial: Trial): Promise<void> {
 		requireReceivedPrime();
 		const peer = trial.createPeer();
 		const link = await peer.dial(trial.id);
-		// With ttl 0 nothing is forwarded, so a PRIME that comes back can only be the one that the node sends to new peers.
+		// Send the prime with ttl 0, so that it is not forwarded. If it comes back, the node has sent it as its largest
+		// prime to a new peer.
 		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
 		await trial.sync(link);
 		const copy = findPrime(peer, ({ data }) => data === original.data);
@@ -280,7 +281,7 @@ export async function finding(trial: Trial): Promise<void> {
 		const found = await trial.eventually(() => finds()[0], JITTER_MS + findWithinMs, "it announced no prime");
 		const exponent = primeOf(found)!.data;
 		assert(MERSENNE_EXPONENTS.includes(exponent), `2^${exponent} - 1 is not prime`, found);
-		// The exponents 3 and 5 may have been found before the peers joined.
+		// Allow up to 7, since the node may have found the exponents 3 and 5 before the peers joined.
 		assert(exponent <= 7, `the first prime found is 2^${exponent} - 1`, found);
 	});
 	const [first] = finds();
@@ -405,7 +406,8 @@ export async function verifying(trial: Trial): Promise<void> {
 			const wrongCredit = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
 			assert(received !== undefined, "the higher id is credited", ...claims, wrongCredit);
 			if (primeOf(received)!.data <= data || wrongCredit === undefined) continue;
-			// The node credited the higher id, and then moved on. It passes only if it had no time to correct that.
+			// The node credited the higher id, and then announced a larger prime. It passes only if it had no time to correct
+			// that.
 			assert(received.at - wrongCredit.at <= RESPONSE_MS, "the higher id is credited", ...claims, wrongCredit);
 		}
 	});
