@@ -36,7 +36,7 @@ function App() {
 	const { isClass } = network;
 	const assignment = shownAssignment();
 	const reporter = clubMember ?? bestInformed(network.states);
-	// An assignment's nodes don't share a search, but the URL of that view still works.
+	// Hide the "Search" tab in `cluster --respond`, whose nodes don't share a search. The view's URL still works.
 	const tabs = Object.entries(clubMember === null ? VIEW_TITLES : CLUB_VIEW_TITLES).filter(
 		([name]) => name !== "search" || assignment == null || view === "search",
 	);
@@ -58,8 +58,8 @@ function App() {
 						</a>
 					))}
 					{/*
-					 * A separate page, since the content security policy of this one does not allow running the visitor's
-					 * code. An assignment does not link to it: it edits a different file, and offers the solution.
+					 * The exercise is a separate page, since the dashboard's security policy forbids running the visitor's
+					 * code. `cluster --respond` hides the link: that page edits a different file, and offers the solution.
 					 */}
 					{clubMember === null && network.nodes.length > 0 && assignment == null && (
 						<a href="gossip.html#exercise">Exercise</a>

@@ -90,7 +90,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 	const restart = (changes: Partial<ClusterSettings>): void => start({ ...settings, cut: [], ...changes });
 	const menu = (name: Setting) => {
 		const { label, values, format } = MENUS[name];
-		// The URL may hold a number that is not on the menu.
+		// Add the current value to the menu, since the URL may set one that is not listed.
 		const options = [...new Set([...values, settings[name]])].toSorted((a, b) => a - b);
 		return (
 			<label class="wrap">
@@ -123,7 +123,7 @@ function App({ settings, error }: Pick<SimulatedCluster, "settings" | "error">) 
 					</label>
 				)}
 				<button onClick={() => restart({})}>Start over</button>
-				{/* The URL of a local file is of no use to others. */}
+				{/* Offer no link for a page opened from disk, since others could not open it. */}
 				{location.protocol !== "file:" && (
 					<button onClick={() => copy(location.href)}>
 						{isCopied ? "Copied, with your cuts" : "Copy a link to this"}
@@ -158,7 +158,7 @@ const draw = throttle(() => {
 	render(page, document.getElementById("app")!);
 });
 network.onChange = draw;
-// The view's commands go to the simulation, and the URL follows what they change.
+// Send the view's commands to the simulated cluster, and update the URL with the resulting settings.
 network.post = (path) => {
 	const response = cluster!.post(path);
 	location.replace(fragmentOf(cluster!.settings));

@@ -70,8 +70,8 @@ const listFiles: Plugin = {
 };
 
 /**
- * A plugin that ships the licences of bundled packages with every copy: inside a page that is one file, and otherwise
- * beside it.
+ * A plugin that ships the licences of bundled packages with every copy: as a comment in the single-file page, and
+ * otherwise as LICENSES.txt.
  */
 const licenses = (isStandalone: boolean): Plugin => ({
 	name: "licenses",
@@ -106,7 +106,7 @@ export default defineConfig(({ mode }) => {
 				input: isStandalone ? "src/web/standalone.html" : ["src/web/index.html", "src/web/join.html"],
 			},
 		},
-		// Chromium does not load module workers for a page opened from disk.
+		// The standalone page uses classic workers, because Chromium cannot load module workers on a page opened from disk.
 		worker: {
 			format: isStandalone ? ("iife" as const) : ("es" as const),
 			plugins: () => [polyfills, browserRuntime, listFiles],

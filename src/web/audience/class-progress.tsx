@@ -1,5 +1,6 @@
-// The progress of a class: the rule on which most students are working, and a row of ticks for each student. A student
-// in a browser has a tick for each rule on their page, and a program one for each level of the judge.
+// Shows a class's progress on the teacher's dashboard: the rule on which most students are working, and a row of ticks
+// for each student. A student in a browser has a tick for each rule of the exercise. A student who runs their own
+// program has one for each level of `gimps-node judge`.
 import { isFinishedList, REQUIRED_RULES } from "../../teaching/exercise/rules.ts";
 import { formatInt, plural, timeSince, truncate } from "../common/format.ts";
 import { classes } from "../common/ui.tsx";

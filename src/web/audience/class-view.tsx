@@ -11,8 +11,8 @@ import "./class.css";
 /** The largest class size for which the joining instructions get extra room. */
 const FEW_STUDENTS = 16;
 /**
- * How long a rumour (a test broadcast) stays on screen before a prime replaces it, so that the teacher can talk about
- * it.
+ * How long a rumour (a test broadcast) stays on screen before the newest prime replaces it, so that the teacher can
+ * talk about it.
  */
 const RUMOUR_SHOWN_SECONDS = 30;
 
@@ -51,7 +51,10 @@ export function ClassView({ url, invitation, students }: ClassViewProps) {
 	);
 }
 
-/** Returns from a rumour to the newest prime after a delay, because the projected view has no buttons. */
+/**
+ * Switches the view from a rumour (a test broadcast) back to the newest prime after a delay, because the projected view
+ * has no button for that.
+ */
 function useReturnToPrimes(): void {
 	useEffect(() => {
 		const timer = setTimeout(() => (network.replayedKey = NEWEST_PRIME), RUMOUR_SHOWN_SECONDS * 1_000);

@@ -13,8 +13,8 @@ import { serverUrl } from "../common/server-url.ts";
 const URL_CHECK_INTERVAL_MS = 5_000;
 
 /**
- * Follows the URL of the visitors' page, and stores the visitors' names in the model. Returns null if that page is
- * switched off, and undefined if the server has not answered yet or does not support visitors.
+ * A hook that polls the server for the URL of the page on which visitors join, and stores their names in `network`.
+ * Returns null if that page is disabled, and undefined if the server has not answered yet or does not support visitors.
  */
 export function useVisitorsUrl(): string | null | undefined {
 	const [url, setUrl] = useState<string | null>();

@@ -21,7 +21,7 @@ async function writeToClipboard(text: string): Promise<boolean> {
 		await navigator.clipboard.writeText(text);
 		return true;
 	} catch {
-		// Browsers do not offer the Clipboard API over plain HTTP, except on localhost, but they still copy a selection.
+		// Fall back to copying a selection. Over plain HTTP, browsers offer the Clipboard API only on localhost.
 		const area = Object.assign(document.createElement("textarea"), { value: text, className: "sr-only" });
 		document.body.append(area);
 		area.select();

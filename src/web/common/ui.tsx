@@ -7,12 +7,14 @@ import { formatInt } from "./format.ts";
 export const NARROW_WIDTH = 480;
 /** At this font size of the root element, one SVG unit is one pixel. */
 const BASE_FONT_PX = 15;
-/** A longer gap between two frames counts as this long, so that an animation in a hidden tab resumes where it was. */
+/**
+ * The cap on the time that one animation frame may advance, so that an animation in a hidden tab resumes where it was.
+ */
 const MAX_FRAME_MS = 100;
 const DRAW_INTERVAL_MS = 400;
 /**
- * If drawing takes longer than this, the page is drawn only once a second: the browser's layout and painting cost
- * several times as much again.
+ * If rendering takes longer than this, the page is redrawn only once a second. The threshold is low because the
+ * browser's layout and painting then take several times longer still.
  */
 const SLOW_DRAW_MS = 5;
 

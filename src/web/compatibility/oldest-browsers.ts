@@ -1,6 +1,6 @@
-// The oldest browsers that the pages support, and the build plugins that make that true. Safari 16.4 is the first with
-// WebAssembly SIMD, which the squaring code needs, and runs on an iPhone 8. test/web/compatibility.live.test.ts checks
-// the built pages against these versions.
+// The oldest browsers that the pages support, and the build plugins that provide that support. Safari 16.4 is the first
+// with WebAssembly SIMD, which the squaring code needs, and runs on an iPhone 8. test/web/compatibility.live.test.ts
+// checks the built pages against these versions.
 import { createHash } from "node:crypto";
 import { readFileSync } from "node:fs";
 import type { Plugin } from "vite";
@@ -18,7 +18,10 @@ const read = (file: string): string => readFileSync(new URL(file, import.meta.ur
 /** Starts every script with polyfills.js, so that neither a worker nor the order of imports can miss it. */
 export const polyfills: Plugin = { name: "polyfills", intro: () => read("polyfills.js") };
 
-/** Adds too-old.js to each page. Served pages get it as a file, since their policy forbids inline scripts. */
+/**
+ * Adds too-old.js to each page. Served pages get it as a file, since their Content-Security-Policy forbids inline
+ * scripts.
+ */
 export function tooOldNotice(isInline: boolean): Plugin {
 	const { safari, chrome, firefox } = OLDEST_BROWSERS;
 	const source = read("too-old.js").replace(

@@ -43,7 +43,7 @@ String.prototype.toWellFormed ??= function () {
 	return this.replace(/\p{Surrogate}/gu, "\uFFFD");
 };
 
-// Unlike the real one, this leaves the old buffer usable.
+// Unlike the built-in transfer(), this polyfill leaves the old buffer usable.
 ArrayBuffer.prototype.transfer ??= function (byteLength = this.byteLength) {
 	const copy = new Uint8Array(byteLength);
 	copy.set(new Uint8Array(this, 0, Math.min(byteLength, this.byteLength)));

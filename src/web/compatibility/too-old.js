@@ -1,7 +1,7 @@
 // Replaces the page by a notice if the browser is too old for it. Such a browser may not even parse
 // the page's own script, so this one is separate, runs first, and uses only the syntax of 2009.
 (function () {
-	// These arrived last in Firefox, in Safari and in Chrome.
+	// Test for the required feature that each browser added last: Firefox, Safari and Chrome, in that order.
 	var isNewEnough =
 		"toSorted" in Array.prototype && "DecompressionStream" in window && CSS.supports("color", "oklch(0 0 0)");
 	if (isNewEnough) return;

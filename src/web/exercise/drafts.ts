@@ -1,7 +1,7 @@
-// The code that the visitor has written, one draft for each task and language. It is saved in localStorage for the next
-// visit. Nothing that the exercise page offers destroys a draft: an example is only shown in its place, and if the
-// visitor edits the example, the draft is set aside. Tabs follow each other's edits, and a tab that missed one sets
-// that draft aside before saving its own.
+// Stores the code that the visitor has written on the exercise page: one draft for each task and language, kept in
+// localStorage. No action on the page destroys a draft. An example is only displayed in its place, and if the visitor
+// edits the example, the draft is "set aside" in a list of earlier drafts. Open tabs pick up each other's edits; a tab
+// that missed an edit sets that draft aside before saving its own.
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 
@@ -79,8 +79,8 @@ export class Drafts {
 	}
 
 	/**
-	 * Saves the visitor's edit as the draft. A draft that was hidden by an example, or changed in another tab, is set
-	 * aside first.
+	 * Saves the visitor's edit as the draft. A draft that was hidden by an example, or changed in another tab, is first
+	 * moved to the list of earlier drafts.
 	 */
 	edit(task: Task, code: string): void {
 		if (code === this.code(task)) return;
@@ -103,7 +103,7 @@ export class Drafts {
 		else this.#examples.set(this.#slot(task), example);
 	}
 
-	/** Makes this code the draft, and sets the previous one aside. */
+	/** Makes this code the draft, and moves the previous one to the list of earlier drafts. */
 	replace(task: Task, code: string): void {
 		this.show(task, "");
 		this.edit(task, code);
@@ -142,7 +142,7 @@ export class Drafts {
 	#save(changes: Stored): void {
 		this.#stored = { ...this.#stored, ...changes };
 		try {
-			// Another tab may have saved its own draft meanwhile.
+			// Merge with what is stored now, since another tab may have saved its own draft in the meantime.
 			this.#storage().setItem(STORAGE_KEY, JSON.stringify({ ...this.#stored, ...this.#read(), ...changes }));
 			this.#synced = { ...this.#synced, ...changes };
 			this.isUnsaved = false;

@@ -62,7 +62,7 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		if (focused instanceof HTMLElement) focused.focus({ preventScroll: true });
 	}, [code]);
 	useLayoutEffect(() => {
-		// A new editor, for another language, ignores the request that the previous one got.
+		// Ignore a `goTo` request that predates this editor. It was meant for the editor of the previous language.
 		if (goTo === null || goTo === firstGoTo.current) return;
 		const lines = code.split("\n").slice(0, goTo.line);
 		const caret = lines.join("\n").length - lines.at(-1)!.trimStart().length;

@@ -1,7 +1,7 @@
-// The exercise, in which a visitor writes `respond`, the function that decides what a node does with each message; then
-// the routines of hard mode; then a function for the challenge. The exercise page has an editor, a feedback panel, a
-// simulated network that runs the code, and a checklist. After each edit a worker runs the code again (runner.ts). This
-// needs no server.
+// The exercise, in which a visitor writes `respond`, the function that decides what a node does with each message. It
+// is optionally followed by hard mode (the ping and eviction routines) and the challenge (spreading primes in few
+// messages). The exercise page has an editor, a feedback panel, a simulated network that runs the code, and a
+// checklist. After each edit a worker runs the code again (runner.ts). This needs no server.
 import type { ComponentChild } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import { classes, useRedraw } from "../common/ui.tsx";
@@ -35,12 +35,12 @@ const DEFAULT_NEXT_STEP = (
 	</>
 );
 
-/** Apart from `task`, only a student's page (join/student.tsx) sets these props. */
+/** The props of the exercise. All except `task` are set only by a student's page in a class (join/student.tsx). */
 interface ExerciseProps {
 	readonly task?: Task;
 	/** Shown above the headline. */
 	readonly intro?: ComponentChild;
-	/** Offered once the function is correct. */
+	/** The suggestion that is shown once the student's function is correct. */
 	readonly nextStep?: ComponentChild;
 	/** Whether the student is in a class, where the page reveals no solutions. */
 	readonly isClass?: boolean;
@@ -158,7 +158,7 @@ function useSyncedDrafts(redraw: () => void): void {
 			drafts.sync();
 			redraw();
 		};
-		// A page in the back/forward cache misses storage events.
+		// Also sync on "pageshow", because a page in the back/forward cache misses storage events.
 		const events = ["storage", "pageshow"];
 		sync();
 		for (const event of events) addEventListener(event, sync);
@@ -269,7 +269,7 @@ function Networks({
 	readonly children: ComponentChild;
 }) {
 	const [showsClass, setShowsClass] = useState(false);
-	// A link to #class scrolls here, and chooses that picture.
+	// Following a link to #class scrolls to this section and switches it to the class's real network.
 	useEffect(() => {
 		const follow = (): void => void (location.hash === "#class" && setShowsClass(true));
 		addEventListener("hashchange", follow);

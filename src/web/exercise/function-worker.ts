@@ -51,7 +51,7 @@ export class FunctionWorker {
 	#start(): Worker {
 		const worker = new InlineWorker();
 		worker.addEventListener("message", ({ data: report }: MessageEvent<Report>) => {
-			// A terminated worker's last reports may still be on their way.
+			// Ignore late reports from a worker that has been terminated.
 			if (worker !== this.#worker) return;
 			const isBusy = report.type === "heartbeat" || report.type === "calling" || report.type === "returned";
 			if (isBusy) this.#watchdog.restart(this.#maxSilenceMs);

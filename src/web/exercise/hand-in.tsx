@@ -1,10 +1,10 @@
-// How students take their work out of the exercise page, and what they can do once it is finished.
+// The exercise page's buttons for saving and copying the student's code, and its list of next steps after finishing.
 import type { ComponentChild } from "preact";
 import { useClipboard } from "../common/clipboard.ts";
 
 export function SaveButtons({ code, file }: { readonly code: string; readonly file: string }) {
 	const { isCopied, copy } = useClipboard();
-	// encodeURIComponent() throws on half of a surrogate pair.
+	// Replace lone surrogates, on which encodeURIComponent() would throw.
 	const url = `data:application/octet-stream,${encodeURIComponent(code.replaceAll(/\p{Cs}/gu, "?"))}`;
 	return (
 		<>

@@ -67,7 +67,8 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	}
 	if (isFinished(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
-	// The limited ttl may keep a prime from the most distant node, even if the function is correct.
+	// Tolerate one missed node: the ttl may keep a prime from the most distant one, even if the student's function is
+	// correct.
 	if (reached < others - 1) {
 		return [
 			"Nodes stay in touch, but primes don't spread.",

@@ -1,5 +1,5 @@
-// Four steps with two nodes, which explain PING, forwarding and ttl before the first rule. They take the place of the
-// feedback panel until the student has read them or starts to type.
+// The introduction on the exercise page: four illustrated steps that explain PING, forwarding and ttl. It replaces the
+// feedback panel until the student has read it or starts to type.
 import { useState } from "preact/hooks";
 
 /**

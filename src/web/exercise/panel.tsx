@@ -29,7 +29,7 @@ interface PanelProps {
 export function Panel({ finish, ...props }: PanelProps) {
 	const { feedback, isOutdated } = props;
 	const [wantsBonus, setWantsBonus] = useState(false);
-	// The call that breaks the bonus rule would look like another failure, so it is shown on request.
+	// Hide the details of a failing bonus rule until the student asks, so that they don't look like another failure.
 	const isCollapsed = finish?.nextSteps != null && feedback.hintLines !== undefined && !wantsBonus;
 	const tone = finish === null || feedback.tone === "error" ? feedback.tone : "done";
 	return (
@@ -57,7 +57,7 @@ export function Panel({ finish, ...props }: PanelProps) {
 
 function Details({ feedback, isOutdated, onOffer, onEdit, onGoTo }: Omit<PanelProps, "finish">) {
 	const { title, rows = [], printed = [], advice = "", hints = [], answers = [], shortcut, offer } = feedback;
-	// Hints and the reply to a wrong answer stay until the panel turns to another problem.
+	// A key for the current problem. Revealed hints and the reply to a wrong answer stay visible until it changes.
 	const problem = `${title} ${advice} ${hints[0]}`;
 	const [asked, setAsked] = useState({ problem, hintCount: 0, reply: "" });
 	const { hintCount, reply } = asked.problem === problem ? asked : { hintCount: 0, reply: "" };

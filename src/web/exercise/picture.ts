@@ -1,5 +1,5 @@
-// Draws a Trace at one moment of virtual time: the exercise's nodes as a ring with their names and links, and the many
-// nodes of the challenge as a grid.
+// Draws a Trace (the recording of a simulated network) on a canvas at one moment of virtual time: the exercise's nodes
+// as a ring with their names and links, and the many nodes of the challenge as a grid.
 import { interpolate, NARROW_WIDTH, type Point } from "../common/ui.tsx";
 import { FIRST_ID, isOffline, NODE_COUNT, type Trace } from "../../teaching/exercise/trace.ts";
 
@@ -58,7 +58,7 @@ function drawPeers(canvas: Canvas, trace: Trace, time: number, { points }: Layou
 		trace.peerChanges.filter(({ at }) => at <= time).map((change) => [`${change.node} ${change.peer}`, change]),
 	);
 	for (const { node, peer, isAdded, at } of latest.values()) {
-		// A faulty function can make up a peer.
+		// Skip offline nodes, and peers that don't exist: a student's faulty function can add any id.
 		if (points[peer] === undefined || isOffline(trace, node, time)) continue;
 		canvas.context.globalAlpha = isAdded ? 1 : Math.max(0, 1 - (time - at) / EVICTION_FADE_MS);
 		canvas.line(

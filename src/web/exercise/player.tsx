@@ -1,4 +1,5 @@
-// Plays a Trace in a loop, and lets the student look inside a node by clicking it.
+// The exercise page's network animation. It plays a Trace (the recording of a simulation) in a loop, and lets the
+// student look inside a node by clicking it.
 import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import { Mersenne, prefersReducedMotion, useAnimationFrames, useDrawingSize } from "../common/ui.tsx";
 import { drawNetwork, layoutOf } from "./picture.ts";
@@ -7,7 +8,10 @@ import { nameOf } from "../../teaching/exercise/words.ts";
 
 /** Virtual time passes this many times faster than real time. */
 const PLAYBACK_SPEED = 4;
-/** The moment that is shown first to users who prefer reduced motion. By then the function has had an effect. */
+/**
+ * The simulation time that is shown as a still picture to users who prefer reduced motion. It is late enough for the
+ * student's function to have had a visible effect.
+ */
 const STILL_TIME_MS = 12_000;
 const MAX_LOG_ENTRIES = 60;
 
@@ -36,7 +40,7 @@ export function Player({ trace, label }: { readonly trace: Trace | null; readonl
 		setPlaying(false);
 		setSelected(node === selected ? null : node);
 	};
-	// The nodes are a single stop for Tab. The arrow keys go from one to the next.
+	// All nodes together are a single Tab stop, and the arrow keys move between them.
 	const onArrowKey = ({ key }: KeyboardEvent): void => {
 		const step = { ArrowLeft: -1, ArrowRight: 1 }[key];
 		if (step === undefined) return;
@@ -91,7 +95,7 @@ interface NodeDetailsProps {
 
 function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 	const { peers, largest, log } = viewOfNode(trace, node, time);
-	// In the challenge the peers are fixed.
+	// Only the exercise's network evicts peers. In the challenge, which has more nodes, the peers are fixed.
 	const evicts = trace.nodeCount === NODE_COUNT;
 	const peerTexts = peers.map(({ peer, silentMs }) => nameOfNode(peer) + (evicts ? ` ${seconds(silentMs)}` : ""));
 	const element = useRef<HTMLElement>(null);

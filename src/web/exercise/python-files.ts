@@ -10,7 +10,7 @@ export interface PythonFiles {
 	 */
 	readonly files: Readonly<Record<string, string | ArrayBuffer>>;
 	readonly lock: object;
-	/** The memory of an interpreter that has started (start-pyodide.ts). */
+	/** A snapshot of a started interpreter's memory, from which Python starts faster (start-pyodide.ts). */
 	readonly snapshot?: Uint8Array;
 }
 
@@ -27,7 +27,7 @@ let files: Promise<PythonFiles> | undefined;
 export async function loadInterpreter(language: Language): Promise<PythonFiles | null> {
 	if (language !== "py") return null;
 	files ??= loadFiles();
-	// After a failure the next request tries again.
+	// Don't cache a failure, so that the next call tries to load the files again.
 	files.catch(() => void (files = undefined));
 	return files;
 }

@@ -59,8 +59,8 @@ export class RumourNetwork {
 	readonly #finds = new Finds();
 	readonly #startedAt = Date.now();
 	/**
-	 * The rumour that is being recorded, as ORIGINATOR:MSG_ID; "" for none. startRumour() sets it to null, which means:
-	 * take the next PRIME that is sent.
+	 * The rumour (test broadcast) that is being recorded, as ORIGINATOR:MSG_ID; "" if there is none. startRumour() sets
+	 * it to null, so that the next PRIME sent is recorded.
 	 */
 	#rumourKey: string | null = "";
 	#reconnectTimer: ReturnType<typeof setTimeout> | undefined;
@@ -92,7 +92,8 @@ export class RumourNetwork {
 					...(received === "duplicate" && { duplicate: true as const }),
 				};
 				const messages = [{ ...message, timestamp, peer, ...flags }];
-				// `agreed` is when a node accepted the message. The originator's time marks the start of the rumour.
+				// `agreed` is the time at which a node accepted the message. It is set only for the originator, where it marks
+				// the start of the rumour.
 				this.#finds.add(node, {
 					exponent: TEST_BROADCAST_EXPONENT,
 					agreed: isFirstMessage ? timestamp : null,
@@ -128,10 +129,10 @@ export class RumourNetwork {
 		clearTimeout(this.#reconnectTimer);
 		const { hops, delay, nodes } = this.#settings;
 		this.#rumourKey = null;
-		// The node sends its messages before feed() returns. Without a connection it sends none.
+		// The node sends the rumour before feed() returns, which sets #rumourKey. A node without connections sends nothing.
 		this.#simulation.nodes.find(({ port }) => port === id)!.feed({ type: "rumour", ttl: hops - 1 });
 		this.#rumourKey ??= "";
-		// Long enough for the last copy to arrive: a hop takes up to 1.5 times the delay.
+		// Advance far enough for the last copy to arrive: a hop takes up to 1.5 times the link delay.
 		this.#advance(2 * delay * Math.min(hops, nodes));
 		const find = this.#finds.get(this.#rumourKey);
 		this.#dependencies.report([["rumour", find]]);

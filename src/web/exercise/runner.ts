@@ -1,9 +1,7 @@
-// Runs the student's code in the worker whenever it changes, one run at a time, and reports the outcome of the latest
-// version.
-//
-// A worker that falls silent is terminated, but that alone proves nothing: the device may be busy. So the code is run a
-// second time, and now the worker reports the start and the end of each call from its last heartbeat on. Only if it
-// falls silent again, within a call, does that call hang.
+// Runs the student's code in a Web Worker whenever it changes, one run at a time, and reports the outcome of the latest
+// version. A worker whose heartbeats stop is terminated, but that does not prove a hang: the device may just be busy.
+// So the code is run again, with the worker reporting the start and end of every call after the point of its last
+// heartbeat. A hang is reported only if the worker goes silent again inside a call.
 import type { Outcome } from "../../teaching/exercise/evaluate.ts";
 import { FunctionWorker } from "./function-worker.ts";
 import type { Task } from "../../teaching/exercise/functions.ts";
@@ -25,7 +23,7 @@ interface Run {
 	readonly traceFrom: number | null;
 	/** When the student's code began to run; null while the worker or Python is starting. */
 	startedAt: number | null;
-	/** How often the code had been called at the last heartbeat. */
+	/** How many times the student's code had been called as of the worker's last heartbeat. */
 	calls: number;
 	/**
 	 * The call of the student's code that has started but not returned. It is tracked only in a rerun that locates a
@@ -35,7 +33,10 @@ interface Run {
 }
 
 const MAX_SILENCE_MS = 2_000;
-/** A run of outdated code is abandoned after this time. Python must then start again, which is slow. */
+/**
+ * The run time after which a run is abandoned if the student has edited the code again. Python gets longer, because
+ * abandoning a run means restarting the interpreter, which is slow.
+ */
 const MAX_OUTDATED_RUN_MS: Readonly<Record<Language, number>> = { js: 3_000, py: 15_000 };
 
 type OutcomeListener = (outcome: Outcome, attempt: Attempt) => void;
@@ -85,7 +86,8 @@ export class Runner {
 		if (report.type === "heartbeat") this.#handleHeartbeat(run, report.calls);
 		else if (report.type === "calling") run.openCall = report;
 		else if (report.type === "returned") run.openCall = null;
-		// Python times out a long call by itself. That may also be due to a busy device, so the code gets a second run.
+		// Python has timed out a long call. A busy device can cause that too, so run the code again before reporting a
+		// hang.
 		else if (report.type === "hang" && run.traceFrom === null && this.#waiting === null) {
 			void this.#start(run.attempt, run.calls);
 		} else if (report.type === "load-error" && report.line === null && run.attempt.language === "js") {
@@ -125,8 +127,8 @@ export class Runner {
  * classic script in a temporary worker. Returns null if that finds no syntax error.
  */
 async function findSyntaxErrorLine(code: string): Promise<number | null> {
-	// Without a syntax error the first statement throws. So there is always an "error" event, and the student's code
-	// never runs.
+	// The script starts with a `throw`, so the student's code never runs, and an "error" event fires even if there is no
+	// syntax error.
 	const script = `"use strict"; throw "parsed"; ${code.replaceAll(/^export (default )?/gm, "")}`;
 	const url = URL.createObjectURL(new Blob([script], { type: "text/javascript" }));
 	const worker = new Worker(url);

@@ -21,8 +21,8 @@ export interface ClusterSettings extends Settings {
  */
 const MAX_STALE_VIEW_MS = 1_000;
 /**
- * The heartbeat timeout, depending on whose function the nodes run. It is generous, because a timeout is not confirmed
- * by a second run here.
+ * How long the simulation's worker may go without a heartbeat, for the visitor's function and for the built-in one. The
+ * limits are generous because, unlike in runner.ts, a timeout is final.
  */
 const MAX_SILENCE_MS = { visitors: 8_000, builtIn: 60_000 } as const;
 

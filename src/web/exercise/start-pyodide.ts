@@ -8,7 +8,7 @@ export async function startPyodide(python: PythonFiles): Promise<Pyodide> {
 	return start(python, python.snapshot === undefined ? {} : { _loadSnapshot: python.snapshot });
 }
 
-/** Returns files from which other workers start faster: unpacked, and with a snapshot. */
+/** Returns the Python interpreter's files unpacked and with a memory snapshot, so that other workers start faster. */
 export async function withSnapshot({ files: packed, lock }: PythonFiles): Promise<PythonFiles> {
 	const files: Record<string, ArrayBuffer> = {};
 	for (const [name, file] of Object.entries(packed)) files[name] = await unpack(file).arrayBuffer();
@@ -18,10 +18,10 @@ export async function withSnapshot({ files: packed, lock }: PythonFiles): Promis
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
 	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
 	const { fetch } = globalThis;
-	// Pyodide refuses a classic worker, which it recognizes by importScripts. But Chromium loads no module worker from a
-	// blob for a page that was opened from disk.
+	// Hide importScripts, by which Pyodide detects and refuses a classic worker. A module worker is not an option:
+	// Chromium cannot load one from a blob on a page opened from disk.
 	Object.assign(globalThis, { importScripts: undefined });
-	// loadPyodide() has no option that takes the bytes, so its two requests are answered from memory.
+	// loadPyodide() cannot be given the files' bytes, so replace fetch() with a version that serves them from memory.
 	Object.assign(globalThis, { fetch: async (url: URL) => unpack(files[url.pathname.split("/").at(-1)!]!) });
 	try {
 		const loadPyodide = (await importFile("pyodide.mjs"))["loadPyodide"] as (options: object) => Promise<Pyodide>;

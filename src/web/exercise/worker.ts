@@ -17,7 +17,10 @@ export type Command =
 	 * call.
 	 */
 	| { readonly type: "try"; readonly task: Task; readonly source: Source; readonly traceFrom: number | null }
-	/** Starts the network for rumours. Without a source its nodes use the built-in function. */
+	/**
+	 * Starts the simulated network for rumours (test broadcasts). If `source` is null, its nodes use the built-in
+	 * `respond`.
+	 */
 	| { readonly type: "start"; readonly settings: Settings; readonly source: Source | null }
 	| { readonly type: "cut"; readonly links: readonly string[] }
 	| { readonly type: "rumour"; readonly node: number };
@@ -32,18 +35,19 @@ export type Progress =
 export type Report =
 	| Outcome
 	| Progress
-	/** What has happened in the network for rumours since the last report. */
+	/** The events in the simulated network (rumour-network.ts) since the last report. */
 	| { readonly type: "events"; readonly events: readonly ClusterEvent[]; readonly failed: CallRecord | null };
 
 const HEARTBEAT_INTERVAL_MS = 100;
 /**
- * The limit on calls of the student's function for one command, per node and link. More mean that it floods the
- * network.
+ * The limit on calls of the student's function for one command, per node and link. Beyond it, the function is assumed
+ * to be flooding the network.
  */
 const MAX_CALLS_PER_LINK = 100;
 
 const report = (message: Report): void => postMessage(message);
-// The student's code sees a simulated Date.now(), and Python may send heartbeats during a call.
+// Heartbeats are timed with performance.now(). Date.now() is simulated while the student's code runs, and Python may
+// send heartbeats during that time.
 const realTime = (): number => performance.now();
 /** How many times the student's code has been called for the current command. */
 let calls = 0;
@@ -66,8 +70,8 @@ async function execute(command: Command): Promise<void> {
 	if (command.type === "cut") return rumourNetwork?.cut(command.links);
 	if (command.type === "rumour") return rumourNetwork?.startRumour(command.node);
 	const observer = observeCalls(command.type === "try" ? command.traceFrom : null);
-	// The first heartbeat starts the page's short timeout, so it waits until the Python interpreter is loaded, which
-	// takes seconds.
+	// Send the first heartbeat only after the Python interpreter has loaded. Loading takes seconds, and the first
+	// heartbeat starts the page's short timeout.
 	const load = (source: Source) =>
 		loadFunction(source, () => (calls === 0 ? observer.onCall(null) : sendHeartbeatIfDue()));
 	if (command.type === "try") {

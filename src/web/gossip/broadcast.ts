@@ -13,7 +13,8 @@ export interface Transmission {
 	readonly from: number;
 	readonly to: number;
 	/**
-	 * Milliseconds from the start of the broadcast until this copy arrived; if it did not, until just after it was sent.
+	 * Milliseconds from the start of the broadcast until this copy arrived. For a copy that did not arrive, it is just
+	 * after the time of sending.
 	 */
 	readonly arrivedMs: number;
 	/** The replay positions (0 to 1) at which this copy is sent and arrives. */
@@ -74,13 +75,15 @@ const MAX_GAP_FACTOR = 25;
  */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;
-	// After a reset, a node finds a prime again, and may announce it for the first time only then.
+	// Find when the prime was first announced. That can be long after `find.found`, if the node announced it only after
+	// being reset and finding it again.
 	const [firstSent = find.found] = find.hops
 		.flatMap(({ from, sent }) => (from === find.finder ? (sent ?? []) : []))
 		.toSorted((a, b) => a - b);
 	const start = firstSent - find.found > MAX_ANNOUNCE_DELAY_SECONDS ? firstSent : find.found;
 	const msSinceStart = (at: number): number => Math.max(0, 1_000 * (at - start));
-	// The nodes' clocks may differ, but no copy may arrive before it was sent, or be forwarded before it arrived.
+	// When each node first received the message. The nodes' clocks may differ, so times are clamped: no copy arrives
+	// before it was sent, or is forwarded before it arrived.
 	const informedMs = new Map<number, number>();
 	const hops = find.hops
 		.toSorted((a, b) => b.ttl - a.ttl)
@@ -135,8 +138,8 @@ export function hasArrived({ outcome }: Transmission): boolean {
 }
 
 /**
- * Returns a function that maps each of these times to a position of the replay. Long gaps are shortened, or one late
- * copy would squeeze all others.
+ * Returns a function that maps each of these times to a replay position from 0 to 1. Long gaps are shortened, so that
+ * one late message does not compress the rest of the replay.
  */
 function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 	const times = [...new Set([0, ...timesMs])].toSorted((a, b) => a - b);
@@ -150,7 +153,8 @@ function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 }
 
 /**
- * Returns the fraction of its link that a copy has travelled at this position. Copies that did not arrive stop halfway.
+ * Returns the fraction of its link that a copy of the message has travelled at this position. Copies that did not
+ * arrive stop halfway.
  */
 export function progressOf(transmission: Transmission, position: number): number {
 	const { start, end } = transmission;
@@ -170,7 +174,7 @@ export function hasMissed(
 	{ broadcast, position }: BroadcastProps,
 	{ id, absence, wasPresent, hasConfirmed }: ShownNode,
 ): boolean {
-	// A node that does not report to this page may have received a copy from another such node.
+	// If a node does not report to this page, we cannot tell: it may have received the message from another such node.
 	if (hasConfirmed === null) return false;
 	return (
 		broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id)

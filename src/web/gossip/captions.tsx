@@ -10,7 +10,7 @@ import { type Broadcast, type BroadcastProps, informedNodes, type ShownNode, typ
 import { countCuts, reachableNodes } from "./reachability.ts";
 import { firstCopyOver, type RumourContext } from "./rumour-context.ts";
 
-/** A silent peer is mentioned after this fraction of the time after which nodes evict (drop) it. */
+/** The fraction of the eviction timeout after which the view shows a notice about a silent peer. */
 const SILENCE_THRESHOLD = 0.7;
 const FALSE_CLAIM_SHOWN_SECONDS = 15;
 const EVICTION_SHOWN_SECONDS = 6;
@@ -92,7 +92,7 @@ function describeStart(nodes: readonly ShownNode[]): Caption {
 			detail: network.cluster !== null && "Click a node to start it.",
 		};
 	}
-	// A cluster starts its rumour only when all nodes are connected.
+	// Explain the wait: a cluster's first rumour (test broadcast) starts only when all nodes are connected.
 	const reached = reachableNodes(network.links, nodes.find(isRunning)!.id);
 	if (network.cluster !== null && nodes.some((node) => isRunning(node) && !reached.has(node.id))) {
 		return {
@@ -169,8 +169,8 @@ function describeCost({ transmissions }: Broadcast): ComponentChild {
 }
 
 /**
- * Explains why a cut did not stop the rumour. `overCutLink` is the first copy that the cut link delivered last time, if
- * any.
+ * Explains why cutting a link did not stop the rumour. `overCutLink` is the transmission by which that link informed a
+ * node of the previous rumour, if it did.
  */
 function explainCut(
 	{ firstCopies }: Broadcast,
@@ -235,7 +235,7 @@ function describePartition(
 		? "But an isolated node looks for new neighbours \u2026"
 		: "No remaining link can reconnect them.";
 	return {
-		// The cuts may come from a shared URL, or from another user of the cluster.
+		// Say "You" only if this user made a cut. Cuts may also come from a shared URL or from another user of the cluster.
 		headline: network.hasUserCut ? `You cut off ${names}` : `${names} ${cutOff.length === 1 ? "is" : "are"} cut off`,
 		emphasis: `${plural(cuts, "cut")}.`,
 		detail: compareWithMinimumCut(links, cuts) + outlook,
@@ -285,7 +285,8 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	);
 	const total = confirmed.length + unconfirmed.length;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
-	// Disconnected nodes of an assignment each find the same primes, which must not be presented as agreement.
+	// With a student's unfinished function, disconnected nodes each find the same primes. Don't present that as
+	// agreement.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {
 		return {
 			headline,
@@ -299,9 +300,10 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {
 		detail += " The others already knew a larger prime, and skipped this one.";
 	}
-	// A user's program reports nothing, not even a key, and its tests cannot be seen from outside.
+	// A node without a key is a user's own program. We cannot see whether it verified the prime, so say only "received".
 	if (network.states.some(({ key }) => key === "")) detail = `${count} have received it.`;
-	// A node can also find the prime itself, or learn it when it connects. The diagram marks it "never".
+	// Name the nodes that have the prime without receiving this message, which the diagram marks "never". They found it
+	// themselves, or learned it on connecting.
 	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
 	if (broadcast.isComplete && bypassed.length > 0) {
 		detail = `${network.namesOf(bypassed, 4)} did not receive this message, but found or learned the prime separately.`;
@@ -311,7 +313,7 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	return { headline, emphasis: describeSpread(broadcast), detail };
 }
 
-/** Whether both ends of every copy report to this page. */
+/** Whether the sender and the receiver of every copy of the message report to this page. */
 function isFullyObserved({ transmissions }: Broadcast): boolean {
 	const { watchedIds } = network;
 	return transmissions.every(({ from, to }) => watchedIds.has(from) && watchedIds.has(to));
@@ -336,7 +338,7 @@ function describeSpread(broadcast: Broadcast): string {
 
 /** Returns a notice about a peer that is silent, was evicted, or claimed a false prime; null if there is none. */
 export function peerNotice(): ComponentChild {
-	// While the cluster holds all messages, every peer is silent.
+	// Skip the notices about silent peers while the cluster is paused, since every peer is silent then.
 	if (network.cluster?.is_paused === true) return falseClaimNotice();
 	return silenceNotice() ?? evictionNotice() ?? falseClaimNotice();
 }

@@ -21,7 +21,10 @@ import { type NodeAction, Ring } from "./ring.tsx";
 import { type Cause, CLICK, findBridge, findFallback, useNewLinks, useRumourContext } from "./rumour-context.ts";
 import { SpaceTimeDiagram } from "./space-time.tsx";
 
-/** The wait between a cut and the next rumour, so that the cut has reached every node. */
+/**
+ * The delay between cutting a link and starting the next rumour (test broadcast), so that every node has applied the
+ * cut.
+ */
 const CUT_DELAY_MS = 150;
 
 /** The minimum time for which a prime is shown, since primes can follow each other faster than a replay lasts. */
@@ -140,8 +143,8 @@ export function Gossip({ children }: { readonly children?: ComponentChildren }) 
 }
 
 /**
- * The nodes whose reports on a broadcast are reliable. A node that was reset after a broadcast has forgotten its
- * copies, so they must not count as lost.
+ * Selects the nodes whose reports on a broadcast are reliable. A node that was reset afterwards has forgotten which
+ * messages it received, so it is excluded; otherwise those messages would count as lost.
  */
 function observersOf({ found }: Find): Pick<Network, "watchedIds" | "isCut" | "pausedUntil"> {
 	const { nodes, isCut, pausedUntil } = network;
@@ -188,7 +191,8 @@ function useRumourGame(
 
 	const startRumour = async (node: number, cause: Cause): Promise<void> => {
 		network.starter = node;
-		// A rumour that only fills an empty view gives way to the first prime.
+		// Switch the view to the latest rumour. If the view was empty (outside a class), leave it following primes, so that
+		// the first prime replaces this rumour.
 		if (broadcast !== null || network.isClass) network.replayedKey = null;
 		redraw();
 		const response = await send(`${node}/rumour${network.isClass ? `?hops=${CLASS_RUMOUR_HOPS}` : ""}`);
@@ -227,7 +231,7 @@ function useRumourGame(
  */
 function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const { agreed: confirmedBy = {}, exponent = 0, found: sentAt = Infinity } = broadcast?.find ?? {};
-	// A node whose id cannot be read may also be among the foreign ones, so it would be drawn twice.
+	// Skip unreadable nodes whose id is unknown. They may also be in `foreignNodes`, and would be drawn twice.
 	const identified = network.nodes.filter((node) => node.id !== null || !network.isUnreadable(node));
 	const watched = identified.map((node): ShownNode => {
 		const { state, name, index } = node;

@@ -28,8 +28,8 @@ export function useReplay(broadcast: Broadcast | null) {
 		setPosition(target);
 	};
 
-	// This runs during rendering, not in an effect. Preact then renders again at once, so the old position is never shown
-	// with a new broadcast.
+	// Restart the replay for a new broadcast during rendering, not in an effect. Preact then re-renders immediately, so
+	// the new broadcast is never shown at the old position.
 	const lastRendered = useRef(broadcast);
 	const previous = lastRendered.current;
 	lastRendered.current = broadcast;
@@ -45,7 +45,7 @@ export function useReplay(broadcast: Broadcast | null) {
 	const advance = (ms: number) =>
 		setPosition((current) => (prefersReducedMotion() ? 1 : Math.min(1, current + ms / REPLAY_MS)));
 	useAnimationFrames(isPlaying && isReady && position < 1, advance);
-	/** The positions at which a node receives its first copy, and the end. */
+	/** The replay positions at which the step buttons stop: wherever a node first receives the message, and the end. */
 	const stops = (): number[] => [...(broadcast?.firstCopies.values() ?? [])].map((copy) => copy?.end ?? 0).concat(1);
 	return {
 		position,

@@ -50,7 +50,7 @@ export function Ring(props: RingProps) {
 	const transmissions = (broadcast?.transmissions ?? []).filter(({ from, to }) => points.has(from) && points.has(to));
 	const linkClasses = classifyLinks(transmissions, props);
 	const openKeys = new Set(links.map(({ key }) => key));
-	/** Links that carried a copy and have been closed since. */
+	/** The links that carried a copy of the message but have since been closed. */
 	const closedLinks = [...linkClasses].filter(([key]) => !openKeys.has(key));
 	const inTransit = transmissions.filter(
 		({ start, end, outcome }) => start < position && (end > position || outcome === "in transit"),
@@ -164,8 +164,8 @@ export function Ring(props: RingProps) {
 }
 
 /**
- * Returns the CSS class of each link that has carried a copy so far: "delivered" if it gave a node its first copy,
- * otherwise "duplicate". The link of the `fallback`, the copy that made up for a cut, is highlighted.
+ * Returns the CSS class of each link that has carried a copy of the message so far: "delivered" if it gave a node its
+ * first copy, otherwise "duplicate". The link of the `fallback`, the copy that made up for a cut, is highlighted.
  */
 function classifyLinks(
 	transmissions: readonly Transmission[],
@@ -191,7 +191,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	const limits = network.isClass ? CLASS_LIMITS : null;
 	const hasSpokes = count > (limits?.nodesWithHorizontalNames ?? MAX_NODES_WITH_HORIZONTAL_NAMES) && !isCrowded;
 	const maxNameLength = limits?.nameLength ?? (isNarrow ? 11 : 16);
-	// Where "5001 Cole" would leave no room for the ring, it takes two lines, or only the port is shown.
+	// If a label such as "5001 Cole" would leave no room for the ring, split it into two lines or show only the port.
 	const linesOf = ({ id, name }: ShownNode): string[] => {
 		const port = String(id);
 		if (!name.startsWith(`${port} `) || !(isNarrow || hasSpokes)) return [truncate(name, maxNameLength)];

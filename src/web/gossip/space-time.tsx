@@ -14,7 +14,7 @@ const MAX_ROW_HEIGHT = 38;
 const MIN_NORMAL_ROW_HEIGHT = 20;
 /** Rows with less height than this get no labels. */
 const MIN_LABELLED_ROW_HEIGHT = 11;
-/** The CSS class of a copy's line, by the copy's outcome. */
+/** The CSS class of the line that represents a message, by the message's outcome. */
 const LINE_CLASSES = {
 	"first copy": "delivered",
 	duplicate: "duplicate",
@@ -61,17 +61,17 @@ export function SpaceTimeDiagram(props: BroadcastProps) {
 		const progress = progressOf(transmission, position);
 		const tip = interpolate({ x: x(start), y: y(from) }, { x: x(end), y: y(to) }, progress);
 		const finalClass = transmission === fallback ? "fallback" : LINE_CLASSES[outcome];
-		// All copies look alike until they arrive.
+		// A message in transit is drawn as "delivered". Its real outcome is shown only once it arrives.
 		const className = progress < 1 && end > position ? "delivered" : finalClass;
 		paths[className] += `M${x(start).toFixed(1)} ${y(from).toFixed(1)}L${tip.x.toFixed(1)} ${tip.y.toFixed(1)}`;
-		// A label goes just before the receiver's row, unless another label is in the way.
+		// The ttl label goes just before the receiver's row, unless another label is in the way.
 		const share = Math.max(0.5, 1 - (0.4 * rowHeight) / Math.abs(tip.y - y(from)));
 		const label = { ...interpolate({ x: x(start), y: y(from) }, tip, share), ttl: transmission.ttl };
 		const isCovered = ({ x: otherX, y: otherY }: Point): boolean => Math.hypot(otherX - label.x, otherY - label.y) < 11;
 		if (end <= position && rowHeight >= MIN_NORMAL_ROW_HEIGHT && !ttlLabels.some(isCovered)) ttlLabels.push(label);
 	}
 	const drawRow = (id: number) => {
-		// null for the originator, undefined for a node that did not receive the message.
+		// `firstCopy` is null for the originator, undefined for a node that did not receive the message.
 		const firstCopy = broadcast?.firstCopies.get(id);
 		const receivedAt = firstCopy === null ? 0 : (firstCopy?.end ?? Infinity);
 		const hasReceived = receivedAt <= position;

@@ -1,4 +1,5 @@
-// Finds the students among the files that a lecturer has chosen in the browser's dialog.
+// Adapts the files that a lecturer has chosen on the grading page to the code that the CLI also uses, which divides
+// them into students (teaching/grading/download.ts).
 import { MAX_SOURCE_BYTES, TOO_LARGE } from "../../teaching/grading/limits.ts";
 import {
 	type ClassWork,

@@ -1,5 +1,5 @@
-// The script inside the frame of worker-frame.ts. Each message ends the worker before it, and may
-// start a new one. Its first port gets null at once, and later the worker's uncaught errors.
+// The script inside the frame of worker-frame.ts. Each message terminates the current worker, and may start a new one.
+// The message's first port receives null immediately as an acknowledgement, and later the worker's uncaught errors.
 let worker;
 addEventListener("message", ({ source: sender, data: { source, command }, ports: [reply, ...ports] }) => {
 	if (sender !== parent) return;

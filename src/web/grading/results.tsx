@@ -67,7 +67,7 @@ function describeProgress({ stage, rows, total }: Progress): string {
 }
 
 function Downloads({ rows }: { readonly rows: readonly Row[] }) {
-	// Half of a surrogate pair, which an error text may have, cannot be part of a URL.
+	// Replace lone surrogates, which an error message may contain, because they cannot be encoded in a URL.
 	const csv = formatRowsAsCsv(rows).replaceAll(/\p{Cs}/gu, "?");
 	return (
 		<>

@@ -1,4 +1,5 @@
-// What the exercise's worker (../exercise/worker.ts) does for the grading of files (sandbox.ts).
+// The worker's side of grading in the browser (sandbox.ts is the page's side). It runs inside the exercise's Web Worker
+// (../exercise/worker.ts), and either checks one submission or makes a snapshot of Python's memory.
 import { loadJavaScript } from "../../teaching/exercise/load-javascript.ts";
 import { type Job, SubmissionChecker, type WorkerMessage } from "../../teaching/grading/grade-submission.ts";
 import type { PythonFiles } from "../exercise/python-files.ts";
@@ -21,7 +22,7 @@ export async function executeInSandbox(command: SandboxCommand): Promise<void> {
 		return postMessage(await withSnapshot(command.python).catch((error: unknown) => ({ reason: String(error) })));
 	}
 	const { job, python, port } = command;
-	// Bound now, so that code which replaces the method does not get hold of the port.
+	// Bind postMessage before the student's code runs, so that it cannot capture the port by replacing that method.
 	const post: (message: WorkerMessage) => void = port.postMessage.bind(port);
 	if (await canFetch()) {
 		return post({ type: "broken", reason: "This browser cannot block network access for submissions" });

@@ -43,8 +43,8 @@ export function gradeInSandbox(submission: Submission | Unreadable): Promise<Rep
 }
 
 /**
- * Runs a Python job in a new worker. Python's memory is limited inside the worker, which can therefore share the page's
- * process.
+ * Runs a Python job in a new worker. Unlike JavaScript, it needs no sandboxed frame, because the worker itself limits
+ * Python's memory.
  */
 async function runPython(job: Job): Promise<Run> {
 	const python = await (snapshot ??= makeSnapshot());
@@ -88,7 +88,7 @@ async function runInWorker(
 	python: PythonFiles | null,
 	startWorker: WorkerFrame["startWorker"],
 ): Promise<Run> {
-	// The student's code can post on the worker's own channel, but has no reference to this one.
+	// Receive the results on a private channel, since the student's code can post messages on the worker's default one.
 	const { port1, port2 } = new MessageChannel();
 	let readAt = performance.now();
 	const elapsedMs = (): number => {
@@ -112,7 +112,8 @@ async function runInWorker(
 }
 
 async function blockNetwork(): Promise<void> {
-	// Load Python now, before the policy blocks the network. A failure matters only if a submission needs Python.
+	// Load Python now, before the Content-Security-Policy blocks the network. A failure matters only if a submission
+	// needs Python.
 	await loadInterpreter("py").catch(() => {});
 	const meta = Object.assign(document.createElement("meta"), { httpEquiv: "Content-Security-Policy", content: POLICY });
 	document.head.append(meta);
@@ -126,7 +127,7 @@ async function makeSnapshot(): Promise<PythonFiles> {
 	const python = await loadInterpreter("py").catch((error: Error) => {
 		throw new GradingError(`${error.message}. Then reload the page`);
 	});
-	// The worker is kept alive, because the browser then shares its compiled code with the other workers.
+	// This worker is never terminated: while it lives, the browser shares its compiled code with the other workers.
 	const worker = new InlineWorker();
 	const answer = await new Promise<SnapshotAnswer>((resolve) => {
 		worker.addEventListener("message", ({ data }: MessageEvent<SnapshotAnswer>) => resolve(data));

@@ -1,5 +1,6 @@
-// The "Overview" view, which a club member's dashboard shows first. daemon/state/describe/overview.ts decides what it
-// says.
+// The "Overview" view, which the dashboard shows first if its node belongs to a club (a group that shares a search). It
+// has the club's progress and members, and this node's tests and results. daemon/state/describe/overview.ts decides
+// what it says.
 import { primeBanners } from "../../daemon/state/describe/prime-banners.ts";
 import type { OverviewTable, Tone } from "../../daemon/state/describe/overview-parts.ts";
 import { overviewOf } from "../../daemon/state/describe/overview.ts";

@@ -10,13 +10,18 @@ import type { ToNode } from "./node-worker.ts";
 /** How many nodes this one connects to. With several, it stays in the network if a link fails. */
 const LINK_COUNT = 3;
 const MIN_BATTERY_LEVEL = 0.2;
-/** The server is asked at most this often: for the names of new visitors, and whether it is still there. */
+/**
+ * The minimum interval between requests to the server, which fetch new visitors' names and check that it is running.
+ */
 const REQUEST_INTERVAL_MS = 2_000;
 /** The timeout for requests to the server. Without it, a phone that has left the Wi-Fi would wait for minutes. */
 const REQUEST_TIMEOUT_MS = 10_000;
 /** A node that has no neighbours for this long, although the server answers, is probably being refused. */
 const REFUSED_AFTER_MS = 20_000;
-/** After this time the visitor is told that the node has not started. A frozen tab may hold its database. */
+/**
+ * How long to wait before telling the visitor that the node has not started. That can happen if a frozen tab is
+ * blocking the node's database.
+ */
 const SLOW_START_MS = 15_000;
 
 export async function fetchNetworkInfo(): Promise<NetworkInfo> {
@@ -39,7 +44,7 @@ export class BrowserNode {
 	/** The error that has ended the node's worker, if any. */
 	crash: string | null = null;
 	onChange: () => void = () => {};
-	/** The server's latest answer. */
+	/** The server's latest description of the network. */
 	#network: NetworkInfo;
 	#namesRequestedAt = 0;
 	readonly #worker = new Worker(new URL("./node-worker.ts", import.meta.url), { type: "module" });
@@ -56,8 +61,8 @@ export class BrowserNode {
 			this.onChange();
 		});
 		this.#worker.addEventListener("error", ({ message }) => this.#onCrash(message || "its script could not be loaded"));
-		// WebKit freezes the workers of a page that it keeps for the Back button. One that is frozen in a transaction would
-		// block the database for the next page.
+		// Stop the workers when the visitor leaves the page. WebKit would freeze them for its back/forward cache, and a
+		// worker that is frozen in a transaction blocks the database for the next page.
 		addEventListener("pagehide", () => this.#stop());
 		addEventListener("pageshow", ({ persisted }) => persisted && location.reload());
 		const shuffled = network.nodes.map(({ id }) => ({ id, rank: Math.random() })).toSorted((a, b) => a.rank - b.rank);
@@ -125,7 +130,7 @@ export class BrowserNode {
 			}
 			const hasAnswered = await this.#refreshNetwork();
 			const { nodes, is_class: isClass } = this.#network;
-			// The server now runs other nodes, or a class, so this node could never connect again.
+			// Reload if the server now runs different nodes or a class, since this node could never reconnect.
 			if (isClass || (nodes.length > 0 && !nodes.some(({ id }) => dialled.includes(id)))) return location.reload();
 			unexplainedMs = hasAnswered ? unexplainedMs + REQUEST_INTERVAL_MS : 0;
 			if (hasAnswered) this.isolation = unexplainedMs < REFUSED_AFTER_MS ? "connecting" : "refused";

@@ -5,8 +5,8 @@
 //   that fails is therefore repeated once on a new connection.
 // - They delete the database, when the user clears the site's data or space runs out. It is then
 //   written again from the node's memory.
-// - They share it between tabs. If two tabs published results with the same key, its journal would
-//   fork and the key would be rejected. So only the tab that opened the database last can write: it
+// - They share it between tabs. If two tabs published results with the same key, its signed log would
+//   fork, and peers would reject the key. So only the tab that opened the database last can write: it
 //   stores a random token as "owner", and each write checks that token in its own transaction. Web
 //   Locks cannot be used instead, because browsers do not offer them over plain HTTP.
 import { DATABASE_NAME, FORMAT_VERSION, STORES } from "./stored-format.ts";
@@ -98,7 +98,7 @@ async function connect(): Promise<IDBDatabase> {
 	request.addEventListener("upgradeneeded", () => STORES.forEach((store) => request.result.createObjectStore(store)));
 	await finished(request, "success", "error");
 	const connection = request.result;
-	// An open connection would block a tab with a later version, which has to upgrade the database.
+	// Close the connection when a tab with a later version needs to upgrade the database, which it would otherwise block.
 	connection.addEventListener("versionchange", () => connection.close());
 	return connection;
 }

@@ -24,7 +24,7 @@ export interface NodeStatus extends TestStatus {
 		readonly seconds: number | null;
 	}[];
 	readonly broadcast: PassingBroadcast | null;
-	/** Set while the browser refuses to store the node's results, which holds them back. */
+	/** True while the browser fails to store the node's results. They are not published until they are stored. */
 	readonly isStorageFailing: boolean;
 	/** Set once another tab has taken the node over (see database.ts). The page then ends the worker. */
 	readonly hasMoved?: true;

@@ -145,8 +145,8 @@ function wasFoundDuringVisit({ isOwnFind, seconds }: NodeStatus["primes"][number
 }
 
 /**
- * Shows a historic prime, and how long this device took to test it: the latest such prime that it found during this
- * visit, or else the benchmark's.
+ * Shows a historic prime, and how long this device took to test it. It is the latest historic prime that the device
+ * found during this visit, or else the one used as a benchmark.
  */
 function Comparison({ node }: { readonly node: BrowserNode }) {
 	const { primes, benchmarkSeconds } = node.status;

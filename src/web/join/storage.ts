@@ -28,10 +28,10 @@ const TAKEOVER_POLL_INTERVAL_MS = 500;
 export class BrowserStorage {
 	/** The secret from which the node's key is derived. */
 	seed: Uint8Array = newSeed();
-	/** The state that a test has saved last. */
+	/** The most recently saved state of a primality test. */
 	unfinishedTest: SequenceState | null = null;
 	#database: Database | null = null;
-	/** The batches of each journal, by key. */
+	/** The batches of results in each journal (signed log), by its owner's public key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
 	/** The changes that are already in memory, each with the batches that it added. */
 	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
@@ -41,7 +41,7 @@ export class BrowserStorage {
 	static async open(): Promise<BrowserStorage> {
 		const storage = new BrowserStorage();
 		const database = new Database(storage.#writeEverything);
-		// The takeover comes first, so that the previous owner cannot add anything to what is read.
+		// Take over the database before reading it, so that another tab cannot write to it after the read.
 		const stored = await database
 			.takeOver()
 			.then(() =>
@@ -60,7 +60,7 @@ export class BrowserStorage {
 		storage.#database = database;
 		storage.#notes = decodeNotes(notes);
 		storage.unfinishedTest = decodeTest(test);
-		// Peers reject a key that has signed a wrong result, so it is replaced.
+		// The stored key is replaced by a new one if it has signed a wrong result, because peers reject such a key.
 		const isRetired = (): boolean =>
 			storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
 		if (seed !== undefined && !isRetired()) storage.seed = seed;
@@ -70,8 +70,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Whether another tab has opened the database since this one did. Waits for all earlier writes, and for as long as
-	 * the database fails.
+	 * Whether another tab has opened the database since this one did. Waits for all earlier writes, and retries until the
+	 * database answers.
 	 */
 	async isTakenOver(): Promise<boolean> {
 		for (;;) {
@@ -179,7 +179,7 @@ export class BrowserStorage {
 		const notes = this.#notes;
 		this.#notes = {
 			...notes,
-			// `standing` holds the new `known` and `wrong`, if they have changed.
+			// `standing` holds the new lists of trusted (`known`) and rejected (`wrong`) keys, if they have changed.
 			...change.standing,
 			...(change.rejectedKey !== undefined && { wrong: [...notes.wrong, change.rejectedKey] }),
 			forks: [...notes.forks, ...forks],

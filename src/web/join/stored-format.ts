@@ -18,7 +18,7 @@ export const DATABASE_NAME = "gimps-node";
 export const FORMAT_VERSION = 1;
 export const STORES = ["pages", "values"] as const;
 
-// Batches
+// Batches: the signed blocks of results that make up a journal.
 
 type StoredRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
@@ -49,7 +49,7 @@ export function decodeBatch({ page, hash }: StoredBatch): HashedBatch {
 	return { batch: page, hash };
 }
 
-// Notes
+// Notes: the node's remaining state, stored as a single value.
 
 /** Everything that the node remembers, apart from its key, the journals and the unfinished test. */
 export interface Notes extends Omit<RestoredSearch, "journals" | "needsRecovery"> {
@@ -76,11 +76,11 @@ export interface StoredNotes {
 		readonly until: number;
 		readonly from?: number;
 	} | null;
-	/** Results of this node that are in no batch yet. */
+	/** This node's results that have not yet been published in a signed batch. */
 	readonly unwritten: readonly StoredRecord[];
 	/**
-	 * The tests in progress, queued checks and own mistakes, as the same JSON text as in a daemon's database. Missing in
-	 * earlier versions.
+	 * The node's tests in progress, its queued checks of other results, and its own wrong results, as the same JSON text
+	 * as in a daemon's database. Missing in earlier versions.
 	 */
 	readonly agenda?: string | undefined;
 }

@@ -20,7 +20,7 @@ function useClassNetwork(): ClassNetwork | null {
 			const response = await fetch("class/network", { signal: AbortSignal.timeout(3 * REFRESH_INTERVAL_MS) });
 			setNetwork((await response.json()) as ClassNetwork);
 		};
-		// The student's status line reports a class that cannot be reached.
+		// Ignore failures here: the student's status line already reports a class that cannot be reached.
 		const refresh = (): void => void (document.hidden || load().catch(() => {}));
 		refresh();
 		const timer = setInterval(refresh, REFRESH_INTERVAL_MS);

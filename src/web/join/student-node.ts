@@ -88,7 +88,8 @@ export class StudentNode {
 		this.#socket = socket;
 		const listening = new AbortController();
 		const { signal } = listening;
-		// After a change of network a browser may take minutes to report the end of the old connection.
+		// Drops this connection and schedules a new one. It also runs after a silence, because a browser may take minutes
+		// to notice a dead connection after a change of network.
 		const giveUp = (): void => {
 			clearTimeout(silence);
 			listening.abort();
@@ -132,12 +133,13 @@ export class StudentNode {
 			this.error = message.reason;
 			this.onChange();
 		} else if (message.type === "heartbeat") {
-			// The page's own timer may run only once a minute while its tab is hidden.
+			// Answer the teacher's heartbeat directly, since our own timer may fire only once a minute in a hidden tab.
 			this.#sendHeartbeat();
 		} else if (message.type === "peers") {
 			this.#sendToNode(message);
 		} else if (message.type !== "meet") {
-			// "meet" announces a new node. Only programs outside a browser have to prepare for that.
+			// The remaining messages are link events. "meet", which announces a new node, matters only to programs outside a
+			// browser.
 			this.#trackLink(message);
 			this.#sendToNode(message);
 		}

@@ -122,7 +122,7 @@ async function load(source: Source, grade: Progress): Promise<void> {
 
 function start({ id, caller, kernel, enginePort }: Start): void {
 	ownId = id;
-	// The random start keeps a restarted worker from reusing the numbers of its earlier links.
+	// Start the link numbers at a random offset, so that a restarted worker does not reuse earlier ones.
 	lastLink = id * LINK_RANGE_SIZE + Math.floor(Math.random() * (LINK_RANGE_SIZE / 2));
 	connectEngine(enginePort);
 	sendToEngine({ type: "kernel", bytes: kernel });
@@ -191,7 +191,7 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 		send: ({ to, message }) => {
 			const isGreeting = message.msg_type === "PRIME" && message.msg_originator !== id && message.ttl === 0;
 			if (isGreeting && !abilities.forwards) return;
-			// A test broadcast from the teacher's page is sent on in this node's own name.
+			// When forwarding a test broadcast that the teacher injected, name this node as its originator.
 			const text = JSON.stringify(
 				wireForm(message.msg_originator === caller ? { ...message, msg_originator: id } : message),
 			);
@@ -202,7 +202,8 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 		"close-link": ({ link }) => hangUp(link),
 		dial: ({ address }) => {
 			const peer = Number(address.split(":").at(-1));
-			// More links would multiply the copies of a function that does not notice duplicates.
+			// Refuse extra links until the student's function passes the required rules. If it does not detect duplicates,
+			// more links would multiply the traffic.
 			if (peer === caller || peer === id || !abilities.relays) {
 				feedLater({ type: "dial-failed", address, reason: "refused" });
 			} else dial(peer);

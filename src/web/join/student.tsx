@@ -12,7 +12,8 @@ import "./student.css";
 export function Student({ name, kernel }: { readonly name: string; readonly kernel: ArrayBuffer }) {
 	const node = useMemo(() => new StudentNode(name, kernel), []);
 	node.onChange = useRedraw();
-	// A visit always starts with the exercise, whose function keeps running during the challenge.
+	// A visit always starts with the exercise. The student's node keeps running the exercise's function during the
+	// challenge.
 	const [task, setTask] = useState<Task>("exercise");
 	return (
 		<Exercise
@@ -38,7 +39,7 @@ export function Student({ name, kernel }: { readonly name: string; readonly kern
 
 function Status({ name, node }: { readonly name: string; readonly node: StudentNode }) {
 	let problem = node.error === "" ? "" : `But ${node.error}.`;
-	// Browsers store drafts per origin, so they would not follow the class to a new address.
+	// Remind the student to save: browsers store drafts per origin, so they are not available at a new class address.
 	if (node.id !== null && !node.isConnected) {
 		problem = "Reconnecting to the class... If the teacher shows a new address, save your code before you open it.";
 	}

@@ -15,7 +15,7 @@ type Purpose = "search" | "claim";
 
 interface Run {
 	readonly waiting: Map<Purpose, (outcome: Outcome | null) => void>;
-	/** Receives a factor, if one is found. Set only while the search would accept a factor instead of a residue. */
+	/** Receives a factor, if one is found. Set only while the node's search is waiting and does not need a full test. */
 	onFactor?: ((outcome: Factor) => void) | undefined;
 	done: number;
 }
@@ -61,7 +61,7 @@ export class Tester {
 		return new Promise((resolve) => run.waiting.set(purpose, resolve));
 	}
 
-	/** Like the search's test(), but resolves with a factor if the number has an easy one. */
+	/** Like test(exponent, "search"), but tries trial factoring first, and resolves with the factor if it finds one. */
 	factorOrTest(exponent: number): Promise<Outcome | Factor | null> {
 		if (this.#running.has(exponent)) return this.test(exponent, "search");
 		return new Promise((resolve) =>
@@ -69,7 +69,9 @@ export class Tester {
 		);
 	}
 
-	/** Cancels the search's test. The run continues if a claim is waiting for it. */
+	/**
+	 * Cancels the test that the node's own search requested. The test continues if it is also verifying a peer's claim.
+	 */
 	cancel(exponent: number): void {
 		const run = this.#running.get(exponent);
 		if (run === undefined) return;
@@ -126,7 +128,7 @@ export class Tester {
 			waiting.delete("search");
 			onFactor({ kind: "factor", factor });
 		}
-		// A claim or a double check that has joined the run still needs the residue.
+		// Run the full test anyway if a peer's claim or a double check is waiting for this exponent: they need the residue.
 		if (waiting.size > 0) this.#start(exponent, { waiting, done: 0 });
 		else this.#onStatus({ testCount: ++this.#testCount });
 	}

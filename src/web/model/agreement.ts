@@ -25,14 +25,15 @@ export function connectivityOf(states: readonly ShownState[], isCut: (a: number,
 	return { groups: groups.length, isFullMesh };
 }
 
-/** The distinct nodes that are credited with this prime by the nodes whose largest prime it is. */
+/** Lists the distinct finders that nodes credit with this prime, considering only nodes for which it is the largest. */
 export function creditedFinders(states: readonly ShownState[], exponent: number): number[] {
 	return [...new Set(states.flatMap((state) => (state.biggest_prime === exponent ? state.biggest_prime_sender : [])))];
 }
 
 /**
- * Returns the latest PRIME for which a node credited the forwarder, although that forwarder never announced the prime
- * to it. In a full mesh most first copies come straight from the finder, so the next prime usually hides this mistake.
+ * Detects a common student mistake: crediting a PRIME's forwarder instead of its originator. Returns the latest PRIME
+ * for which this node did so. Earlier primes are searched too, because in a full mesh most primes come straight from
+ * their finder, so the next one usually hides the mistake.
  */
 export function findMiscredited({ discoveries }: ShownState, lines: readonly LogLine[]): Message | undefined {
 	const primes = lines.filter((line): line is Message => line.kind === "message" && line.type === "PRIME");
@@ -40,7 +41,8 @@ export function findMiscredited({ discoveries }: ShownState, lines: readonly Log
 		const copies = primes.filter(({ data, received }) => received && data === exponent);
 		const forwarded = copies.find(({ from, msg_originator }) => from === finder && msg_originator !== finder);
 		if (forwarded === undefined) continue;
-		// Another node with the same mistake may repeat its wrong credit, but then with the original msg_id.
+		// The credit is right if the forwarder also announced the prime itself. That requires a different msg_id: a copy
+		// with the same one comes from another node that makes the same mistake.
 		if (!copies.some((copy) => copy.msg_originator === finder && copy.msg_id !== forwarded.msg_id)) return forwarded;
 	}
 	return undefined;

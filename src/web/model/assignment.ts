@@ -1,4 +1,5 @@
-// Prepares the state of `cluster --respond` for the dashboard.
+// Prepares the check of a student's file (`gimps-node cluster --respond FILE`) for display on the dashboard: the rules
+// that pass, the advice, and the nodes' errors.
 import { reportsError } from "../../teaching/exercise/errors.ts";
 import { network, type ShownAssignment } from "./network.ts";
 

@@ -19,8 +19,8 @@ addEventListener("connect", (event) => {
 			return;
 		}
 		tabs.add(tab);
-		// A new stream starts with the complete state, which the new tab needs. The other tabs ignore what they already
-		// know.
+		// Reopen the stream, because it starts with the complete state, which the new tab needs. The other tabs ignore what
+		// they already know.
 		closeStream();
 		closeStream = openStream(url, (update) => tabs.forEach((port) => port.postMessage(update)));
 	});

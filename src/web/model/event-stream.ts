@@ -55,6 +55,6 @@ export function followServer(onUpdate: (update: StreamUpdate) => void): void {
 	worker.port.start();
 	worker.port.postMessage(url);
 	addEventListener("pagehide", () => worker.port.postMessage(null));
-	// The browser may restore the page from its back/forward cache.
+	// Subscribe again if the browser restores the page from its back/forward cache.
 	addEventListener("pageshow", ({ persisted }) => persisted && worker.port.postMessage(url));
 }

@@ -22,8 +22,9 @@ export function isIntroduction({ type, data, ttl }: Message): boolean {
 }
 
 /**
- * Places each output line right after the message that was being handled, and so before the replies to it. Other output
- * is placed by its time. `lines` and the result are ordered newest first, and `output` oldest first.
+ * Merges the output of the user's code into a node's log. Each output line goes right after the message that was being
+ * handled, and so before the replies to it; other output is placed by its time. `lines` and the result are ordered
+ * newest first, and `output` oldest first.
  */
 export function withOutput(lines: readonly LogLine[], output: RespondState["output"]): readonly Line[] {
 	if (output.length === 0) return lines;

@@ -30,7 +30,7 @@ export class LogView {
 			const drawn = this.isPaused ? this.#drawn.get(node) : undefined;
 			if (drawn === undefined) this.#drawn.set(node, node.lines);
 			else {
-				// A message may be selected before all nodes have reported their copies.
+				// Even while paused, add copies of the selected message that the node reports late.
 				const late = node.entries.filter((line) => this.isSelectedMessage(line) && !drawn.includes(line));
 				if (late.length > 0) this.#drawn.set(node, [...late, ...drawn]);
 			}
@@ -43,8 +43,8 @@ export class LogView {
 	}
 
 	/**
-	 * The rows of a node's log. Routine lines are collapsed only to make room for PRIMEs, so not while PRIMEs are hidden
-	 * or absent.
+	 * Returns the rows of a node's log. Routine lines such as PINGs are collapsed to make room for PRIMEs, so nothing is
+	 * collapsed if no PRIME is shown.
 	 */
 	rowsOf(node: NodeRecord): Row[] {
 		const lines = this.linesOf(node);

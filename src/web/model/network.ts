@@ -115,8 +115,8 @@ export class Network {
 	/** What the gossip view replays: NEWEST_PRIME, the findKey() of a prime, or null for the latest rumour. */
 	replayedKey: string | null = NEWEST_PRIME;
 	/**
-	 * The node at which the gossip view repeats a rumour, for example after a cut; null for the one that started the
-	 * latest.
+	 * The node at which the gossip view starts its next rumour (test broadcast), for example after a cut. If null, it
+	 * uses the originator of the displayed broadcast.
 	 */
 	starter: number | null = null;
 	/** Whether the user has cut a link in the gossip view since the page was opened. */
@@ -152,7 +152,7 @@ export class Network {
 		else if (event === "reach") node?.setReachable(fields["reachable"] === true, textOf(fields["reason"], 1_000));
 		else if (event === "state" && node !== undefined) {
 			node.setState(fields["state"], numberOf(fields["behind"]) ?? undefined);
-			// A class is shown by the names of its students, who never see their ports.
+			// In a class, label each node with just the student's name, since students never see their port numbers.
 			if (this.isClass) node.name = node.state!.name;
 			node.pid = this.processOf(node)?.pid ?? null;
 		} else if (event === "message" && node !== undefined) {
@@ -210,7 +210,10 @@ export class Network {
 	readonly isCut = (a: number, b: number): boolean =>
 		this.cluster?.cut.some((pair) => pair.includes(a) && pair.includes(b)) === true;
 
-	/** Whether a node that counts as stopped may well be running: it needs a password, or has never answered. */
+	/**
+	 * Whether the dashboard cannot read a node that may well be running: the node needs a password, or has never
+	 * answered.
+	 */
 	isUnreadable(node: NodeRecord): boolean {
 		return node.isLocked || (node.isReachable === false && node.id === null);
 	}
@@ -224,7 +227,7 @@ export class Network {
 		// The cluster has not started this node yet.
 		if (process.pid === null && process.ended_at === null) return "starting";
 		if (isReachable === null) return process.pid === null ? "stopped" : "unknown";
-		// A process that has responded before, and no longer does, hangs: it counts as stopped.
+		// A new process is still starting. One that has responded before and no longer does is hung, and counts as stopped.
 		const isNewProcess = process.pid !== null && process.pid !== node.pid;
 		return isNewProcess || process.starts_at !== null ? "starting" : "stopped";
 	}
@@ -245,8 +248,8 @@ export class Network {
 	}
 
 	/**
-	 * Applies the list of nodes, which the server sends at the start of each stream and when it adds a node. If the old
-	 * nodes are not on it, this is another network.
+	 * Applies the list of nodes, which the server sends at the start of each stream and when it adds a node. If the known
+	 * nodes are not on it, the server is running a different network, and the model is cleared.
 	 */
 	#setNodes(list: readonly unknown[]): void {
 		this.hasNodeList = true;
@@ -260,7 +263,9 @@ export class Network {
 		});
 	}
 
-	/** Forgets a broadcast once every node that had accepted or started it has started over. */
+	/**
+	 * Forgets each broadcast for which all nodes that accepted or started it have since been reset or given a new key.
+	 */
 	#dropEarlierRuns(): void {
 		const startedOver = new Map(this.nodes.map(({ id, startedOverAt }) => [id, startedOverAt]));
 		const isAfterStart = (id: number, time: number): boolean => time >= (startedOver.get(id) ?? 0);
@@ -283,8 +288,8 @@ export class Network {
 	}
 
 	/**
-	 * If a watched node's log line involves a foreign node, adds it to that node's log. The direction of a message is
-	 * reversed.
+	 * If a log line involves a foreign node (one that does not report to the dashboard), copies the line into that node's
+	 * log, with the direction of the message reversed.
 	 */
 	#copyToForeignLog(line: LogLine): void {
 		const logOf = (peer: number | null) => this.foreignNodes.find(({ id }) => id === peer)?.record;
@@ -325,8 +330,8 @@ export type ForeignNode = ReturnType<typeof describeForeignNode>;
 type ForeignHistory = { readonly record: NodeRecord; readonly linked: readonly number[]; readonly joinedAt: number };
 
 /**
- * Combines what the watched nodes report about a foreign node. Its log and the time at which it joined carry over from
- * the previous description.
+ * Describes a foreign node (one that does not report to the dashboard) from what the reporting nodes know about it. Its
+ * log and the time at which it joined carry over from `previous`.
  */
 function describeForeignNode(id: number, states: readonly ShownState[], previous?: ForeignHistory) {
 	const reports = states.flatMap(({ id: reporter, acquaintances }) =>
@@ -340,16 +345,16 @@ function describeForeignNode(id: number, states: readonly ShownState[], previous
 	const violations = reports.flatMap(({ reporter, faults }) => faults.map((violation) => ({ ...violation, reporter })));
 	return {
 		id,
-		/** The foreign node's messages, from the logs of the watched nodes. */
+		/** This node's messages, collected from the logs of the nodes that report to the dashboard. */
 		record: previous?.record ?? new NodeRecord(-1, "", id),
-		/** The watched nodes that are connected to the foreign node. */
+		/** The ids of the reporting nodes that are connected to this node. */
 		linked: states.filter(({ linked }) => linked.includes(id)).map((state) => state.id),
-		/** Since when the foreign node has been connected to any watched node, in Unix seconds; 0 if unknown. */
+		/** Since when this node has been connected to any reporting node, in Unix seconds; 0 if unknown. */
 		joinedAt: linkedSince.length === 0 ? 0 : Math.min(...linkedSince),
 		/** The time of the foreign node's last message, in Unix seconds; 0 before the first. */
 		lastSeen: Math.max(0, ...reports.map(({ heard }) => heard ?? 0)),
 		evictedBy: reports.filter(({ evicted }) => evicted !== null).map(({ reporter }) => reporter),
-		/** How many messages the watched nodes received from the foreign node, and sent to it. */
+		/** How many messages the reporting nodes have received from this node, and sent to it. */
 		received: sum(reports.map((report) => report.messages_received)),
 		sent: sum(reports.map((report) => report.messages_sent)),
 		/** The foreign node's protocol violations, newest first. */

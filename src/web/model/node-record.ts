@@ -54,7 +54,8 @@ export class NodeRecord {
 
 	/** The node's log entries together with the output of the user's code, newest first. */
 	get lines(): readonly Line[] {
-		// Keep what the file printed while loading, although an assignment's nodes are reset right afterwards.
+		// Drop output from before the last reset, but keep what the user's file printed while loading: `cluster --respond`
+		// resets the nodes right after each load.
 		const output = this.state?.respond?.output.filter((line) => line.message === null || this.#isCurrent(line));
 		return withOutput(this.entries, output ?? []);
 	}

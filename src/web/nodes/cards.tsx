@@ -90,11 +90,11 @@ function explainAbsence(node: NodeRecord): string {
 	const { reason } = node;
 	const process = network.processOf(node);
 	if (node.isLocked) return "Restart the dashboard with this node's --http-password-file.";
-	// The internal address of the node is of no use to the reader.
+	// Strip the node's loopback address from the reason, since it means nothing to the user.
 	if (process === undefined) {
 		return `Not responding${reason === "" ? "" : `: ${reason.replaceAll(/ ?\b127\.0\.0\.1:\d+/g, "")}`}.`;
 	}
-	// node.pid is the process that responded last.
+	// node.pid is the process that last responded. If it is still the current process, the node is hanging.
 	if (process.pid !== null) return process.pid === node.pid ? `Hanging: ${reason}.` : "Starting.";
 	if (process.ended_at === null) return "Not started yet.";
 	if (process.starts_at === null) return "Stopped. It will not be restarted automatically.";

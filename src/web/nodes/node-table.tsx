@@ -1,4 +1,5 @@
-// The table of all nodes, from which the user chooses the cards if there are too many to show.
+// The table of all nodes in the "Nodes and logs" view. It appears when there are too many nodes to show a card for
+// each, and lets the user choose which cards to show.
 import { nodeColour } from "../common/format.ts";
 import { Mersenne, TableHead } from "../common/ui.tsx";
 import { network } from "../model/network.ts";

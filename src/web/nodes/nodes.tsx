@@ -31,7 +31,9 @@ function chosenNodes(): NodeRecord[] {
 		: choice.filter((node) => all.includes(node));
 }
 
-/** Gives the node a card. If all cards are taken, it replaces the oldest choice. */
+/**
+ * Shows this node's card in the "Nodes and logs" view. If the view is full, it replaces the card that was chosen first.
+ */
 export function showCard(node: NodeRecord): void {
 	const chosen = chosenNodes();
 	if (!chosen.includes(node)) choice = [...chosen, node].slice(-MAX_CARDS);

@@ -12,7 +12,7 @@ const STALE_THRESHOLD = 0.7;
 export function PeerList({ node, state }: { readonly node: NodeRecord; readonly state: ShownState }) {
 	const { peers, ways: links, stale_after: timeout } = state;
 	const evicted = node.evictedPeers.toSorted((a, b) => a - b);
-	// The ages of a stopped node's peers are those in its last report.
+	// For a stopped node, freeze the peers' ages at the time of its last report.
 	const now = node.isReachable === true ? nowSeconds() : node.stateReceivedAt / 1_000;
 	const ids = [...peers.keys()].toSorted((a, b) => a - b);
 	const { direct = [], indirect = [] } = Object.groupBy(ids, (peer) => (isDirect(state, peer) ? "direct" : "indirect"));
@@ -64,8 +64,8 @@ export function PeerList({ node, state }: { readonly node: NodeRecord; readonly 
 }
 
 /**
- * Whether the peer is connected, or was when its entry was last renewed. Otherwise the node knows it only from other
- * nodes' messages.
+ * Whether the node knows this peer first-hand: it is connected, or its last-seen time comes from a message that it sent
+ * directly. Otherwise the node has only heard of it through other nodes.
  */
 function isDirect({ linked, peers, acquaintances }: ShownState, peer: number): boolean {
 	const heard = acquaintances.find((each) => each.peer === peer)?.heard ?? 0;

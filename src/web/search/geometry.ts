@@ -100,7 +100,9 @@ export function stripPosition({ bounds }: ShownStrip, exponent: number, width: n
 	return ((column + fraction) * width) / (bounds.length - 1);
 }
 
-/** The distance between two labels of the strip. One with all its digits, such as 160,000,100, needs more. */
+/**
+ * The spacing of the axis labels under the range chart. Labels written in full, such as 160,000,100, need more room.
+ */
 const LABEL_DISTANCE = { short: 80, long: 112 } as const;
 
 /** Chooses the labels under the strip, each with enough digits to differ from its neighbours. */

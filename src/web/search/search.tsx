@@ -16,7 +16,10 @@ import { ReservationTable, WorkTable } from "./work-tables.tsx";
 /** The caption names the latest prime for this long after it was found. */
 const RECENT_PRIME_SECONDS = 600;
 const CHART_INTERVAL_SECONDS = 10;
-/** Keys of localStorage: the latest visit, and the visit that an open "Since you last looked" refers to. */
+/**
+ * The localStorage keys for the user's latest visit, and for the visit that the open "Since you last looked" summary
+ * refers to.
+ */
 const LATEST_VISIT_KEY = "gimps-node looked";
 const SUMMARISED_VISIT_KEY = "gimps-node since";
 /** "Since you last looked" appears only after an absence of at least this long. */
@@ -72,7 +75,7 @@ function searchIdOf({ key, search }: ShownState): string {
  * result.
  */
 function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
-	// The first node is the reference, because the best informed one changes all the time.
+	// Identify the search by the first node, not by bestInformed(), whose choice changes all the time.
 	const first = network.nodes[0]?.state;
 	const search = first == null ? null : searchIdOf(first);
 	let visit: s.Parsed<typeof VISIT> | null = null;
@@ -84,7 +87,8 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
 		const read = (key: string) => s.parse(VISIT, JSON.parse(localStorage.getItem(key) ?? "null"));
 		const latest = read(LATEST_VISIT_KEY);
 		const summarised = read(SUMMARISED_VISIT_KEY);
-		// Written at each rendering. A hidden dashboard is not rendered, so the stored time is when the user last saw it.
+		// Record the visit at each render. A hidden dashboard is not rendered, so the stored time is when the user last saw
+		// it.
 		localStorage.setItem(LATEST_VISIT_KEY, JSON.stringify({ at: nowSeconds(), settled: resolvedCount, search }));
 		if (isThisSearch(summarised)) visit = summarised;
 		else if (isThisSearch(latest) && nowSeconds() - latest.at > MIN_ABSENCE_SECONDS) {
@@ -119,7 +123,7 @@ function SinceLastVisit({ resolvedCount }: { readonly resolvedCount: number }) {
  */
 function describeRemaining({ club, search }: ShownState): string | null {
 	const { to, frontier, strip, is_left_exact: isExact } = search;
-	// Older nodes count only the exponents of the strip.
+	// Nodes of earlier releases don't report `left`, so fall back to counting the open exponents in the chart's data.
 	const left = search.left ?? sum(strip?.open ?? []);
 	if (to === null || frontier === null || left === 0) return null;
 	const ends = club?.ends ?? null;
@@ -131,7 +135,7 @@ function describeRemaining({ club, search }: ShownState): string | null {
 function describeRate(): string {
 	const states = network.states.filter(({ awake }) => awake);
 	if (states.length === 0) return "No node is responding";
-	// The speed is an average, which stays above zero for minutes after the last result.
+	// Check for a finished range before using the speed, which is an average and stays above zero for minutes afterwards.
 	const isDone = states.every(({ search }) => search.above === null && search.frontier === null && search.to !== null);
 	if (isDone) return "The range is done";
 	if (states.every(({ hunt }) => hunt?.paused != null)) return "The search is paused";

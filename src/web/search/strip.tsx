@@ -33,8 +33,8 @@ export function Strip({ reporter, strip }: { readonly reporter: ShownState; read
 	const columnWidth = width / columnCount;
 	const frontierX = search.frontier === null ? null : stripPosition(strip, search.frontier, width);
 	/**
-	 * For each lease, the node that holds it; undefined if that node does not report to this dashboard. A lease names the
-	 * start of its holder's key.
+	 * For each lease (a reservation of exponents), the node that holds it; undefined if that node does not report to this
+	 * dashboard. A lease identifies its holder by a prefix of its public key.
 	 */
 	const holders = search.leases.map(({ key }) =>
 		network.nodes.find(({ state }) => key !== "" && state?.key.startsWith(key) === true),
