@@ -107,7 +107,8 @@ function residuesForProof(folder: string, exponent: number, iteration: number, w
 		const names = proofPoints(exponent, power)
 			.filter((point) => point <= iteration)
 			.map((point) => `${point}.residue`);
-		// Checking a proof of such a low power would take longer than repeating the work so far.
+		// Give up if the proof power has dropped so far that the proof needs none of the residues up to `iteration`.
+		// Verifying such a proof would take longer than repeating those squarings.
 		if (names.length === 0 && power < wanted) return undefined;
 		if (names.every((name) => existsSync(join(folder, name)))) return names;
 	}

@@ -22,7 +22,9 @@ export interface Point {
 /** Thrown when a computation's state is corrupted. The computation must restart from its save. */
 export class DamagedStateError extends Error {
 	override readonly name = "DamagedStateError";
-	/** Whether the save from which the computation was resumed is damaged too. */
+	/**
+	 * True if the damage is also in the checkpoint file from which the computation was resumed, and not only in memory.
+	 */
 	readonly isInSave: boolean;
 
 	constructor(message: string, { isInSave = false } = {}) {
@@ -131,7 +133,10 @@ export function checksumOfResult(result: object): number {
 	return checksumOf(JSON.stringify(result, CLAIMS));
 }
 
-/** A result on its way out of a compute process. The engine's pool checks and removes the checksum. */
+/**
+ * A result with a checksum that protects it on its way from a compute process to the parent, which verifies and removes
+ * the checksum.
+ */
 export type WithChecksum<Result> = Result & { readonly checksum: number };
 
 export function resultWithChecksum<Result extends object>(result: Result): WithChecksum<Result> {

@@ -1,7 +1,7 @@
-// Implements --cores: splits the cores into workers (one test each) and threads per test. Single-threaded tests usually
-// give the best throughput, but fewer tests with more threads finish sooner, need less disk, and are less often
-// abandoned. So long tests get as many threads as possible without losing much throughput. The choice is measured once
-// and stored in cores.json.
+// Implements --cores: splits the cores into workers (one test each) and threads per test, a choice called a "division".
+// Single-threaded tests usually give the best throughput, but fewer tests with more threads finish sooner, need less
+// disk, and are less often abandoned. So long tests get as many threads as possible without losing much throughput. The
+// choice is measured once and stored in cores.json.
 import { cpus } from "node:os";
 import { join } from "node:path";
 import { attempt } from "../common/attempt.ts";
@@ -153,8 +153,9 @@ async function measureAll(divisions: readonly Division[], request: Request): Pro
 	const rates: number[] = [];
 	for (const division of divisions.toReversed()) {
 		const { rate, cpuShare } = await measure(division, request);
-		// Threads sleep while waiting for each other, so the CPU share is checked only for the division with the fewest
-		// threads per test, and less strictly if that is more than one.
+		// A low CPU share means that other programs are competing for the cores. Our own threads also lower it by waiting
+		// for each other, so check it only in the run with the fewest threads per test, and relax the limit if that run is
+		// multithreaded.
 		const hasFewestThreads = rates.length === 0;
 		const minCpuShare = division.threads === 1 ? MIN_CPU_SHARE : MIN_CPU_SHARE ** 2;
 		const isMachineBusy = hasFewestThreads && cpuShare < minCpuShare;
@@ -177,7 +178,7 @@ interface Report {
 	readonly at: number;
 }
 
-/** The state at the start or the end of a measurement. */
+/** The workers' progress and CPU time at one moment. The benchmark computes a speed from two snapshots. */
 interface Snapshot {
 	readonly at: number;
 	/** The latest report of each worker. */

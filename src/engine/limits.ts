@@ -63,8 +63,8 @@ export const MAX_B1 = 10 ** 8;
 /** The maximum for B2, the bound of P-1's stage 2. Positions in that range are doubles, exact up to 2^53. */
 export const MAX_B2 = 10 ** 15;
 /**
- * Caps a B2 that is only a rule of thumb or a recommendation, and so ignores the available memory. Changing it would
- * orphan stage 2 saves, whose names include B2.
+ * The cap on P-1's bound B2 when it comes from a rule of thumb or a recommendation, neither of which considers the
+ * available memory. Changing the cap would orphan stage 2 saves, whose file names include B2.
  */
 export const MAX_SUGGESTED_B2 = 10 ** 9;
 /**

@@ -20,8 +20,8 @@ export const BENCH_EXPONENTS = [
 export const BENCH_FLAGS: readonly string[] = flagsFor(0);
 
 /**
- * Calls onKernels with the kernels that are measured, and then onRow with each measurement. Rejects if the chosen
- * kernel cannot be used.
+ * Runs the benchmark in a child process. Calls onKernels with the kernels to be measured, and then onRow with each
+ * measurement. Rejects if the chosen kernel cannot be used.
  */
 export async function bench(
 	order: BenchOrder,

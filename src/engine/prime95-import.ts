@@ -40,11 +40,11 @@ interface UnfinishedTest {
 	readonly exponent: number;
 	readonly kind: TestKind;
 	/**
-	 * Whether a run with this final shift (the random bit rotation that tells runs apart) has a result. A new test must
-	 * not reuse that run's save.
+	 * Whether a result already exists for the run with this final shift (the random bit rotation that identifies a run).
+	 * If so, that run's save is not imported.
 	 */
 	readonly hasResultWithShift: (shift: number) => boolean;
-	/** Whether the test is refused if it would lose the proof that Prime95 has begun. */
+	/** If true, the import fails rather than continue the test without the proof that Prime95 has begun. */
 	readonly needsProof?: boolean | undefined;
 }
 
@@ -85,8 +85,9 @@ export function hasPrime95Save(folder: string, exponent: number): boolean {
 }
 
 /**
- * Converts Prime95's save of this test into our format, unless none is usable or its run has a result. Rejects if
- * reading or writing a save fails, and with EngineError if the test needs a proof that importing it would lose.
+ * Converts Prime95's save of this test into our format. Does nothing if there is no usable save, or if that run already
+ * has a result. Rejects on a file error, and with EngineError if `needsProof` is set and the import would lose the
+ * proof.
  */
 export async function importUnfinishedTest(options: ImportOptions, test: UnfinishedTest): Promise<void> {
 	const { exponent, kind, hasResultWithShift } = test;

@@ -32,8 +32,8 @@ const MIN_SHARE_FOR_SAVES = 1 / 20;
  */
 const MIN_COUNTED_SECONDS = 60;
 /**
- * Other nodes always verify a proof of at least this power. They ignore a lower one if verifying it would take over a
- * minute.
+ * The lowest proof power that other nodes always verify. They skip a proof of a lower power if verifying it would take
+ * over a minute.
  */
 const ALWAYS_CHECKED_POWER = 5;
 /** The target duration of a proof check. It is well below the minute that other nodes allow, as they may be slower. */

@@ -109,8 +109,8 @@ async function bytesToCome(dataDir: string, { exponent, bytes }: Plan): Promise<
 
 /**
  * The bytes that one test may use for its residues and its proof, including the residues that it has stored already.
- * The aim is equal shares, but no test has to give up what it holds. With two tests that hold 0 and 30 GB, and 10 GB
- * available, the first may use those 10 rather than 20.
+ * Concurrent tests get equal shares where possible, but none has to delete residues. With two tests that hold 0 and 30
+ * GB, and 10 GB available, the first may use those 10 rather than 20.
  */
 export async function proofSpace(
 	{ dataDir, exponent, workers }: ProofSpaceRequest,
@@ -124,7 +124,8 @@ export async function proofSpace(
 	const free = MAX_SHARE_OF_SPACE * (await freeBytesOf(dataDir)) - reservedForSaves;
 	const folders = await residueFolders(dataDir);
 	const others = await Promise.all(folders.filter((folder) => folder !== ownFolder).map(measure));
-	// The most recently written folders belong to the other workers. The rest belong to tests that are not running.
+	// Assume that the most recently written residue folders belong to the other workers' running tests, and the rest to
+	// stopped tests.
 	const running = others.toSorted((a, b) => b.changedAt - a.changedAt).slice(0, workers - 1);
 	const heldByOthers = running.reduce((sum, { bytes }) => sum + bytes, 0);
 	const equalShare = (free + own + heldByOthers) / workers;
@@ -134,8 +135,8 @@ export async function proofSpace(
 }
 
 /**
- * How many tests with a proof of this power (0: none) fit on the disk at once. Stored residues count as free, so the
- * answer does not fall while the tests proceed.
+ * How many tests with a proof of this power (0: none) fit on the disk at once. Space that tests already occupy counts
+ * as available, so the answer does not shrink as they write their residues.
  */
 export async function testsThatFit(
 	dataDir: string,

@@ -30,7 +30,10 @@ export interface SavedRun {
 	readonly iterations: number;
 }
 
-/** Where each test, stage of P-1 and certificate would continue, according to the header of its save. */
+/**
+ * Returns the progress of every saved test, P-1 stage and certification in the data folder, read from the headers of
+ * their saves.
+ */
 export async function savedRuns(dataDir: string): Promise<SavedRun[]> {
 	const folder = testsFolder(dataDir);
 	const names = (await namesIn(folder)).filter(

@@ -52,7 +52,7 @@ addEventListener("message", ({ data }) => {
 
 async function test(request: Extract<ToEngine, { type: "test" }>, signal: AbortSignal): Promise<void> {
 	const { exponent, resume, factorFirst } = request;
-	// This waits while the engine is paused, so that a paused tab doesn't start factoring.
+	// yieldToEventLoop() blocks while the engine is paused, which keeps a paused tab from starting to factor.
 	await yieldToEventLoop();
 	signal.throwIfAborted();
 	const factor = factorFirst ? findEasyFactor(exponent) : undefined;

@@ -16,7 +16,7 @@ interface ChirpOptions {
 	/** The chirp's constant c is the number in the slot `base`, raised to `power`. */
 	readonly base: Slot;
 	readonly power: number;
-	/** Working slots for the constant `growth` and for each chain's ratio (see the file header). */
+	/** Scratch slots for the recurrence in the file header: one for `growth`, and one for each of the K ratios. */
 	readonly growth: Slot;
 	readonly ratios: readonly Slot[];
 }
@@ -25,7 +25,10 @@ export class Chirp {
 	readonly #arithmetic: SlotArithmetic;
 	readonly #options: ChirpOptions;
 	readonly #chains: number;
-	/** The slots of the ratios by which the next chirp values are computed, one per chain, in order of use. */
+	/**
+	 * The slots of the ratios G[k + K] / G[k] that yield the next K chirp values, in the order in which they will be
+	 * used.
+	 */
 	#ratios: readonly Slot[];
 
 	constructor(arithmetic: SlotArithmetic, options: ChirpOptions) {
@@ -36,7 +39,8 @@ export class Chirp {
 	}
 
 	/**
-	 * Fills the slots with G[firstK], G[firstK + 1] and so on. At least K of the values (one per chain) must have k >= 0.
+	 * Fills the slots with G[firstK], G[firstK + 1] and so on. The range must include at least `ratios.length`
+	 * non-negative indices.
 	 */
 	*start(slots: readonly Slot[], firstK: number): Work {
 		this.#storePowerOfC(this.#options.growth, 2n * squareOf(this.#chains));
@@ -54,7 +58,7 @@ export class Chirp {
 			const newRatios = ratios.map((ratio): Product => [ratio, ratio, this.#options.growth]);
 			yield* this.#arithmetic.multiplyEach(newValues);
 			yield* this.#arithmetic.multiplyEach(newRatios);
-			// If the last round was partial, the chains that it skipped come first in the next call.
+			// Move the ratios just used to the end of the list, so that any unused ones come first in the next call.
 			this.#ratios = [...this.#ratios.slice(ratios.length), ...ratios];
 		}
 	}

@@ -21,7 +21,10 @@ type DoubleParameters = ParameterRecord<keyof typeof DOUBLE_PARAMETERS>;
 
 /** When a long number is split into two doubles, the upper one gets this many bits. */
 const UPPER_BITS = 50;
-/** The upper part of a quotient is lowered by this many of its units (W or V), so that the remainder is positive. */
+/**
+ * The SIMD code deliberately underestimates each quotient, to keep the remainder positive. It subtracts this many times
+ * the unit to which the quotient's upper part is rounded (W or V in the file header).
+ */
 const QUOTIENT_BIAS = 5;
 /** By how many bits the start value may exceed the smallest candidate, keyed by the number of doubles per candidate. */
 const START_EXTRA_BITS = { 1: 47, 2: 87 } as const;
@@ -47,7 +50,8 @@ export function createDoubleTester(test: TestFunction, doublesPerNumber: 1 | 2, 
 			parameters.setDouble("roundBelowV", (ROUNDING - QUOTIENT_BIAS) * 2 ** log2V);
 		},
 		mayContainFactor(list, count) {
-			// Each element becomes the maximum of -(power - 1)^2 over some candidates: 0 means a factor.
+			// The kernel leaves the maximum of -((2^p mod q) - 1)^2 in each lane of `result`, so a 0 means that some
+			// candidate q is a factor.
 			result.fill(Number.NEGATIVE_INFINITY);
 			test(parameters.address, list, count);
 			return result.includes(0);

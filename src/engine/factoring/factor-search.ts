@@ -90,8 +90,9 @@ async function runTrialFactoring(
 
 async function runPMinusOne(exponent: number, search: PMinusOneSearch, context: FactoringContext) {
 	const slots = context.squarers.slotsFor(exponent);
-	// Stage 1 needs no extra memory and may be continued on a larger machine, so B1 follows the requested amount. B2
-	// follows what is available here, and is chosen again until stage 2 starts.
+	// Choose B1 for the memory that the user requested, even if this machine has less: stage 1 doesn't need that memory,
+	// and the search may move to a larger machine. Choose B2 for the memory available here, on every resume until stage 2
+	// starts.
 	const { b1 } = boundsFor(exponent, search, context.squarers.slotsFor(exponent, Infinity));
 	const chosen = { ...boundsFor(exponent, search, slots), b1 };
 	const begun = search.b1 === "auto" ? savedBounds(context.dataDir, exponent) : undefined;

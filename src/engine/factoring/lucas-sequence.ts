@@ -17,8 +17,8 @@ export type Neighbours = readonly [lower: Slot, upper: Slot];
 const TWO = [INPUT_SLOTS.one, INPUT_SLOTS.one];
 
 /**
- * to := V[a + b], given V[a], V[b] and V[a - b]. The last must not be V[0] = 2, because a sum with a product must not
- * contain a small number (see Squarer.sumProducts).
+ * Stores the Lucas value V[a + b] = V[a] V[b] - V[a - b] in the slot `to`. The slot `difference` holds V[a - b], and
+ * must not hold V[0] = 2: such a small term would be lost in rounding (see Squarer.sumProducts).
  */
 export function lucasAdd(arithmetic: SlotArithmetic, to: Slot, a: Slot, b: Slot, difference: Slot): Work {
 	return arithmetic.sum({ to, minus: [difference], products: [[a, b, NO_SLOT]] });

@@ -11,9 +11,10 @@ import type { CandidateTester, TestFunction } from "./candidate-tester.ts";
 import { ParameterRecord } from "./parameter-record.ts";
 
 /**
- * The largest quotient (x - 1) / q, modulo the word size, at which the candidate q counts as a possible factor (x is
- * the computed power of 2). The kernels don't reduce x fully, so a factor gives a quotient of up to 2 instead of 0, and
- * 4 leaves a margin. Each lane reports its smallest quotient. At most about 1 in 2^45 non-factors is a false hit.
+ * The threshold for reporting a possible factor. For each candidate q, the kernel computes x = 2^-p mod q and then the
+ * quotient (x - 1) / q modulo the word size; each SIMD lane reports its smallest quotient. A true factor gives at most
+ * 2 (not always 0, because x is not fully reduced), so 4 leaves a margin. At most about 1 in 2^45 non-factors passes
+ * too.
  */
 const MAX_QUOTIENT = 4;
 /** All bits set: the mask for all lanes, and the largest unsigned integer. */
@@ -65,7 +66,8 @@ export function createDekkerTester(test: TestFunction, words: 1 | 2, memory: Flo
 			parameters.setDouble("distance", distance);
 		},
 		mayContainFactor(list, count) {
-			// The quotients have a sign here, so the kernel reports the maximum of -quotient^2.
+			// A quotient near 0 indicates a factor (see MAX_QUOTIENT). This kernel's quotients can be negative, so it reports
+			// the maximum of -quotient^2.
 			result.fill(Number.NEGATIVE_INFINITY);
 			test(parameters.address, list, count);
 			return result.some((minusSquare) => minusSquare >= -(MAX_QUOTIENT ** 2));

@@ -48,7 +48,8 @@ const MAX_B1_OVERSHOOT = 4;
 /** B1 is searched only up to this share of the exponent. */
 const MAX_B1_SHARE = 1 / 8;
 /**
- * An optimistic probability of a factor. If even this does not repay the fixed cost, the exponent is too small for P-1.
+ * An optimistic estimate of the chance that P-1 finds a factor. P-1 is skipped if even this chance would not justify
+ * its fixed cost.
  */
 const MAX_PROBABILITY = 0.06;
 const INTEGRATION_STEP_BITS = 0.5;

@@ -61,8 +61,8 @@ async function runStages(exponent: number, bounds: Bounds, context: WorkContext)
 	}
 	await firstStore?.remove();
 	await secondStore?.remove();
-	// If the first stage also found all factors, a smaller B1 may separate them. If repeated halving finds no such B1, no
-	// factor is reported.
+	// If even stage 1 found all factors at once, the gcd is 2^p - 1 itself. Retry with half the B1, which may find only
+	// some of them.
 	if (divisor === modulus && b1 >= 4) return searchPMinusOne(exponent, { b1: Math.floor(b1 / 2), b2: 0 }, context);
 	return { factor: divisor === 1n || divisor === modulus ? undefined : divisor, transformLength };
 }
@@ -91,12 +91,16 @@ async function runStageOne(exponent: number, { b1, b2 }: Bounds, context: StageC
 	const saved = stored && convertOldSave(stored, exponentBits, squarer);
 	const stage = new StageOne({ squarer, exponentBits, resume: saved?.state });
 	const run = await runSequence(stage, { ...context, history: saved?.history });
-	// Saves the result if something slow follows: the second stage, or the gcd of large numbers, which can take minutes.
+	// Save the result of stage 1 if a slow step follows: the second stage, or the gcd of large numbers, which can take
+	// minutes.
 	if (b2 > b1 || exponent > MAX_QUICK_EXPONENT) await run.save();
 	return { last: run.last, transformLength: run.transformLength };
 }
 
-/** Runs stage 2 on h, the result of stage 1. Returns h - 1 times the stage's terms, ready for the final gcd. */
+/**
+ * Runs stage 2 of P-1 on h, the result of stage 1. Returns a product whose gcd with 2^p - 1 contains the factors found
+ * by either stage.
+ */
 async function runStageTwo(
 	exponent: number,
 	{ b1, b2 }: Bounds,
@@ -131,7 +135,8 @@ async function runStageTwo(
 		costSoFar: saved?.state.current.iteration,
 		maxSlots,
 	});
-	// The stage has only just checksummed its inputs, so verify that they were not damaged before that.
+	// StageTwo computes new checksums for its inputs, which would hide earlier corruption. So verify the inputs against
+	// their original checksums now.
 	for (const input of [h, saved?.state.current ?? h]) assertIntact(input, "the start of the second stage of P-1");
 	const { last, save } = await runSequence(stage, { ...context, history: saved?.history });
 	if (exponent > MAX_QUICK_EXPONENT) await save();

@@ -11,7 +11,7 @@ export interface PairingOptions {
 	readonly step: number;
 	/** The numbers that are coprime to the step, ascending, from 1 to at least step / 2. */
 	readonly babySteps: readonly number[];
-	/** The numbers to cover are above `from`, at most `to`, and coprime to the step. */
+	/** The numbers to pair up are the n with from < n <= to that isWanted() accepts. They must be coprime to `step`. */
 	readonly from: number;
 	readonly to: number;
 	readonly isWanted: (number: number) => boolean;
@@ -20,18 +20,21 @@ export interface PairingOptions {
 export interface GiantStepTerms {
 	/** The terms to multiply in at this giant step, each given as an index into `babySteps`. */
 	readonly terms: readonly number[];
-	/** This giant step's terms and all earlier ones cover the wanted numbers up to this bound. */
+	/**
+	 * Once all terms yielded so far are multiplied in, every number up to this bound that isWanted() accepts is covered.
+	 */
 	readonly coveredUpTo: number;
 }
 
 /**
- * Yields the terms for each giant step, from the one nearest to `from` to the one nearest to `to`. In ascending order,
- * each number takes the smallest partner that is still free.
+ * Yields the terms for each giant step, from the one nearest to `from` to the one nearest to `to`. Pairing is greedy:
+ * the numbers are visited in ascending order, and each is paired with the smallest suitable number that is still
+ * unpaired.
  */
 export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions): Generator<GiantStepTerms, void> {
 	const maxBabyStep = babySteps.at(-1) ?? 0;
 	const indexOfBabyStep = new Map(babySteps.map((babyStep, index) => [babyStep, index]));
-	/** The wanted numbers up to `listedUpTo` that have no term yet, ascending. */
+	/** The numbers up to `listedUpTo` that isWanted() accepts and that no term covers yet, in ascending order. */
 	const free = new Set<number>();
 	let listedUpTo = Math.floor(from);
 	/** The terms collected so far for each giant step, starting with the current one. */
@@ -49,7 +52,8 @@ export function* pairUp({ step, babySteps, from, to, isWanted }: PairingOptions)
 			pending[stepsAhead] ??= [];
 			pending[stepsAhead].push(indexOfBabyStep.get(Math.abs(centre - number))!);
 		}
-		// The smallest number whose term may belong to a later giant step, and which therefore may not be covered yet.
+		// Numbers from `firstWaiting` on may have been paired around a later giant step, so they don't count as covered
+		// yet.
 		const firstWaiting = giant + step - maxBabyStep;
 		const coveredUpTo = giant === lastGiant ? to : Math.min(halfwayToNext, firstWaiting - 1);
 		yield { terms: pending.shift() ?? [], coveredUpTo };

@@ -30,8 +30,8 @@ export function* buildPolynomial(
 }
 
 /**
- * Returns the `result` for multiplyPolynomials() that stores the coefficients from X^firstPower on in the slots, and
- * drops the others. It is padded to a length that the squarer supports.
+ * Builds the `result` argument of multiplyPolynomials(), so that the coefficients from X^firstPower on go into `slots`
+ * and all others are discarded. The array is padded to a length that the squarer supports.
  */
 export function resultFrom(firstPower: number, slots: readonly Slot[]): Slot[] {
 	const length = polynomialLength(firstPower + slots.length);

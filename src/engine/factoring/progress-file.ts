@@ -13,7 +13,7 @@ import type { WorkContext } from "../sequence/sequence-run.ts";
 interface FactoringProgress {
 	/** Trial factoring has tried all candidates 2kp + 1 with k below this. */
 	readonly tried: number;
-	/** The bounds chosen for P-1 factoring, and whether it has been completed with them. */
+	/** The bounds chosen for P-1 factoring. `b1Done` is true once P-1 has finished with these bounds. */
 	readonly b1?: number;
 	readonly b2?: number;
 	readonly b1Done?: boolean;
@@ -21,7 +21,10 @@ interface FactoringProgress {
 
 interface ProgressFileOptions extends Pick<WorkContext, "dataDir" | "onWarning"> {
 	readonly exponent: number;
-	/** Selects the separate file of a search that starts at this k, leaving a gap below it. */
+	/**
+	 * Set for a search that starts at this k although smaller candidates are untried. Such a search has its own progress
+	 * file.
+	 */
 	readonly fromK: number | undefined;
 }
 

@@ -47,8 +47,9 @@ export class SlotArithmetic {
 	*sum(...sums: readonly Sum[]): Work {
 		this.#squarer.sumProducts(sums);
 		const productsPerSum = sums[0]!.products?.length ?? 0;
-		// Estimate the cost from the two typical calls. In a single sum, each product is a * b and reads two slots. Several
-		// sums have equally many products a * (b + c) over nearly the same slots, so their reads are counted once.
+		// The cost estimate assumes one of the two typical calls. A single sum has products a * b, which read two slots
+		// each. A batch of sums has products a * (b + c), the same number in each sum; the sums read nearly the same slots,
+		// so those reads are counted once.
 		const slotsPerProduct = sums.length > 1 ? 3 : 2;
 		const slotsRead = slotsPerProduct * productsPerSum + sums.length;
 		const productCount = productsPerSum * sums.length;

@@ -21,8 +21,8 @@ export function convertOldSave(save: Save, exponentBits: string, squarer: Square
 	const { exponent, current } = save.state;
 	const window = windowFor(exponent);
 	const firstBits = Math.min(window, exponentBits.length);
-	// A save of an earlier version is recognized by its length: it started with a whole window, and so needed fewer
-	// squarings.
+	// Saves in the current format need no conversion. An old save has a smaller total of squarings, because its start
+	// value already covered the exponent's first `firstBits` bits.
 	if (save.iterations !== exponentBits.length - firstBits) return save;
 	const bitsDone = current.iteration + firstBits;
 	squarer.load(current.residue);

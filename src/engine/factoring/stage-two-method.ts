@@ -31,7 +31,10 @@ export const INPUT_SLOTS = {
 export interface Position {
 	/** The product covers all primes up to this number. */
 	readonly coveredUpTo: number;
-	/** Progress beyond coveredUpTo, for the recurrence method, which goes through the range several times. */
+	/**
+	 * Only for the recurrence method, which makes several passes ("sweeps") over the range of primes: how far the current
+	 * pass has got.
+	 */
 	readonly sweep?: Sweep | undefined;
 }
 

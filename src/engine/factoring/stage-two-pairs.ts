@@ -14,7 +14,7 @@ import { COST } from "./stage-two-costs.ts";
 import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { FIXED_SLOTS, type StageTwoPlan } from "./stage-two-plan.ts";
 
-/** The slots that advance from one giant step to the next, with two multiplications. */
+/** The slots with which h^(m^2) is updated from one giant step m to the next, using two multiplications. */
 const SLOT = {
 	/** Holds h^(m^2) for the current giant step m. */
 	giant: 2,
@@ -65,7 +65,7 @@ export class PairMethod implements StageTwoMethod {
 		const isWanted = (number: number): boolean => standsForPrimeAbove(b1, number);
 		for (const giantStep of pairUp({ ...range, isWanted })) {
 			for (const index of giantStep.terms) {
-				// Multiplies the product by the difference of the two slots.
+				// Multiply the running product by h^(m^2) - h^(d^2), which covers both m - d and m + d.
 				this.#squarer.multiplyByKept(SLOT.giant, babySlot(index));
 				yield COST.pair;
 			}
@@ -82,8 +82,8 @@ export class PairMethod implements StageTwoMethod {
 }
 
 /**
- * Whether the number is a prime r above the bound, or 13 r, 13^2 r and so on. The range may start above r, because
- * h^(13 r) - 1 is a multiple of h^r - 1 and so covers r too.
+ * Whether `number` is a prime r > `bound`, or r times a power of 13 (RELOCATION_FACTOR). Such a multiple can stand in
+ * for a prime below the start of stage 2's range, because h^r - 1 divides h^(13 r) - 1.
  */
 function standsForPrimeAbove(bound: number, number: number): boolean {
 	let rest = number;

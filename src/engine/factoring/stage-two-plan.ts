@@ -19,7 +19,10 @@ export interface StageTwoPlan {
 	readonly method: "pairs" | "recurrence" | "polynomials";
 	/** Distance between two giant steps. */
 	readonly step: number;
-	/** The number of coefficients of the polynomials or of the recurrence, or 1 for pairs. */
+	/**
+	 * The number of coefficients that the "polynomials" or "recurrence" method works with. It is 1 for the "pairs"
+	 * method.
+	 */
 	readonly length: number;
 	/** The plan's memory use, in numbers of p bits. `squarings` is its estimated total cost. */
 	readonly slots: number;
@@ -38,8 +41,8 @@ interface Task {
 }
 
 /**
- * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into the slots. `sweep` is
- * work that the recurrence has done already.
+ * Returns the cheapest plan for the primes from `from` to `b2`, or undefined if none fits into `maxSlots`. `sweep` is
+ * the saved progress of the recurrence method, if it is being resumed.
  */
 export function chooseStageTwo(from: number, b2: number, maxSlots: number, sweep?: Sweep): StageTwoPlan | undefined {
 	const primes = Math.max(1, estimatePrimeCount(b2) - estimatePrimeCount(from));
@@ -72,8 +75,8 @@ function estimatePrimeCount(x: number): number {
 // Plans for the prime-pairing method (stage-two-pairs.ts).
 
 /**
- * With k times the necessary baby steps, each prime has k numbers to form a pair with. These values of k are tried;
- * larger ones hardly give more pairs.
+ * The table sizes that the planner tries, as multiples of the minimum number of baby steps. With k times the minimum,
+ * each prime has k chances to be paired with another. Larger tables yield hardly any more pairs.
  */
 const PARTNER_COUNTS = [1, 2, 4, 8] as const;
 /** Setting up the giant steps costs as much as this many small powers. */
@@ -85,7 +88,8 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 	const minBabySteps = babyStepCount(step);
 	const maxBabySteps = maxSlots - FIXED_SLOTS.pairs;
 	if (minBabySteps > maxBabySteps) return [];
-	// The share of primes among the numbers that are coprime to the step: two per baby step and giant step.
+	// Each combination of a giant step m and a baby step d gives two numbers, m - d and m + d. Estimate the fraction of
+	// them that are prime.
 	const primeShare = Math.min(MAX_PRIME_SHARE, primes / (2 * minBabySteps * giantSteps));
 	return PARTNER_COUNTS.map((partners) => {
 		const babySteps = Math.min(partners * minBabySteps, maxBabySteps);
@@ -101,8 +105,8 @@ function pairPlans({ step, giantSteps, maxSlots }: Task, primes: number): StageT
 	});
 }
 
-// The recurrence (stage-two-recurrence.ts). It goes through the giant steps in several "sweeps". A sweep of width n
-// treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
+// Plans for the recurrence method (stage-two-recurrence.ts), which goes through the giant steps in several "sweeps". A
+// sweep of width n treats n baby steps, and stores n coefficients and the last 2 n + 1 values.
 
 /** The maximum sweep width. With memory for wider sweeps, the polynomial method is faster. */
 const MAX_SWEEP_WIDTH = 64;
@@ -132,7 +136,7 @@ function sweepCost({ step, giantSteps }: Task, width: number): number {
 	// Each of the first 2 n + 1 values takes n products, and the coefficients take n^2 / 2 in total. About 8 n more
 	// operations step through Lucas sequences and adjust signs.
 	const productsForTables = 2.5 * width * width + 8 * width;
-	// A sweep counts up to its last baby step, which is on average halfway to step / 2.
+	// Each sweep steps through the Lucas sequence as far as its largest baby step, which is step / 4 on average.
 	const productsForBabySteps = step / 4;
 	// A Montgomery ladder takes two products per bit.
 	const productsForFirstGiantStep = 2 * Math.log2(giantSteps);
@@ -151,8 +155,9 @@ export function blockLength(width: number): number {
 	return Math.min(MAX_SUMS, width, Math.round(Math.sqrt(3 * width)));
 }
 
-// Polynomials (stage-two-polynomials.ts). The baby steps give a polynomial. Each "pass" multiplies it by a "window" of
-// powers, and so treats as many giant steps as the window exceeds its degree.
+// Plans for the polynomial method (stage-two-polynomials.ts). It builds one polynomial from the baby steps. Each "pass"
+// multiplies that polynomial by a "window" of consecutive chirp values (chirp.ts), and handles `window - degree` giant
+// steps.
 
 /** The candidate lengths of the polynomial product, in coefficients. */
 const LENGTHS = [
@@ -176,7 +181,8 @@ function polynomialPlans({ step, giantSteps, maxSlots }: Task): StageTwoPlan[] {
 		while (polynomialSlots(babySteps, slots).window > length) slots--;
 		const { chains, window } = polynomialSlots(babySteps, slots);
 		if (window <= degree) return [];
-		// The first `degree` values of the window take two products each, and each chain starts from two powers.
+		// Setup builds the polynomial, computes the first `degree` chirp values (two products each), starts each chain of
+		// the chirp (two exponentiations each), and allocates the slots.
 		const setupCost = buildCost(babySteps) + 2 * degree * COST.product + 2 * chains * COST.power + slots * COST.slot;
 		const passes = Math.ceil(giantSteps / (window - degree));
 		const squarings = setupCost + costPerGiantStep * giantSteps + passes * convolutionCost(length);

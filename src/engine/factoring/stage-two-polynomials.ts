@@ -34,7 +34,7 @@ import { COST } from "./stage-two-costs.ts";
 import { INPUT_SLOTS, type StageTwoMethod, type StageTwoState } from "./stage-two-method.ts";
 import { FIXED_SLOTS, polynomialSlots } from "./stage-two-plan.ts";
 
-/** Holds a constant, first for scaling the coefficients and then for the chirp. */
+/** A scratch slot. It holds a constant factor, first for #scaleCoefficients() and later for the Chirp. */
 const SPARE_SLOT = 2;
 
 export class PolynomialMethod implements StageTwoMethod {
@@ -44,7 +44,10 @@ export class PolynomialMethod implements StageTwoMethod {
 	readonly #chirp: Chirp;
 	/** The slots of the polynomial's coefficients: F[0] to F[n] at first, and A[0] to A[n] after scaling. */
 	readonly #coefficients: readonly Slot[];
-	/** The chirp values G[k], in ascending order of k. Between multiplications, only the first 2 n are filled. */
+	/**
+	 * The slots of consecutive chirp values G[k] = c^(k^2). Between two polynomial multiplications, only the first 2 n
+	 * are valid (n is the number of baby steps).
+	 */
 	#window: readonly Slot[];
 
 	constructor(squarer: Squarer, state: StageTwoState) {

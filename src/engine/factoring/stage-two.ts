@@ -33,8 +33,8 @@ const METHODS = { pairs: PairMethod, recurrence: RecurrenceMethod, polynomials: 
 /** Squarings between two checks. A check takes as long as about 100 squarings. */
 const CHECK_INTERVAL = 25_000;
 /**
- * If a process has made no progress after this long, the next one uses half the slots. Each process must rebuild the
- * tables, which with a lot of memory can outlast a cluster job.
+ * If stage 2 has run this long without progress, it uses half as much memory when it is next resumed. Its tables are
+ * rebuilt on every resume, and building large ones can exceed a cluster job's time limit.
  */
 const LONG_SET_UP_MS = 120_000;
 const MIN_HALVED_SLOTS = 16;
@@ -43,7 +43,8 @@ interface StageTwoOptions {
 	readonly b1: number;
 	readonly b2: number;
 	/**
-	 * The primes up to this number are already covered. In a resumed stage, `sweep` is the partial progress beyond it.
+	 * Stage 2 continues with the primes above `from`. `sweep` is the recurrence method's saved progress on those primes,
+	 * if any.
 	 */
 	readonly from: number;
 	readonly sweep?: Sweep | undefined;
@@ -51,10 +52,13 @@ interface StageTwoOptions {
 	/** h, the result of the first stage, or h + 1/h for the recurrence. */
 	readonly base: Uint8Array;
 	readonly plan: StageTwoPlan;
-	/** The product so far, which is h - 1 unless the stage is resumed, and its cost in squarings. */
+	/**
+	 * The initial value of the running product: the saved product when resuming, otherwise the result of stage 1 minus 1.
+	 * `costSoFar` is the work already done, in squarings.
+	 */
 	readonly start: Uint8Array;
 	readonly costSoFar?: number | undefined;
-	/** The slot limit from the save, if any. */
+	/** The memory limit, in slots, that an earlier process saved because its setup took too long (see LONG_SET_UP_MS). */
 	readonly maxSlots?: number | undefined;
 }
 
@@ -104,7 +108,7 @@ export class StageTwo extends Sequence {
 		do {
 			const { done, value } = this.#pieces.next();
 			costSoFar += value ?? 0;
-			// The cost is only an estimate, so the last iteration is reserved for the real end.
+			// Keep the counter below `iterations` until the work is really done, because that total is only an estimate.
 			const estimate = Math.max(startIteration, Math.min(this.iterations - 1, Math.floor(costSoFar)));
 			this.count((done === true ? this.iterations : estimate) - this.iteration);
 		} while (this.iteration < Math.min(startIteration + count, this.iterations) && now() < deadline);
@@ -112,11 +116,13 @@ export class StageTwo extends Sequence {
 		return this.iteration - startIteration;
 	}
 
-	/** Records the product and its position for rollbacks. The only error detected is a product of zero. */
+	/**
+	 * Makes the current state the rollback point. The only error that this check can detect is a running product of zero.
+	 */
 	check(): Promise<boolean> {
 		const point = this.point();
-		// Zero indicates an error, because a transform full of NaN is read as zero. With exact arithmetic (no transform),
-		// it means that all factors were found at once.
+		// With the FFT, a product of zero means an error, because NaN values are read back as zero. With BigInt
+		// (`transformLength` 0) it is valid, and means that all factors were found at once.
 		if (isZero(point.residue) && this.squarer.transformLength !== 0) return Promise.resolve(false);
 		// Reload the product, so that the work continues from exactly the bytes that were checked.
 		this.load(point);
@@ -175,7 +181,10 @@ export class StageTwo extends Sequence {
 	}
 }
 
-/** Returns a key for comparing positions. A sweep that has just started has the same key as no sweep. */
+/**
+ * Encodes a position as a string, to detect whether stage 2 has advanced. Merely starting a sweep does not change the
+ * string.
+ */
 function progressOf({ coveredUpTo: covered, sweep }: Position): string {
 	return [covered, sweep?.start ?? 0, sweep?.upTo ?? covered].join();
 }

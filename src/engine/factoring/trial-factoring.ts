@@ -88,7 +88,8 @@ function* segmentsOf({ exponent, fromK, toK, kernel }: TrialFactoring, modulus: 
 	let first = Math.floor(fromK / modulus);
 	while (first * modulus < toK) {
 		let length = Math.min(MAX_SEGMENT_LENGTH, Math.max(first, MIN_SEGMENT_LENGTH), Math.ceil(toK / modulus) - first);
-		// Above 2^48, a kernel may require a segment whose candidates differ by less than a factor of two.
+		// Shorten the segment until the kernel can handle it. Above 2^48, a kernel may require the largest candidate to be
+		// less than twice the smallest.
 		while (length > first && testFor(first, length) === undefined) length = Math.max(first, Math.floor(length / 2));
 		const test = testFor(first, length);
 		if (test === undefined) {
@@ -114,8 +115,8 @@ export function measureNsPerK(kernel: FactorKernel, exponent: number, bits: numb
 	const last = Math.floor(kForBits(bits, exponent) / modulus);
 	const times = Array.from({ length: MEASURED_RUNS }, (_, run) => {
 		const started = now();
-		// Starting at MAX_SEGMENT_LENGTH or later keeps the largest candidate below twice the smallest, as the fastest
-		// tests require.
+		// Start at MAX_SEGMENT_LENGTH or later, so that the largest candidate is less than twice the smallest. The fastest
+		// divisibility tests require that.
 		find(classes[0]!, Math.max(MAX_SEGMENT_LENGTH, last - (run + 1) * MAX_SEGMENT_LENGTH));
 		return now() - started;
 	});
@@ -156,8 +157,8 @@ export function measureSlowness(kernel: FactorKernel, exponent: number): number 
 }
 
 /**
- * Estimates a typical machine's seconds for all k below toK. It uses the time of the largest k for all, since half of
- * them are within one bit of it.
+ * Estimates how many seconds a typical machine needs to try all candidates 2kp + 1 with k < toK. Each is assumed to
+ * cost as much as the largest, since half of them are within one bit of its size.
  */
 export function secondsToTry(kernel: FactorKernel, exponent: number, toK: number): number {
 	return (toK * nsPerK(kernel, exponent, bitsForK(toK, exponent))) / 1e9;

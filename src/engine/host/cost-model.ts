@@ -12,7 +12,7 @@ const MIN_MEASURED_EXPONENT = 500_000;
  * Extrapolating half a second at p = 5 would predict minutes for p = 41.
  */
 const MIN_LEARNED_EXPONENT = 4_096;
-/** The weight of the old value in the moving average. */
+/** The weight of the previous value in the exponential moving average of the time per squaring. */
 const OLD_WEIGHT = 0.7;
 
 export class CostModel {
@@ -39,8 +39,9 @@ export class CostModel {
 	}
 
 	/**
-	 * Learns from the total time of a test. Primes are skipped, because their time may include a second run. `busyShare`
-	 * is the part of that time that counts, without the pauses of a throttle.
+	 * Updates the speed estimate from a finished test. Tests that found a prime are ignored, because their time may
+	 * include a confirmation run. `busyShare` is the fraction of the time in which the process was not paused by
+	 * `throttle`.
 	 */
 	recordResult(result: TestResult | Pick<FactorResult, "factor"> | ProofVerdict | Certificate, busyShare = 1): void {
 		// Only results with a residue have a `kind`.

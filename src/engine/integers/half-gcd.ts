@@ -88,7 +88,7 @@ export function euclidStep([a, b, u, v]: EuclidState, leadingBits: number, symbo
 	for (;;) {
 		const half = droppedBits > 0 ? reduceByUpperBits(a, b, droppedBits, true, symbol) : halfGcd(a, b, symbol);
 		({ a, b } = half ?? { a, b });
-		// One step of Euclid's algorithm continues where the half-gcd stops.
+		// The half-gcd can reduce the numbers no further, so follow it with one ordinary step of Euclid's algorithm.
 		const step = a === 0n || b === 0n ? undefined : reduceByOneStep(a, b, 0n, symbol);
 		({ a, b } = step ?? { a, b });
 		for (const [m00, m01, m10, m11] of [half?.matrix ?? IDENTITY, step?.matrix ?? IDENTITY]) {
@@ -127,8 +127,8 @@ function halfGcd(a: bigint, b: bigint, symbol: JacobiSign | undefined): Reduced 
 	let matrix = IDENTITY;
 	for (;;) {
 		const largerBits = bitLength(a > b ? a : b);
-		// Recurses on at most maxUpperBits upper bits, and on so few that halving their length leaves the whole numbers at
-		// least 2^s.
+		// Choose how many low bits to drop for the recursive call. At most `maxUpperBits` bits may remain, and few enough
+		// that the resulting steps cannot take a or b below 2^s.
 		const droppedBits = Math.max(0, 2 * s - largerBits, largerBits - maxUpperBits);
 		const next = reduceByUpperBits(a, b, droppedBits, n > SHORT_BITS, symbol) ?? reduceByOneStep(a, b, min, symbol);
 		if (next === undefined) return { matrix, a, b };
@@ -154,7 +154,8 @@ function reduceByUpperBits(
 	if (matrix === IDENTITY) return undefined;
 	if (!areLong) return applySteps(matrix, a, b);
 	if (droppedBits > PIECE_BITS) return applyInPieces(upper, a, b, droppedBits);
-	// The upper bits are already reduced, so it is faster to apply the steps only to the lower ones.
+	// The recursive call has already applied the matrix to the upper bits, so apply it only to the lower bits and add the
+	// two parts.
 	const lower = applySteps(matrix, BigInt.asUintN(droppedBits, a), BigInt.asUintN(droppedBits, b));
 	return { matrix, a: (upper.a << shift) + lower.a, b: (upper.b << shift) + lower.b };
 }

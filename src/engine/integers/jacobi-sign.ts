@@ -35,8 +35,9 @@ export class JacobiSign {
 			this.sign *= reciprocity(before, other);
 			this.#denominator = otherPosition;
 		} else if (other % 4 === 2) {
-			// An even number cannot be the denominator, but its odd half can. So this removes the 2, swaps, subtracts, swaps
-			// back and restores the 2. For a multiple of 4, these signs would cancel.
+			// A Jacobi symbol's denominator must be odd, so use other / 2: factor out the 2, swap by reciprocity, subtract,
+			// swap back, and restore the 2. If `other` is a multiple of 4, the sign changes cancel, so that case needs no
+			// branch.
 			const half = other / 2;
 			this.sign *= symbolOfTwo(before) * reciprocity(before, half) * reciprocity(after, half) * symbolOfTwo(after);
 		}

@@ -32,11 +32,12 @@ export const MONTGOMERY_PARAMETERS = {
 	start: 24,
 	/** The number of squarings, always an integer. */
 	steps: 32,
-	/** A vector that contains a value near 0 if there is a factor. */
+	/** The kernel's output vector. One of its elements is near 0 if a candidate is a factor. */
 	result: 64,
 	/**
-	 * An array that says for each squaring whether its result is doubled. An integer has all bits set or none. A double
-	 * is 2 or 1, divided by Montgomery's R: 2^51 for one word, and 2^96 for two.
+	 * An array with one entry per squaring, which says whether the square is then doubled. For the integer kernel, an
+	 * entry is a mask of all ones or all zeros. For the floating-point kernel, it is the multiplier 2 / R or 1 / R, where
+	 * Montgomery's R is 2^51 for one-word candidates and 2^96 for two-word ones.
 	 */
 	doublings: 128,
 } as const;
@@ -49,7 +50,7 @@ export const MONTGOMERY_WORD_BITS = { integers: 52, oneDouble: 51, twoDoubles: 4
  * `exponent`. It splits a long number into a multiple of a power of 2, W, and the rest. For q of 70 bits, W is 2^20.
  */
 export const DOUBLE_PARAMETERS = {
-	/** A vector that contains 0 if there is a factor. */
+	/** The kernel's output vector. One of its elements is 0 if a candidate is a factor. */
 	result: 0,
 	/** The first candidate is low + high, where high is a multiple of the splitting unit W. */
 	low: 64,
@@ -61,9 +62,14 @@ export const DOUBLE_PARAMETERS = {
 	exponent: 104,
 	/** ROUNDING * W. Adding and subtracting it rounds a quotient to a multiple of W. */
 	roundToW: 112,
-	/** roundToW - 5 W. Adding this instead of roundToW makes the quotient too small, and so its remainder positive. */
+	/**
+	 * roundToW - 5 W. Adding this instead of roundToW underestimates the quotient, which keeps the remainder positive.
+	 */
 	roundBelowW: 120,
-	/** Like roundToW, but for the first quotient, start / q, which can be longer, and needs a power of 2, V >= W. */
+	/**
+	 * Like roundToW and roundBelowW, but for the first quotient, start / q. That quotient can be longer, so it is rounded
+	 * to a multiple of another power of 2, V >= W.
+	 */
 	roundToV: 128,
 	roundBelowV: 136,
 	/** The kernel's working memory starts at this offset. */

@@ -25,8 +25,9 @@ export const POINT_COUNTS = [3, 4, 5, 6, 7, 8, 10, 14] as const;
 export const WIDE_POINT_COUNTS = [9, 21] as const;
 
 /**
- * The odd radices (F) that can be coprime to the first-stage radix, each with the radices of its stages. These are
- * coprime to each other, too, so they need no twiddles (chunkPositions()).
+ * Maps each odd radix F of the prime-factor algorithm to the radices of the one or two FFT stages that implement it.
+ * These radices are coprime to each other and to the first stage's, so no twiddle factors are needed (see
+ * chunkPositions()).
  */
 export const COPRIME_STAGES: ReadonlyMap<number, readonly number[]> = new Map([
 	[3, [3]],

@@ -44,7 +44,7 @@ function onOrder(order: Order): void {
 			send({ type: "started" });
 			for (const fence of order.fences) addFence(fence);
 			runner = createRunner(order.settings);
-			// A rejection is handled later, in runOrders().
+			// Avoid an unhandled rejection. runOrders() handles a failed start-up later.
 			runner.catch(() => {});
 			return;
 		case "abort":

@@ -1,6 +1,6 @@
-// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders to the child,
-// and passes the child's reports and its exit to a listener. The death of the child never causes an exception in the
-// parent.
+// The parent's handle on one compute process, a child process that runs compute-main.ts. It sends orders (requests for
+// work, see messages.ts) to the child, and passes the child's reports (progress and results) and its exit to a
+// listener. The death of the child never causes an exception in the parent.
 import { type ChildProcess, fork } from "node:child_process";
 import { existsSync } from "node:fs";
 import type { Socket } from "node:net";
@@ -157,7 +157,8 @@ function start(flags: readonly string[], nice: number): ChildProcess {
 	const main = new URL(`./compute-main${extname(import.meta.url)}`, import.meta.url);
 	// This flag goes to the script instead of to Node; compileKernel() in host/flags.ts explains why.
 	const isArgument = (flag: string): boolean => flag === REVECTORIZE_FLAG;
-	// An upgrade may remove the Node that we run on. The one on the PATH may not know our flags.
+	// An upgrade may have deleted the running Node executable. In that case use `node` from the PATH, without flags,
+	// since it may not support them.
 	const runtime = existsSync(process.execPath)
 		? { execArgv: flags.filter((flag) => !isArgument(flag)) }
 		: { execPath: "node", execArgv: [] };

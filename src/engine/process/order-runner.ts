@@ -1,6 +1,7 @@
-// The main loop of a compute process. It runs the queued tasks one after another, except that tests of small exponents
-// are collected and run side by side, one in each SIMD lane. A task ends with one report to the parent: result, aborted
-// or failed. Its states are:
+// The main loop of a compute process. A "task" is an order from the parent process: a primality test, a factor search
+// or a proof check. The loop runs the queued tasks one after another, except that tests of small exponents are
+// collected and run side by side, one in each SIMD lane. A task ends with one report to the parent: result, aborted or
+// failed. Its states are:
 //
 //     most tasks:     waiting -> running
 //     a small test:   waiting -> running (search for factors) -> grouping -> running (with its group)
@@ -36,7 +37,7 @@ export function createOrderRunner(
 			const [next] = tasks.inState("waiting");
 			const isSmallTest = next !== undefined && lanes !== undefined && fitsLanes(next);
 			if (isSmallTest) await prepareSmallTest(next);
-			// As long as small tests keep coming, only a group that fills all lanes is started.
+			// While more small tests may follow, start a group only if it fills all SIMD lanes.
 			const group = chooseGroup(tasks.inState("grouping").filter(fitsLanes), lanes?.count ?? 1, isSmallTest);
 			if (group.length > 0) await testTogether(group);
 			else if (next === undefined) return;
@@ -141,7 +142,8 @@ export function createOrderRunner(
 	function finish(task: Task, report: Report): void {
 		if (report.type === "result") costs.recordResult(report.result, throttle / 100);
 		tasks.remove(task);
-		// A result with a residue was checksummed when it was derived. Other results get their checksum here.
+		// Add a checksum to results that lack one. A result derived from a residue keeps the checksum that it was created
+		// with.
 		sendWithUsage(
 			report.type === "result"
 				? { ...report, result: { checksum: checksumOfResult(report.result), ...report.result } }

@@ -13,7 +13,10 @@ interface Squarings {
 	/** Returns the start value. Called again if the run has to restart. */
 	readonly start: () => Promise<Unshifted>;
 	readonly squarings: number;
-	/** Stores checkpoints, which are removed at the end. Its name must depend on the start value. */
+	/**
+	 * The store for this run's checkpoints, which are deleted when the run ends. The store's name must be unique to the
+	 * start value.
+	 */
 	readonly store: SaveStore | undefined;
 	/** The kind of work shown in progress reports. */
 	readonly kind: "cert" | "verify";

@@ -114,10 +114,10 @@ const MAX_ROOT_PRIME = 2 ** 20;
 const MAX_PRIME_POWER = 2n ** 64n;
 
 /**
- * A cheater could make a prime look composite by multiplying the final residue by a "root of unity", a number z with
- * z^r = 1. The proof would still pass with probability 1 / r. If the number under test N' is prime, the least such r
- * divides N' - 1. This returns the product of the highest powers of small primes that divide N' - 1, so raising a
- * residue to it removes any z with a small r.
+ * Returns the exponent used to detect a forged "composite" result. A cheater could make a prime look composite by
+ * multiplying the final residue by a "root of unity", a number z with z^r = 1. The proof would still pass with
+ * probability 1 / r. If the number under test N' is prime, the least such r divides N' - 1. The exponent is the product
+ * of the highest powers of small primes that divide N' - 1, so raising a residue to it removes any z with a small r.
  */
 function rootsExponent(number: ProvedNumber): bigint {
 	const { k, n, c, factors } = number;

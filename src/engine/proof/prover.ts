@@ -1,10 +1,10 @@
 // Manages the proof of one probable-prime test, with which others can verify the result far faster than by repeating
 // the test. During the test, 2^power intermediate values ("residues") are stored on disk. At the end, the proof is
-// built from them (build-proof.ts), verified, and moved to its final place. A damaged residue is computed again. If
-// more were lost or the disk is full, the proof gets a lower power. Other errors of the disk are waited out for a
-// while. If no proof can be made, that is logged and the test still has its result. But if a proof is made and fails,
-// the test has no result until residue-audit.ts has found the error. It also has no result if the proof's check stays
-// inconclusive.
+// built from them (build-proof.ts), verified, and moved to its final place. A damaged residue is computed again. If too
+// many were lost or the disk is full, the proof gets a lower "power": it then needs fewer residues, but takes longer to
+// verify. After other disk errors, the prover retries for a while. If no proof can be made, that is logged and the test
+// still has its result. But if a proof is made and fails, the test has no result until residue-audit.ts has found the
+// error. It also has no result if the proof's check stays inconclusive.
 import { existsSync } from "node:fs";
 import { copyFile } from "node:fs/promises";
 import { dirname, join } from "node:path";
@@ -93,8 +93,8 @@ export class Prover {
 	}
 
 	/**
-	 * Returns the save from which the test continues. Usually that is `saved`. If there is none, or the proof has failed,
-	 * it is the last stored residue that turns out to be right.
+	 * Returns the save from which the test should continue, normally `saved`. If there is no save, or the test's proof
+	 * has failed, this audits the residues stored for the proof and returns a save made from the last correct one.
 	 */
 	async recover(saved: Save | undefined, saves: SaveStore): Promise<Save | undefined> {
 		if (saved !== undefined && saved.state.audit === undefined) return saved;
@@ -110,8 +110,8 @@ export class Prover {
 	}
 
 	/**
-	 * Returns the store for the test's residues, or undefined if too many from before the iteration `resumedAt` are
-	 * missing.
+	 * Opens the store for the proof's residues. Returns undefined if so many residues before iteration `resumedAt` are
+	 * missing that no proof is possible.
 	 */
 	residuesFrom(resumedAt: number): ResidueStore | undefined {
 		const { power } = this.#options;
@@ -126,16 +126,17 @@ export class Prover {
 	}
 
 	/**
-	 * Returns a new proof, or the existing one. If none can be made, logs why and returns undefined. If the proof does
-	 * not confirm the result, returns why. Rejects with EngineError if its check never reaches a verdict.
+	 * Builds and verifies the test's proof, or reuses an existing one. Returns `{ failure }` if the proof does not
+	 * confirm the test's result. If no proof can be built, logs why and returns undefined. Rejects with EngineError if
+	 * the verification remains inconclusive.
 	 */
 	async prove(claim: Claim): Promise<ProofSummary | { readonly failure: string } | undefined> {
 		const { signal } = this.#context;
 		const { file, waitsForDiskSpace = false } = this.#options;
 		let isWaiting = false;
 		let retryMs = FIRST_RETRY_MS;
-		// After a failure, the remedies are in this order: free space by lowering the power, wait for space if the caller
-		// allows it, and try again later.
+		// Retry loop. If the disk is full, first lower the proof power to free space, and then wait for space if the caller
+		// allows it. Otherwise retry with exponential backoff.
 		for (;;) {
 			const isLastTry = retryMs > longestRetryMs(this.#exponent);
 			try {
@@ -164,8 +165,8 @@ export class Prover {
 	}
 
 	/**
-	 * The exponent, checked against the copy in the folder's name. With a corrupted exponent, a repair could run for
-	 * months.
+	 * Returns the exponent, after comparing it with the residue folder's name to detect memory corruption. With a
+	 * corrupted exponent, recomputing a residue could take months.
 	 */
 	get #exponent(): number {
 		if (residueFolder(this.#context.dataDir, this.#givenExponent) === this.#folder) return this.#givenExponent;
@@ -259,7 +260,8 @@ export class Prover {
 		if (verdict.refusal !== null) throw new FailedProofError(verdict.refusal);
 		assertSameResult(verdict, result);
 		await move(this.#unverifiedPath, target);
-		// A failure here is harmless: the proof is complete, and leftover residues are removed with the saves.
+		// Ignore a failure to delete the residues: the proof is complete, and leftovers are deleted later with the test's
+		// saves.
 		await explainIfRefused(store.remove());
 		return { ...verdict.proof, file: target };
 	}

@@ -1,5 +1,6 @@
-// Finds out up to which iteration a probable-prime test's stored proof residues are correct, so that a test whose proof
-// has failed, or whose saves are lost, repeats no more than it must.
+// Finds the last correct one of the "residues" (intermediate values) that a probable-prime test has stored for its
+// proof. If the proof has failed or the saves (checkpoint files) are lost, prover.ts resumes the test from there
+// instead of from the start.
 //
 // Let r(0) = 3, r(1), ..., r(n) be the stored residues, s squarings apart. Each must be the one before it to the power
 // 2^s, and so for any range of them:
@@ -133,7 +134,8 @@ export class ResidueAudit {
 			const residue = done < points.length ? await this.#read(points[done]!) : undefined;
 			if (residue === undefined) return false;
 			if (done < points.length - 1) left = times(left, residue, 0);
-			// Some stored residues are slightly fewer than `span` squarings apart, so the missing squarings are done here.
+			// The audit's equation needs residues that are exactly `span` squarings apart. If this one is closer to its
+			// predecessor, square it to make up the difference.
 			if (done > 0) right = times(right, residue, span - (points[done]! - points[done - 1]!));
 			done++;
 			return true;

@@ -2,8 +2,8 @@
 // iterations given by proofPoints(), each in its own file. They are read for the proof, and by residue-audit.ts. If the
 // test rolls back after an error or a crash, it simply overwrites the later files.
 //
-// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the power is
-// lowered: the points of a lower power are every second one, so half of the files are freed.
+// While the disk is full or cannot be written, a few residues wait in memory. If that is not enough, the proof's power
+// is lowered by one. That proof needs only every second residue, so half of the files are freed.
 import { hash } from "node:crypto";
 import { existsSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
@@ -30,7 +30,10 @@ interface ResidueStoreOptions {
 	readonly resumedAt: number;
 	/** Called with one line for the user, once for each problem. */
 	readonly onWarning: OnWarning;
-	/** Once this is aborted, flush() is the last chance to write the residues that wait in memory. */
+	/**
+	 * Signals that the test is stopping. flush() then warns about residues that it cannot write, because they will be
+	 * lost.
+	 */
 	readonly signal?: AbortSignal;
 }
 
@@ -82,7 +85,8 @@ export class ResidueStore {
 		this.#writePending();
 		const fitsInMemory = this.#pending.size * bytes.length <= MAX_PENDING_BYTES;
 		if (this.#writeError !== undefined && isOutage(this.#writeError, this.folder) && fitsInMemory) return;
-		// This loop ends by proof power 3 at the latest, which needs only 8 (MAX_PENDING) residues in total.
+		// Lower the proof power until few enough unwritten residues remain in memory. The loop terminates because power 3
+		// needs only 8 (MAX_PENDING) residues in total.
 		while (this.#pending.size > MAX_PENDING) {
 			this.#lowerPower("residues cannot be written");
 			this.#writePending();
@@ -105,11 +109,11 @@ export class ResidueStore {
 			await sync(file);
 			this.#unsynced.delete(iteration);
 		};
-		// After a failure, the next flush tries again.
+		// Ignore sync errors: the file stays in #unsynced, so the next flush() retries it.
 		await Promise.all([...this.#unsynced].map((iteration) => explainIfRefused(syncFile(iteration))));
 	}
 
-	/** Lowers the power by one if that frees disk space. Returns whether it did. */
+	/** Lowers the proof power by one if that frees disk space. Returns whether it did. */
 	makeRoom(): boolean {
 		if (this.#power <= 1) return false;
 		const kept = new Set(proofPoints(this.#options.exponent, this.#power - 1));
@@ -151,7 +155,7 @@ export class ResidueStore {
 		);
 	}
 
-	/** Sets the power and deletes the residues that it does not need. */
+	/** Sets the proof power, and deletes the residues that a proof of that power does not need. */
 	#setPower(power: number): void {
 		const { exponent, folder } = this.#options;
 		this.#power = power;

@@ -13,7 +13,7 @@ import { plainBytes, type StageContext, StageSave } from "../saves/stage-save.ts
 import type { Squarer } from "../squaring/squarer.ts";
 
 export interface SaveContext extends StageContext {
-	/** Without a data folder, nothing is saved. */
+	/** The data folder for the verification's checkpoints. Without it, none are written. */
 	readonly dataDir?: string | null;
 }
 
@@ -26,9 +26,9 @@ export interface Folded {
 }
 
 interface Run {
-	/** The squarings that earlier processes have done. */
+	/** The number of squarings restored from a save, or 0 if the run starts from the beginning. */
 	readonly resumedAt: number;
-	/** Call this after each step. It saves when that is due, or the work has been aborted. */
+	/** Call this after each batch of squarings. It writes a save if one is due or the verification has been aborted. */
 	readonly onStep: (iteration: number) => Promise<void>;
 }
 
@@ -36,8 +36,8 @@ export class VerificationSaves {
 	readonly #number: string;
 	readonly #md5: string;
 	readonly #context: SaveContext;
-	// The saves created so far. Each one's index is part of its name, so that a second attempt to verify a failed proof
-	// cannot inherit an error from the first attempt's saves.
+	// The saves created so far. Each file name includes the save's index in its list, so a second attempt at a failed
+	// verification never resumes from the first attempt's possibly wrong state.
 	readonly #folds: StageSave<Uint8Array>[] = [];
 	readonly #stores: SaveStore[] = [];
 
@@ -77,7 +77,8 @@ export class VerificationSaves {
 		const timer = new SaveTimer(exponent, this.#context);
 		let hasSaved = false;
 		const onStep = async (iteration: number): Promise<void> => {
-			// A run that was long enough for a save also saves its end, because more work may follow.
+			// If the run was long enough to be saved, save its final state too, because the verification may have more work
+			// to do.
 			const isEndOfLongRun = iteration === iterations && (hasSaved || resumedAt > 0);
 			if (store === undefined || !(signal.aborted || timer.isDue || isEndOfLongRun)) return;
 			const startedAt = now();
@@ -96,7 +97,7 @@ export class VerificationSaves {
 		return { resumedAt, onStep };
 	}
 
-	/** Call this once the verification has ended. */
+	/** Deletes all of this verification's saves. Call it once the verification has ended. */
 	async remove(): Promise<void> {
 		for (const save of [...this.#folds, ...this.#stores]) await explainIfRefused(save.remove());
 	}

@@ -32,7 +32,10 @@ interface VerifyContext extends Omit<WorkContext, "dataDir" | "saveIntervalMs" |
 	readonly isOwn?: boolean;
 }
 
-/** The approximate cost in squarings of raising a residue to a challenge. It is used for progress reports. */
+/**
+ * The approximate cost in squarings of raising a residue to the power of a challenge (a hash, usually of 64 bits). It
+ * is used for progress reports.
+ */
 const POWER_SQUARINGS = 90;
 /** The work between two pauses, in squarings times bits (typically less than 0.1 s). */
 const STEP_BITS = 5e8;
@@ -159,7 +162,7 @@ class Attempt {
 		}
 		const interpret = (skipsCheat: boolean): Promise<Outcome> =>
 			fermatVerdict(file.header, final.residue, { squarer, pause, isOwn: skipsCheat });
-		// The proof does not protect the verdict against hardware errors, so it is computed twice.
+		// Derive the prime/composite verdict twice to catch hardware errors, because the proof covers only the squarings.
 		const expected = checksumOfResult(await interpret(true));
 		const outcome = await interpret(isOwn);
 		if (!this.#isRoundOffSafe()) return INCONCLUSIVE;
@@ -194,7 +197,7 @@ class Attempt {
 
 	#isRoundOffSafe(): boolean {
 		this.#roundOff = Math.max(this.#roundOff, this.#squarer.takeRoundOff());
-		// NaN fails this comparison too.
+		// A round-off of NaN fails this comparison, and so counts as unsafe.
 		return this.#roundOff <= ROUND_OFF_LIMIT;
 	}
 
@@ -238,8 +241,8 @@ interface Part {
 }
 
 /**
- * Reduces one proof of the file to a short claim ("folding"). Each middle residue takes two steps, and a save can
- * follow each step.
+ * Reduces ("folds") one proof to the claim that a short run of squarings leads from A to B. Each middle residue takes
+ * two steps, which update B and A, and a checkpoint can be written after either.
  */
 async function fold(
 	{ file, proof, start, final }: Part,

@@ -73,7 +73,7 @@ const PRP_STATES: Readonly<Record<number, PrpState>> = {
 	27: { phase: "checking", residues: ["current", "alternate", "product"] },
 };
 
-/** What a file says about a PRP test. `counter` is Prime95's iteration number. */
+/** The parsed contents of a Prime95 save of a PRP test. `counter` is Prime95's iteration number. */
 interface PrpRecord extends Readonly<Record<(typeof PRP_FIELDS)[number] | "counter", number>> {
 	readonly proof: PlannedProof;
 	readonly phase: PrpState["phase"];
@@ -143,7 +143,8 @@ function readPrp(body: BodyReader, counter: number, version: number): PrpRecord 
 	if (hasResult !== 0) throw new InvalidSaveError("its test has already finished");
 	body.skipBytes(RESULT_BYTES);
 	const { proofParts } = body.words("proofParts", "unused");
-	// Older saves don't store the proof version. They use version 1, which needs the residues of other iterations.
+	// Older saves don't store the proof version. They use version 1, which stores residues at different iterations than
+	// ours.
 	const proofVersion = version > MIN_PRP_VERSION ? body.word() : 1;
 	assertOrdered(0, power, MAX_PROOF_POWER);
 	const proof = { power, parts: proofParts, version: proofVersion };

@@ -1,8 +1,9 @@
 // The format of a save, the checkpoint file from which a long sequence of squarings modulo 2^p - 1 can be resumed. It
 // has a line with the format's name, a line of JSON, some residues (values of the sequence) as raw bytes, and a SHA-256
-// of everything before it. A file that is truncated, changed or of another version is rejected as a whole. The header
-// also has the checksums that the points have had since they were made, which reveal damage from before the writing.
-// docs/design/engine.md has an example.
+// of everything before it. A file that is truncated, changed or of another version is rejected as a whole. A "point" is
+// a residue with its iteration number and shift (bit rotation). The header also stores the checksum that each point got
+// when it was created, which reveals corruption in memory before the file was written. docs/design/engine.md has an
+// example.
 import { createHash } from "node:crypto";
 import { attempt } from "../../common/attempt.ts";
 import { isCount } from "../../common/json-values.ts";
@@ -43,33 +44,39 @@ export interface SequenceState {
 	/** Only in P-1 stage 2 saves of earlier versions: all primes up to this bound are done. */
 	readonly doneUpTo?: number | undefined;
 	/**
-	 * Only for the second stage of P-1: the stage continues after this number. Unlike with `doneUpTo`, smaller primes may
-	 * remain to be covered through one of their multiples.
+	 * Only for stage 2 of P-1: the position in the range of primes at which to resume. Unlike with `doneUpTo`, some
+	 * smaller primes may still be pending, because the stage handles them through one of their multiples.
 	 */
 	readonly coveredUpTo?: number | undefined;
 	readonly sweep?: Sweep | undefined;
-	/** Only for stage 2 of P-1: a limit on the residues held in memory, set when building larger tables took too long. */
+	/**
+	 * Only for stage 2 of P-1: the most residues to hold in memory after resuming. It is set if an earlier process took
+	 * too long to build its tables.
+	 */
 	readonly maxSlots?: number | undefined;
 	/** Only for PRP: set while the proof residues stored after `current` are being checked for errors. */
 	readonly audit?: AuditState | undefined;
 	/**
-	 * Set after an error with an FFT that was barely long enough. A resumed PRP test then uses the usual, safer length.
+	 * Set after an error that an FFT length at its precision limit can explain. A resumed PRP test then uses the
+	 * standard, safer length.
 	 */
 	readonly needsMargin?: boolean | undefined;
 }
 
 /** The progress of an audit of the stored residues (proof/residue-audit.ts). */
 export interface AuditState {
-	/** An iteration whose stored residue does not follow from the current point. */
+	/**
+	 * An iteration whose stored residue is known to differ from what squaring the save's `current` residue would give.
+	 */
 	readonly wrongAt?: number | undefined;
-	/** Whether the current point has just replaced a wrong stored residue. */
+	/** Whether the save's `current` residue has just been recomputed to replace a wrong stored residue. */
 	readonly isRepaired?: boolean | undefined;
 }
 
 /**
- * What the second stage of P-1 has done beyond `coveredUpTo` (factoring/stage-two-recurrence.ts). `step` is the
- * distance between giant steps. The baby steps before the index `start` are complete, and those before `end` are done
- * for the numbers up to `upTo`.
+ * The progress of P-1 stage 2's recurrence method, which makes one pass ("sweep") over the primes for each subset of
+ * its baby steps (factoring/stage-two-recurrence.ts). `step` is the distance between giant steps. The baby steps before
+ * the index `start` are complete, and those before `end` are done for the numbers up to `upTo`.
  */
 export interface Sweep {
 	readonly step: number;
@@ -85,11 +92,14 @@ export interface GerbiczState {
 	/** The running product of the last verified residue and the residues at the ends of all later blocks. */
 	readonly product: Uint8Array;
 	/**
-	 * Whether the current point ends a block and must be checked next. It is then not in the product. Earlier versions
-	 * did not write this field.
+	 * True if the current residue ends a block and the Gerbicz check must run next. `product` then does not include that
+	 * residue. Saves of earlier versions lack this field.
 	 */
 	readonly checkDue?: boolean | undefined;
-	/** The result, if the sequence has reached it and is only continuing to the next check. */
+	/**
+	 * The test's final residue. It is set while the sequence squares on past its last iteration to reach the next Gerbicz
+	 * check.
+	 */
 	readonly final?: Point | undefined;
 	/** The progress of an unfinished Gerbicz check: the running product after `iteration` of the check's squarings. */
 	readonly checking?: Point | undefined;
@@ -209,8 +219,8 @@ export function summaryOf(firstBytes: Uint8Array): {
 }
 
 /**
- * Parses a save's header and validates its structure. The file's SHA-256 covers the content, but cannot reveal damage
- * from before the file was written.
+ * Parses a save's header and validates its structure. The file's SHA-256 is not enough, because it cannot reveal
+ * corruption that happened in memory before the file was written.
  */
 function decodeHeader(file: Uint8Array): { readonly header: Header; readonly start: number } {
 	const beginning = Buffer.from(file.subarray(0, HEADER_BYTES)).toString("latin1");

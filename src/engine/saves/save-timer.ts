@@ -8,8 +8,8 @@ const MAX_SAVE_SHARE = 0.01;
 const RESIDUES_PER_SAVE = 3;
 const DAY_MS = 86_400_000;
 /**
- * The daily write limit never delays the first save beyond this time, so that even ten-minute jobs that are killed
- * without warning make progress.
+ * `saveBytesPerDay` never delays a process's first save beyond this time. That way, even a job that is killed without
+ * warning every ten minutes makes progress.
  */
 const FIRST_SAVE_MS = 240_000;
 

@@ -29,8 +29,8 @@ export function isCheckDueInOldSave(
 /**
  * Returns the point to roll back to after a failed check. In the notation of gerbicz.ts, `power` is d(k-1)^(2^L), and
  * the squarer holds d(k). Their quotient is the last verified residue x(v) if the squarings were right, and otherwise a
- * random number. So if it resembles the saved x(v), it is that residue without its damage. If it does not, the error
- * was in the squarings.
+ * random number. So if the quotient matches most bytes of the saved x(v), the saved copy was corrupted and the quotient
+ * replaces it. Otherwise the error was in the squarings.
  */
 export async function recoverOldVerified(
 	verified: Point,

@@ -48,7 +48,8 @@ export abstract class GerbiczSequence extends Sequence {
 	/** The block length in the save from which the sequence was resumed. */
 	readonly #savedBlockLength: number | undefined;
 	/**
-	 * The Gerbicz check's running product. Undefined while the squarer holds it, from the first block until the check.
+	 * The Gerbicz check's running product. It is undefined from the end of the first block until the check, because the
+	 * product is kept inside the squarer during that time.
 	 */
 	#product: Digits | undefined;
 	/**
@@ -57,11 +58,11 @@ export abstract class GerbiczSequence extends Sequence {
 	 */
 	#isCheckDue: boolean;
 	/**
-	 * The result, once the requested iteration has been reached. Squaring continues to the end of the block, so that it
-	 * can be checked.
+	 * The final residue, once the requested iteration has been reached. Squaring continues to the end of the block, so
+	 * that the Gerbicz check covers this residue too.
 	 */
 	#final: Point | undefined;
-	/** Holds the current point while a check uses the squarer for other values. */
+	/** A copy of the current iteration and residue, kept while the Gerbicz check overwrites the squarer's value. */
 	#pointUnderCheck: Point | undefined;
 	/** During a Gerbicz check: how many of its `blockLength` squarings are done. */
 	#checkedSquarings: number | undefined;
@@ -94,7 +95,10 @@ export abstract class GerbiczSequence extends Sequence {
 		return this.#isCheckDue || this.#hasOldFinal;
 	}
 
-	/** Whether the result was saved by an earlier version without a checksum, and so must be verified first. */
+	/**
+	 * Whether the final residue comes from an old save that has no checksums. Such a residue must be verified before it
+	 * is used.
+	 */
 	get #hasOldFinal(): boolean {
 		return this.#final !== undefined && this.#final.checksum === undefined;
 	}
@@ -221,11 +225,11 @@ export abstract class GerbiczSequence extends Sequence {
 		const power = this.verified.checksum === undefined ? squarer.readBytes() : undefined;
 		this.#multiplyBy(this.verified.residue);
 		const expected = this.#digest();
-		// The left side of the Gerbicz equation: the product times the current residue.
+		// The left side of the Gerbicz equation: the running product times the current residue.
 		squarer.restore(this.#savedProduct());
 		this.#multiplyBy(point.residue);
-		// Zero (an undefined digest) fails the check. After an error that produces zero, all further residues are zero and
-		// satisfy the equation. A power of 3 is never zero.
+		// Reject zero, for which #digest() returns undefined. A power of 3 is never zero, but an error that zeroes the
+		// residue would satisfy the Gerbicz equation as 0 = 0.
 		if (expected !== undefined && this.#digest() === expected) return true;
 		if (power !== undefined) this.verified = await recoverOldVerified(this.verified, power, squarer, pause);
 		return false;
@@ -254,9 +258,9 @@ export abstract class GerbiczSequence extends Sequence {
 	}
 
 	/**
-	 * Multiplies the residue into the running product, unless a check is due. A check is due after the last block, or
-	 * after the number of squarings for which this block length is the best. A save without checksums is checked as soon
-	 * as possible.
+	 * Ends a block of squarings: either schedules a Gerbicz check, or multiplies the residue into the running product. A
+	 * check is scheduled after the last block, at the optimal interval for this block length, and right after resuming a
+	 * save that has no checksums.
 	 */
 	#endBlock(): void {
 		const done = this.iteration - this.verified.iteration;

@@ -6,8 +6,9 @@
 //
 // Each x is held rotated by a random number of bits, its "shift". PRP has the Gerbicz error check, which gerbicz.ts
 // explains: after each block of squarings, x is multiplied into a running product, which must satisfy an equation at
-// the end. LL has no check here, because that would cost too much for small exponents. As in sequence.ts, points have
-// checksums, and the shifts must agree with the iteration; a method that finds otherwise throws DamagedStateError.
+// the end. LL has no check here, because that would cost too much for small exponents. As in sequence.ts, snapshots of
+// x ("points") have checksums, and the shifts must agree with the iteration; a method that finds otherwise throws
+// DamagedStateError.
 import { assertIntact, computeTwice, DamagedStateError, withChecksum } from "../checksums.ts";
 import type { TestKind } from "../engine.ts";
 import { isZero } from "../integers/residue-bytes.ts";
@@ -98,12 +99,12 @@ export class LaneSequences {
 		squarer.loadWords(this.#previousProducts);
 		squarer.square(this.#blockLength);
 		squarer.multiplyByWords(starts);
-		// Zero fails the check. After an error that produces zero, all further residues are zero and satisfy the equation.
-		// A power of 3 is never zero.
+		// Reject zero. A power of 3 is never zero, but an error that zeroes the residue would satisfy the Gerbicz equation
+		// as 0 = 0.
 		return squarer.read().every((residue, i) => !isZero(residue) && Buffer.compare(residue, expected[i]!) === 0);
 	}
 
-	/** The state of each test, in a form from which it can be resumed alone. */
+	/** Returns the state of each lane's test, in a format that lets the test resume on its own, outside this group. */
 	states(): readonly SequenceState[] {
 		const products = this.#squarer.bytesOf(this.#products);
 		const points = this.#points();

@@ -20,8 +20,8 @@ import { type Unshifted, unshiftedBytes } from "./shifts.ts";
 const INTERVAL_FACTOR = 200;
 const LAST_INTERVAL_FACTOR = 50;
 /**
- * A process squares for this many times the duration of a Jacobi check before it runs one. A check cannot be saved
- * midway, so jobs that are too short for it would otherwise make no progress.
+ * A process delays its first Jacobi check by this multiple of the check's duration. The check cannot be saved midway,
+ * so a process with a short time limit could otherwise spend all its time on it and make no progress.
  */
 const FIRST_INTERVAL_FACTOR = 3;
 /**
@@ -43,7 +43,7 @@ export class LucasLehmer extends Sequence {
 	readonly kind = "LL";
 	readonly #startedAt = now();
 	readonly #resumedAt = this.iteration;
-	/** When the last check ended, and how long it took. */
+	/** When the last Jacobi check ended, and how long it took. */
 	#lastCheckAt: number;
 	#checkMs: number;
 	/** The final residue, cached once result() has read it. */

@@ -28,7 +28,7 @@ export async function restartAfterDamage<Result>(
 			if (restarts === MAX_RESTARTS) {
 				throw new EngineError(`M${exponent}: its result is withheld, because ${error.message}: ${UNRELIABLE}`);
 			}
-			// If the work was being stopped, the damage prevented its final save.
+			// If the work was aborted, report a failed save: the corrupted state could not be written before stopping.
 			const kind = signal.aborted ? "save-failed" : undefined;
 			onWarning?.(`M${exponent}: check failed: ${error.message}, rolling back to the last good state on disk`, kind);
 			signal.throwIfAborted();

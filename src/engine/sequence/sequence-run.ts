@@ -1,7 +1,7 @@
 // The loop that drives a long sequence of squarings (sequence.ts) to its end. It squares in short steps, so that the
 // process can handle messages in between. After each step it checks the rounding error of the floating-point
-// arithmetic. After an error it rolls back and retries with a safer squarer. It also reports progress, and saves the
-// state regularly and when aborted.
+// arithmetic. After an error it rolls back and retries with a safer "squarer", the object that does the arithmetic
+// (../squaring/squarer.ts). It also reports progress, and saves the state regularly and when aborted.
 import { DamagedStateError } from "../checksums.ts";
 import {
 	EngineError,
@@ -26,7 +26,7 @@ export const STEP_MS = 60;
 /** The first step squares about this many bits in total, which takes a few milliseconds. */
 const FIRST_STEP_BITS = 2e7;
 export const PROGRESS_INTERVAL_MS = 500;
-/** The weight of the earlier steps in the moving average of the speed. */
+/** The weight of earlier measurements in the moving average of the time per squaring. */
 const OLD_WEIGHT = 0.8;
 /** After more errors than this in one test, the machine is considered unreliable. */
 const MAX_ERRORS = 20;
@@ -55,7 +55,7 @@ export interface WorkContext {
 	 * Warns if the machine lacks the memory or disk space for this exponent. Called before the work allocates its memory.
 	 */
 	readonly checkRequirements?: (exponent: number) => Promise<void>;
-	/** Called before the second stage of P-1 takes its memory. */
+	/** Called before the second stage of P-1 allocates its memory. */
 	readonly onStageTwo?: () => void;
 	readonly onSquarings: (count: number) => void;
 	/** Called with one line for the log, for example when an error was repaired. */
@@ -153,7 +153,7 @@ class SequenceRun {
 			this.#squaringsPerStep = nextStepLength(this.#squaringsPerStep, ms);
 		}
 		const roundOff = this.#sequence.squarer.takeRoundOff();
-		// NaN fails this comparison too.
+		// A round-off of NaN fails this comparison, and so counts as an error.
 		if (roundOff <= this.#sequence.roundOffLimit) this.#totals.roundOff = Math.max(this.#totals.roundOff, roundOff);
 		else this.#recover("round-off", roundOff);
 	}
@@ -164,11 +164,15 @@ class SequenceRun {
 		// Discards the round-off error of the check's own multiplications.
 		this.#sequence.squarer.takeRoundOff();
 		if (passed) this.#errorsInARow = 0;
-		// Assume the worst round-off, 0.5: it is only sampled, so it may have caused the failure unnoticed.
+		// Pass the worst possible round-off, 0.5. Rounding errors are only sampled, so an unnoticed one may have made the
+		// check fail.
 		else this.#recover("check", 0.5);
 	}
 
-	/** Lets the event loop run once, and reports progress and saves when that is due. */
+	/**
+	 * Yields to the event loop, and then reports progress and writes a save if either is due. If the run was aborted,
+	 * saves and rejects.
+	 */
 	async pause(): Promise<void> {
 		const { signal, progressIntervalMs = PROGRESS_INTERVAL_MS } = this.#context;
 		await yieldToEventLoop();
@@ -196,7 +200,7 @@ class SequenceRun {
 		this.#hasSaved = true;
 	}
 
-	/** Moves aside the save from which this run was resumed, and the saves derived from it. */
+	/** Renames the save from which this run resumed, and any saves written since, so that they are never loaded again. */
 	async refuseSaves(): Promise<void> {
 		await this.#context.store?.refuseLatest?.();
 		if (this.#hasSaved) await this.#context.store?.refuseLatest?.();
@@ -223,8 +227,8 @@ class SequenceRun {
 	}
 
 	/**
-	 * Returns to the last verified state with a safer squarer. A first failure that the transform's length can explain
-	 * says nothing about the hardware, so it is not counted.
+	 * Rolls back to the last verified state, and continues with a safer squarer. The first failure is not counted as a
+	 * hardware error if an FFT length at its precision limit can explain it.
 	 */
 	#recover(cause: RunError["cause"], roundOff: number): void {
 		const { exponent, iteration: failedAt, squarer: failed } = this.#sequence;

@@ -32,7 +32,8 @@ export abstract class Sequence {
 	readonly iterations: number;
 	squarer: Squarer;
 	/**
-	 * Set after an error with an FFT that was barely long enough. A resumed PRP test then uses the usual, safer length.
+	 * Set after an error that an FFT length at its precision limit can explain. A resumed PRP test then uses the
+	 * standard, safer length.
 	 */
 	needsMargin: boolean;
 	protected shift: number;
@@ -42,7 +43,7 @@ export abstract class Sequence {
 	/** Counts down while #iteration counts up, so that corruption of either is detected. */
 	#remaining: number;
 
-	/** `start` is the first residue, or its value if that is below 256. */
+	/** `start` is the sequence's initial value. A value below 256 may be passed as a plain number. */
 	constructor(
 		{ squarer, iterations, shift = randomShift(squarer.exponent), resume }: SequenceOptions,
 		start: Unshifted | number,

@@ -5,7 +5,10 @@ import { DamagedStateError } from "../checksums.ts";
 import { bigIntToBytes, bytesToBigInt } from "../integers/residue-bytes.ts";
 import { type Digits, NO_SLOT, type Product, type Residue, type Slot, type Squarer, type Sum } from "./squarer.ts";
 
-/** The progress values of an operation that completes in a single step. */
+/**
+ * The return value of operations that yield their progress. BigInt does the whole work in one step, so the only value
+ * is 1.
+ */
 const ALL_IN_ONE_STEP = [1] as const;
 
 export class BigIntSquarer implements Squarer {

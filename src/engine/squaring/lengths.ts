@@ -118,8 +118,8 @@ export function lengthForCheckedTest(exponent: number, kernel?: KernelName): num
 }
 
 /**
- * Whether sound hardware can produce this round-off, because the transform is at its limit. Beyond the usual limit,
- * even 0.5 is possible.
+ * Whether this rounding error can occur on healthy hardware, because the exponent is near the largest that the FFT
+ * length supports. Above largestExponent(), even 0.5 is possible.
  */
 export function isExpectedRoundOff(squarer: Squarer, roundOff: number): boolean {
 	const { exponent, transformLength: length } = squarer;

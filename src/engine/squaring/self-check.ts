@@ -24,7 +24,10 @@ const BITS_PER_WORD = 19;
 /** The check stores numbers in two slots, the memory cells of a squarer. */
 const [A, B] = [0, 1];
 const SLOT_COUNT = 2;
-/** The result slots of the test's polynomial product. Twelve coefficients exercise radix 3 and 4; one is kept. */
+/**
+ * Where the self-check's polynomial product stores its coefficients: one goes to slot A, and the rest are discarded. A
+ * length of 12 exercises FFT stages of both radix 3 and radix 4.
+ */
 const RESULT_SLOTS = Array.from({ length: 12 }, (_, power) => (power === 1 ? A : NO_SLOT));
 /** A sum with every kind of term: A := A (A + A) + A A + A + A - A. */
 const CHECK_SUM: Sum = {
@@ -91,9 +94,9 @@ function runMultiplications(squarer: LaneSquarer | BigIntSquarer, multipliesPoly
 }
 
 /**
- * A Lucas-Lehmer step subtracts 2 at a bit position, the "shift", which doubles with each squaring. The returned shift
- * falls into an odd word in the first squaring, and into an even one in the second. Both are far from word 0, whose
- * roots of unity are all 1 and would hide errors.
+ * Returns a shift (bit rotation) that exposes errors in the "- 2" of a Lucas-Lehmer step. The shift doubles with each
+ * squaring, and is chosen so that the subtraction hits an odd word in the first step and an even word in the second.
+ * Both are far from word 0, whose roots of unity are all 1 and would hide errors.
  */
 function revealingShift(words: number): number {
 	const oddWord = 2 * Math.floor(words / 5) + 1;
@@ -104,14 +107,18 @@ function revealingShift(words: number): number {
  * Up to this many row stages, each count is checked as a separate code path. More stages use the code for long rows.
  */
 const ORDINARY_ROW_STAGES = 3;
-/** An extra shape is checked only if it is at least this many times shorter than the real one, to save time. */
+/**
+ * To save time, the additional self-checks for long rows and long columns run only if their FFT is at least this many
+ * times shorter than the real one.
+ */
 const MIN_LENGTH_RATIO = 16;
 
 /** Returns small shapes that together exercise the same code paths as `shape`. */
 export function shapesToCheck(shape: Shape): Shape[] {
 	const { length, lanes, rowStages, columnStages } = shape;
 	if (shape.independentLanes) return [smallestEquivalent(shape)];
-	// Long rows and long columns have further code. A shape with both would take too long to check.
+	// The kernel has separate code for long rows and for long columns. Check each with its own shape, because a shape
+	// with both would take too long.
 	const withLongRows = rowStages > ORDINARY_ROW_STAGES ? radixFourShapes(lanes, 0, rowStages) : [];
 	const withLongColumns = columnStages > 1 ? radixFourShapes(lanes, columnStages, 1) : [];
 	const further = [...withLongRows.slice(0, 1), ...withLongColumns.slice(0, 1)];
@@ -139,8 +146,8 @@ function smallestEquivalent(shape: Shape): Shape {
 
 /** Returns a key that is equal for shapes that run the same code, ignoring the code for long rows and columns. */
 function codePathOf(shape: Shape): string {
-	// Check shapes with two odd stages with only one row stage. Their real rows are always long, and checking those would
-	// take seconds.
+	// If the shape has two odd-radix stages, let a shape with a single row stage stand in for it. Its real rows are
+	// always long, and checking them would take seconds.
 	const hasTwoOddStages = COPRIME_STAGES.get(shape.oddRadix)?.length === 2;
 	return JSON.stringify({
 		firstRadix: shape.points,

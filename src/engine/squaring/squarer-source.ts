@@ -2,8 +2,9 @@
 // normal work, a safer one after an error, and a different one to confirm a prime.
 //
 // A squarer is defined by the length of its Fourier transform, its kernel (build of the code) and its shape
-// (arrangement of the data). For long work, the factory first measures which kernel and shape are the fastest. It falls
-// back on BigInt for small exponents and if no kernel works.
+// (arrangement of the data). For long work, the factory first measures which kernel and shape are the fastest. A
+// squarer's "slots" are memory cells for further numbers, which stage 2 of P-1 factoring needs in bulk. The factory
+// falls back on BigInt for small exponents and if no kernel works.
 import { attempt } from "../../common/attempt.ts";
 import { EngineError } from "../engine.ts";
 import type { Pause } from "../host/thread-task.ts";
@@ -29,11 +30,11 @@ export interface RunError {
 interface IntendedUse {
 	/** Whether a Gerbicz check covers every squaring. Default: false. */
 	readonly isChecked?: boolean;
-	/** The number of squarings. Measurements are worthwhile only if it is large. Default: 0. */
+	/** How many squarings the caller plans to do, which decides whether FFT tuning is worthwhile. Default: 0. */
 	readonly iterations?: number;
 	/**
-	 * Called regularly while a measurement runs in another thread, as it does for large exponents. The measurement ends
-	 * if this rejects.
+	 * Called regularly while FFT tuning runs in a worker thread, as it does for large exponents. If it rejects, the
+	 * tuning is cancelled.
 	 */
 	readonly pause: Pause;
 	/** The number of slots, which store other residues to multiply by. Default: 0. */
@@ -51,7 +52,7 @@ const QUICK_TIMING_MS = 5;
 const ERRORS_BEFORE_BIGINT = 6;
 const MAX_BIGINT_FALLBACK_EXPONENT = 300_000;
 
-/** Reading and saving a residue takes as much additional memory as this many slots. */
+/** The memory, in slots, reserved for the temporary copies made when a residue is read and saved. */
 const SLOTS_FOR_READING = 4;
 /** The memory limit for WebAssembly. It leaves room within 4 GiB for a longer transform after an error. */
 const MAX_WEB_ASSEMBLY_BYTES = 3 * 2 ** 30;
@@ -96,7 +97,8 @@ export class SquarerSource {
 	): Promise<Squarer> {
 		if (this.#usesBigInt(exponent)) return new BigIntSquarer(exponent, slots);
 		const usual = this.#lengthFor(exponent, coefficients);
-		// Work with many slots must keep the usual transform length, for which slotsFor() has planned its memory.
+		// Error-checked work may use a shorter FFT, unless it needs many slots: slotsFor() has budgeted their memory for
+		// the usual length.
 		const mayBeShorter = isChecked && slots <= 1 && coefficients === 0;
 		const length = mayBeShorter ? lengthForCheckedTest(exponent, this.#options.kernels.first) : usual;
 		await this.#tuning.prepareFor(iterations, exponent, length, pause);
@@ -129,8 +131,8 @@ export class SquarerSource {
 	}
 
 	/**
-	 * Whether the slots fit with every length that fastest() may choose. More slots allow longer polynomials, which need
-	 * a longer transform.
+	 * Whether this many slots fit into `allowedBytes` at every FFT length that fastest() may choose. More slots allow
+	 * longer polynomials, which need a longer transform.
 	 */
 	#fits(exponent: number, slots: number, allowedBytes: number): boolean {
 		const coefficients = maxCoefficients(slots);
@@ -157,7 +159,7 @@ export class SquarerSource {
 		}
 		if (cause === "round-off") return this.#create(exponent, { length: nextLength(length), slots, coefficients });
 		if (errorsInARow === 1) return this.#create(exponent, { length, slots, coefficients });
-		// The second choice is a WebAssembly kernel, because each of these supports all lengths.
+		// Fall back on a WebAssembly kernel, because those support every FFT length.
 		const other = this.#options.kernels.usable.find((kernel) => kernel !== failed.kernel && !isNative(kernel));
 		const isNextKernel = errorsInARow === 2 && other !== undefined;
 		return this.#create(exponent, {
@@ -173,7 +175,7 @@ export class SquarerSource {
 	 * the same errors.
 	 */
 	different(exponent: number, transformLength: number, slots = 0): Squarer {
-		// The length is 0 if the first run ended with BigInt, for example after several errors.
+		// `transformLength` is 0 if the first run ended with BigInt, for example after several errors.
 		return this.#create(exponent, { length: nextLength(transformLength || this.#lengthFor(exponent)), slots });
 	}
 

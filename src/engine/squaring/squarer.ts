@@ -31,17 +31,17 @@ export const ROUND_OFF_LIMIT = 0.4;
 export const CHECKED_ROUND_OFF_LIMIT = 0.49;
 
 /**
- * The largest `coefficients` that the second stage of P-1 factoring asks of a squarer with this many slots. To multiply
- * polynomials, it keeps one coefficient in each slot. With fewer than 64 slots it multiplies none, and its recurrence
- * method needs three slots for two coefficients.
+ * Returns the longest polynomial, in coefficients, that stage 2 of P-1 uses with this many slots. Its polynomial method
+ * stores one coefficient per slot. Below 64 slots that method is not used, and the recurrence method needs three slots
+ * for every two coefficients.
  */
 export function maxCoefficients(slots: number): number {
 	return slots < 64 ? Math.floor((2 * slots) / 3) : slots;
 }
 
 /**
- * In a product of polynomials, the shorter factor may have up to this fraction of the result's coefficients. Each
- * result is a sum of that many products, which increases the round-off.
+ * In multiplyPolynomials(), the shorter input may be at most this fraction of the result's length. That bounds the
+ * number of products summed into each coefficient, and therefore the rounding error.
  */
 export const PRODUCTS_PER_COEFFICIENT = 2 / 3;
 
@@ -89,12 +89,14 @@ export interface Squarer {
 	 * squaring.
 	 */
 	multiplyByKept(slot: Slot, subtractedSlot?: Slot): void;
-	/** The maximum number of coefficients in multiplyPolynomials(); sums may have half as many products. */
+	/**
+	 * The maximum number of coefficients in multiplyPolynomials(). A sum in sumProducts() may have half as many products.
+	 */
 	readonly coefficients: number;
 	/**
 	 * Multiplies two polynomials whose coefficients are in slots, modulo y^n - 1, where n = result.length must be a value
-	 * of polynomialLength(). NO_SLOT stands for zero, or for a result that is not needed. The caller must iterate to the
-	 * end, because a transform does the work only then. Each step yields its share of the work.
+	 * of polynomialLength(). NO_SLOT stands for zero, or for a result that is not needed. The FFT implementation is lazy,
+	 * so the caller must exhaust the returned iterable. Each value is the fraction of the work done in that step.
 	 */
 	multiplyPolynomials(first: readonly Slot[], second: readonly Slot[], result: readonly Slot[]): Iterable<number>;
 	/**

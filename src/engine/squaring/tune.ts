@@ -102,7 +102,8 @@ function listCandidates(
 	kernels: readonly KernelName[],
 	wantedThreads: number,
 ): Candidate[] {
-	// The length was chosen for the first kernel, so skip kernels that cannot square as many bits accurately with it.
+	// The FFT length was chosen for kernels[0]. Skip less precise kernels, which cannot handle as large an exponent at
+	// this length.
 	const bits = Math.min(exponent, largestExponent(wantedLength, kernels[0]));
 	return kernels.flatMap((kernel) => {
 		const isSuitable = supportsLength(kernel, wantedLength) && largestExponent(wantedLength, kernel) >= bits;

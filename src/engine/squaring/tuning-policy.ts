@@ -44,7 +44,7 @@ export class TuningPolicy {
 		this.#options = options;
 	}
 
-	/** Notes that more squarings are coming, and makes the measurements that are now worthwhile. */
+	/** Adds `squarings` to the work requested at this FFT length, and runs tune() as often as the new total justifies. */
 	async prepareFor(squarings: number, exponent: number, length: number, pause: Pause): Promise<void> {
 		const kernels = this.#kernelsToMeasure(length);
 		if (kernels.every((kernel) => length >= (MIN_UNTUNED_LENGTH[kernel] ?? Infinity))) return;
@@ -59,7 +59,7 @@ export class TuningPolicy {
 			const options = { threads, kernels, length, known };
 			const isLong = exponent > MAX_EXPONENT_WITHOUT_THREAD;
 			const entry = isLong ? await runInThread(TUNE_MODULE, tune, [exponent, options], pause) : tune(exponent, options);
-			// On a busy machine, more measurements are pointless, and the result must not replace an earlier one.
+			// If other programs disturbed the measurement, stop tuning, and keep the earlier result if there is one.
 			counts.measurements = entry.wasBusy === true ? MAX_MEASUREMENTS : counts.measurements + 1;
 			if (entry.wasBusy !== true || known === undefined) await plans.add(entry);
 		}

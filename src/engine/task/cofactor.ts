@@ -24,8 +24,8 @@ interface FinishedTest {
 }
 
 /**
- * Adds to the result whether the cofactor is a probable prime. Rejects with DamagedStateError rather than return a
- * wrong one.
+ * Returns the test's result with `isCofactorPrime` added. Rejects with DamagedStateError if it detects an error in that
+ * computation.
  */
 export async function withCofactorVerdict(
 	{ result, last }: FinishedTest,
@@ -36,7 +36,7 @@ export async function withCofactorVerdict(
 	if (problemWithFactors(exponent, knownFactors) !== undefined) {
 		throw new EngineError(`M${exponent}: its known factors have changed in memory: ${UNRELIABLE}`);
 	}
-	// The Gerbicz check does not cover the verdict, so it is computed twice, with a longer transform.
+	// The Gerbicz check covers only the test's squarings, so compute the cofactor's verdict twice, with a longer FFT.
 	const squarer = squarers.different(exponent, transformLength, POWER_SLOTS);
 	const decide = async (): Promise<WithChecksum<ResidueResult>> => {
 		const number = new ProvedNumber(numberName(exponent, knownFactors));

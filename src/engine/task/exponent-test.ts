@@ -1,8 +1,10 @@
-// How a compute process tests one number 2^p - 1 on its own: it searches for a factor, runs the primality test from the
-// start or from a save (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or Fermat's
-// probable-prime test (PRP). By default, an apparent prime is confirmed by a second, independent LL run, normally with
-// a longer Fourier transform. A result is returned only if every check on it has passed: after damage in memory the
-// test restarts from its save, and after a failed proof from its last stored residue that is right.
+// Runs the complete test of one number 2^p - 1 in a compute process. It searches for a factor, runs the primality test
+// from the start or from a save (checkpoint), and writes a proof if one was requested. The test is Lucas-Lehmer (LL) or
+// Fermat's probable-prime test (PRP). By default, an apparent prime is confirmed by a second, independent LL run,
+// normally with a longer Fourier transform. A result is returned only if every check on it has passed: after damage in
+// memory the test restarts from its save, and after a failed proof from its last stored residue (intermediate value)
+// that is correct. An "adopted" save was copied from another node, and is trusted only once the test's proof has been
+// verified.
 import { existsSync } from "node:fs";
 import { explainIfRefused } from "../../platform/file-error.ts";
 import { checksumOfResult, DamagedStateError, type WithChecksum } from "../checksums.ts";
@@ -58,8 +60,8 @@ interface Run {
 	readonly kind: TestKind;
 	readonly iterations: number;
 	/**
-	 * Called after the save has been read, because creating a squarer can be slow, and the progress should be known by
-	 * then.
+	 * Creates the run's squarer. That can be slow, so it is called only after the save has been read and the progress is
+	 * known.
 	 */
 	readonly createSquarer: (needsMargin: boolean) => Squarer | Promise<Squarer>;
 	/** Appended to the name of this run's saves (see #storeFor()). It is empty for the first run of a full test. */
@@ -188,8 +190,8 @@ export class ExponentTest {
 	}
 
 	/**
-	 * Replaces the saves of a test whose proof has failed, so that no later request can be answered from them, with or
-	 * without a proof.
+	 * Withdraws the result of a test whose proof has failed. The test's saves are replaced by one that forces an audit of
+	 * the stored residues, so that no later request returns the suspect result.
 	 */
 	async #withdraw(
 		{ exponent, seconds, errors, failedChecks, roundOff }: ResidueResult,
@@ -354,7 +356,8 @@ export class ExponentTest {
 		if (kind !== "verify" && kind !== "cert") {
 			return this.#estimate?.update(isConfirmation ? "confirmation" : kind, done);
 		}
-		// The remaining reports come from verifying the test's own proof, so they count as the "proof" step.
+		// Reports of the kinds "verify" and "cert" come from verifying the test's own proof, so they count as the "proof"
+		// step.
 		this.#estimate?.updateStep({
 			exponent,
 			kind: "proof",

@@ -5,8 +5,8 @@ import type { OverallProgress, Stage, StepProgress } from "../engine.ts";
 import { now } from "../host/machine.ts";
 
 /**
- * The estimate shifts from the expected speed to the measured one over this share of a stage, or over this time if that
- * is shorter.
+ * The time estimate gradually switches from the predicted speed to the measured one. The switch is complete after this
+ * fraction of a stage or this many seconds, whichever comes first.
  */
 const MEASURED_SHARE = 1 / 50;
 const MEASURED_SECONDS = 600;

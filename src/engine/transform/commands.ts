@@ -14,13 +14,15 @@ export interface Iterations {
 
 /** Work on stored residues, in numbered items that any thread can take (slot-tasks.ts). */
 export type SlotTask =
-	/** Item i is part i of a product of polynomials, without its carries. */
+	/**
+	 * A polynomial multiplication, without carry propagation. Each work item computes one of its CONVOLVE_PARTS parts.
+	 */
 	| { readonly kind: "convolve"; readonly coefficients: number }
-	/** Item i completes coefficient i of a product of polynomials. */
+	/** Carry propagation after a polynomial multiplication. Each work item handles one coefficient. */
 	| { readonly kind: "carry" }
-	/** Item i is the i-th of several products of two residues. */
+	/** Independent multiplications of two residues, one per work item. */
 	| { readonly kind: "multiply" }
-	/** Item i is part i of a SUM_PHASE. */
+	/** One phase (SUM_PHASE) of a sum of products. Each work item handles one part of the data. */
 	| { readonly kind: "sum"; readonly phase: number };
 
 export type Command = Iterations | SlotTask;

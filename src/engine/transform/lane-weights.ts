@@ -55,8 +55,9 @@ function setRowWeight({ rowWeights }: TableViews, shape: Shape, row: number, wei
 }
 
 /**
- * Sets a row's flags, and fills in the vectors that they select. For each lane, `runLogs` has the sum of the row's and
- * the lane's logWeight(), in which every multiple of shape.length counts as one overflow.
+ * Writes one row's flags, and the vectors of rounding constants in `flagTable` that the flags index. `runLogs[lane]` is
+ * the row's logWeight() plus the lane's. Dividing such a sum by shape.length gives the number of times that the weight
+ * overflows.
  */
 function setFlags(views: TableViews, shape: Shape, sizes: WordSizes, row: number, runLogs: readonly number[]): void {
 	const { flags, flagTable } = views;

@@ -57,8 +57,8 @@ export const PRODUCT_BYTES = POLYNOMIAL.entries + POLYNOMIAL.entryBytes;
 const SEGMENTS_PER_THREAD = 4;
 
 /**
- * The capacity, in i32, of the record that asks for sums of slots, such as a (b + c) + d (e + f) - g. A sum has up to
- * coefficients / 2 such products, each with three slot numbers.
+ * Returns the size, in 32-bit integers, of the record that tells the kernel which sums to compute, such as
+ * a (b + c) + d (e + f) - g. A sum has up to coefficients / 2 products, each given by three slot numbers.
  */
 export function sumsLength(coefficients: number): number {
 	// Both estimates are rounded up generously.
@@ -142,17 +142,17 @@ function paddingOf(rowBytes: number, rows: number): number {
 
 /** The size of a thread's work area for products of polynomials. */
 function polynomialAreaBytes(coefficients: number, pitch: number, thread: number): number {
-	// Most rows are copied to the work area in pieces: four per coefficient, from two rows of each factor. The pieces are
-	// larger than the minimum size if they still fit the cache.
+	// The kernel copies ordinary rows into the work area one piece at a time. Each coefficient needs four pieces: two
+	// rows from each of the two polynomials. The kernel uses larger pieces if they still fit the cache.
 	const forSmallestPieces = 4 * coefficients * POLYNOMIAL_PIECE_BYTES;
 	const forPieces = coefficients > 1 ? Math.max(forSmallestPieces, POLYNOMIAL_CACHE_BYTES) : forSmallestPieces;
-	// The one or two "special" rows are multiplied whole, which takes two rows for each coefficient and four spare ones.
-	// Only thread 0 does that for polynomials with more than one coefficient.
+	// The one or two "special" rows (../kernel/kernel.ts) are copied whole, which needs room for two rows per coefficient
+	// plus four scratch rows. Only thread 0 does that for polynomials with more than one coefficient.
 	const wholeRows = 2 * (thread === 0 ? coefficients : 1) + 4;
 	return Math.max(forPieces, wholeRows * pitch);
 }
 
-/** The fields of one thread's kernel, and the further addresses that the host needs in that thread. */
+/** The values of one thread's kernel globals, plus the addresses of two buffers that slot-tasks.ts uses. */
 export type ThreadFields = FieldValues & { readonly products: number; readonly ownCarries: number };
 
 /** Returns the fields for thread 0. Those of the other threads differ only in the addresses in `layout.threads`. */

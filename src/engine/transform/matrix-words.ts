@@ -18,7 +18,10 @@ import type { Shape } from "./shape.ts";
 export class MatrixWords {
 	readonly #kernel: KernelInstance;
 	readonly #shape: Shape;
-	/** For each row, the index of the part of the residue that it holds. The rows may be permuted. */
+	/**
+	 * Each matrix row holds one contiguous part of the residue, not necessarily in order. This maps a row to the index of
+	 * its part.
+	 */
 	readonly #partOfRow: readonly number[];
 
 	constructor(kernel: KernelInstance, shape: Shape) {

@@ -17,8 +17,8 @@ export interface PolynomialTables {
 	/** The twiddle factors of all nodes, stage by stage, each as its cosine and sine. */
 	readonly roots: Float64Array;
 	/**
-	 * For each output of the FFT, the index of the one with the opposite angle: in the file header's example,
-	 * 0 1 3 2 7 6 5 4. The kernel needs both to multiply either.
+	 * Maps each FFT output to the output at the complex conjugate root, because the kernel processes the two as a pair.
+	 * For the file header's example, it is 0 1 3 2 7 6 5 4.
 	 */
 	readonly mirrors: readonly number[];
 }

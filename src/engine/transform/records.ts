@@ -5,7 +5,10 @@ import { END_OF_LIST, POLYNOMIAL, type Slot, SUBTRACTION } from "../kernel/kerne
 
 const LITTLE_ENDIAN = true;
 
-/** Writes each residue's exponent and shift (bit rotation) to its record for Lucas-Lehmer steps. */
+/**
+ * Writes each residue's exponent and shift (bit rotation) to its SUBTRACTION record, which tells the kernel where a
+ * Lucas-Lehmer step subtracts 2.
+ */
 export function writeShifts(
 	memory: DataView,
 	address: number,
@@ -28,7 +31,10 @@ export interface Coefficient {
 	readonly first: Slot;
 	readonly second: Slot;
 	readonly result: Slot;
-	/** The index that has the complex conjugate root of unity after the FFT over the coefficients. */
+	/**
+	 * The index of this entry's mirror. The FFT evaluates a polynomial at one root of unity per entry, and the mirror is
+	 * the entry for the complex conjugate root.
+	 */
 	readonly mirror: number;
 }
 

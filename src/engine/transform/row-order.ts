@@ -13,8 +13,8 @@ import { chunkOrder, chunkPositions } from "../kernel/points.ts";
 import type { Shape } from "./shape.ts";
 
 /**
- * Returns each row's "position" before the FFT: 0 for the row with the lowest words of the number, 1 for the next, and
- * so on. The prime-factor algorithm needs them in another order than 0, 1, 2 ...
+ * Returns which part of the number each matrix row holds before the FFT, its "position": 0 for the lowest words, 1 for
+ * the next, and so on. Positions can differ from row indices, because the prime-factor algorithm permutes its input.
  */
 export function rowPositions({ points, oddRadix, columnStages }: Shape): number[] {
 	const chunkRows = 4 ** columnStages;

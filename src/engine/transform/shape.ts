@@ -17,7 +17,10 @@ export interface Shape {
 	readonly points: number;
 	/** F, the product of the odd stages' radices, or 1 if there is no odd stage. */
 	readonly oddRadix: number;
-	/** points * oddRadix: the number of independent ranges of rows after the first stage and the odd stages. */
+	/**
+	 * The number of row ranges ("chunks") that are transformed independently after the first stage and the odd stages. It
+	 * equals points * oddRadix.
+	 */
 	readonly chunks: number;
 	readonly columnStages: number;
 	readonly rowStages: number;
@@ -80,7 +83,8 @@ export function shapesFor(length: number, lanes: number, independentLanes = fals
 	const lanesPerResidue = independentLanes ? 1 : lanes;
 	for (const [points, oddRadix] of radixPairsFor(length, lanes, independentLanes)) {
 		const chunks = points * oddRadix;
-		// The radix-4 stages must account for the rest of the length, and the rows need at least one.
+		// Skip these radices unless the remaining factor of the length is a power of 4, with at least one radix-4 stage for
+		// the rows.
 		const stages = Math.log2(length / 2 / chunks / lanesPerResidue) / 2;
 		if (!Number.isInteger(stages) || stages < 1) continue;
 		for (let columnStages = 0; columnStages < stages; columnStages++) {

@@ -16,13 +16,13 @@ export function runSlotItem(kernel: KernelInstance, task: SlotTask, item: number
 	const { fields, functions, memory } = kernel;
 	switch (task.kind) {
 		case "convolve":
-			// The item is one part of a product of polynomials, without its carries.
+			// Compute one part of a polynomial product, without propagating carries.
 			return functions.convolve(task.coefficients, firstRadixOf(task.coefficients), item);
 		case "carry":
-			// The item is one coefficient of a product of polynomials.
+			// Propagate the carries in one coefficient of a polynomial product.
 			return finishProduct(kernel, readResultSlot(memory, fields.polynomial, item), { multipliesFirst: false });
 		case "multiply": {
-			// Each item has its own record, as a product of polynomials with one coefficient.
+			// Multiply two slots. The work item's record describes them as two polynomials with one coefficient each.
 			const record = fields.products + item * PRODUCT_BYTES;
 			const slot = readResultSlot(memory, record, 0);
 			return kernel.withFields({ polynomial: record }, () => finishProduct(kernel, slot, { multipliesFirst: true }));

@@ -12,9 +12,9 @@ import type { Shape } from "./shape.ts";
 import type { WordSizes } from "./word-sizes.ts";
 
 /**
- * With lane weights (lane-weights.ts), there are this many splitters for small words, and then as many for big ones.
- * They are indexed by the total overflows of two words in 8 lanes, which stays below 32 because lane 0 has the weight
- * 1.
+ * The number of splitters (rounding constants) for each of the two word sizes in lane-weights.ts; those for small words
+ * come first. The index is the total number of weight overflows of two successive words in all 8 lanes, which stays
+ * below 32 because lane 0 has the weight 1.
  */
 export const LANE_SPLITTERS_PER_SIZE = 32;
 
@@ -35,10 +35,14 @@ export function fillSplitters(flagTable: Float64Array, { lanes }: Shape, { small
 	}
 }
 
-/** Derives the splitter flags from the encoded overflow flags, overwriting the third overflow flag. */
+/**
+ * Writes each word's splitter index into the `flags` table. It is computed from the entry's three overflow flags, which
+ * must already be encoded, and overwrites the third.
+ */
 export function flagSplitters(flags: Uint8Array, shape: Shape, sizes: WordSizes): void {
 	const { lanes, rows, columns } = shape;
-	// An encoded flag is its pattern of bits times the number of lanes.
+	// encodeFlags() has multiplied each flag's bit pattern by `lanes`. Undo that, and read the bits as base-3 digits, so
+	// that adding two flags counts the overflows in each lane.
 	const bitsInBase3 = Array.from({ length: 2 ** lanes }, (_, pattern) => Number.parseInt(pattern.toString(2), 3));
 	const overflowsAt = (index: number): number => bitsInBase3[flags[index + FLAGS.overflows]! / lanes]!;
 	for (let column = 0; column < columns; column++) {

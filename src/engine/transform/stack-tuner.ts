@@ -28,7 +28,10 @@ export class StackTuner {
 	#callsUntilTrial = 0;
 	#pauseCalls = FIRST_PAUSE_CALLS;
 
-	/** Runs `call` at the chosen stack depth. Times are divided by `work`, to compare calls of different lengths. */
+	/**
+	 * Runs `call` at the fastest known stack depth, or at the next depth to be timed during a trial. `work` is the amount
+	 * of work in the call, which makes timings comparable.
+	 */
 	run(work: number, call: () => void): void {
 		const isTrial = this.#callsUntilTrial === 0;
 		const depth = isTrial ? this.#trialCalls % DEPTHS : this.#fastestDepth;

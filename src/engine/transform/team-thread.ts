@@ -15,7 +15,7 @@ for (let serial = 0; ; serial++) {
 	if (Atomics.load(state, STATE.stop) !== 0) break;
 	const command = readCommand(commandBuffer);
 	if (command.kind === "iterate") {
-		// The kernel itself divides this work, and waits for the other threads.
+		// The kernel divides squarings and multiplications among the threads, and synchronizes them by itself.
 		kernel.iterate(command);
 	} else {
 		takeItems(state, (item) => runSlotItem(kernel, command, item));

@@ -16,7 +16,10 @@ export const STATE = {
 	stop: 1,
 	/** How many of the helpers have started. */
 	ready: 2,
-	/** During share(): the range of items that nobody has taken, and the helpers that are still working. */
+	/**
+	 * Used by share(): the work items from `nextItem` up to `endItem` are still unclaimed, and `busy` counts the helper
+	 * threads that have not finished.
+	 */
 	nextItem: 3,
 	endItem: 4,
 	busy: 5,
@@ -61,8 +64,8 @@ export class Team {
 	}
 
 	/**
-	 * Divides the work items from `first` to before `end` among all threads, and returns when they are done. The calling
-	 * thread uses runItem().
+	 * Divides the work items from `first` up to `end` (exclusive) among all threads, and returns when they are done. The
+	 * calling thread uses runItem().
 	 */
 	share(task: SlotTask, first: number, end: number, runItem: (item: number) => void): void {
 		const state = this.#state;

@@ -126,8 +126,8 @@ export class Transform {
 	}
 
 	/**
-	 * Computes multiplier := multiplier * residue, preserving the residue in `spare`. That is much faster than converting
-	 * both to words and back. Returns the spare array for reuse.
+	 * Multiplies the `multiplier` matrix by the current residue in place, which is much faster than converting both to
+	 * words and back. `spare` is a scratch buffer for a backup of the current residue, and is returned for reuse.
 	 */
 	protected multiplyIntoMultiplier(spare: Float64Array | undefined): Float64Array {
 		const main = this.#matrixAt(this.#layout.main);
@@ -179,7 +179,7 @@ export class Transform {
 		for (let start = 0; start < products.length; start += threads) {
 			const batch = products.slice(start, start + threads);
 			for (const [i, [result, first, second]] of batch.entries()) {
-				// To the kernel, this is a product of polynomials with one coefficient.
+				// Describe the multiplication to the kernel as a product of two polynomials with one coefficient each.
 				writeProduct(this.#memory, this.#layout.products + i * PRODUCT_BYTES, [{ first, second, result, mirror: 0 }]);
 			}
 			this.#runItems({ kind: "multiply" }, 0, batch.length);
@@ -235,7 +235,10 @@ export class Transform {
 		}
 	}
 
-	/** Runs a task's work items, one in each thread at a time, and yields each round's share of them. */
+	/**
+	 * Runs a task in rounds of one work item per thread. After each round, yields the fraction of the task that the round
+	 * completed.
+	 */
 	*#runInRounds(task: SlotTask, items: number): Generator<number> {
 		const { threads } = this.#settings;
 		for (let first = 0; first < items; first += threads) {
@@ -245,7 +248,7 @@ export class Transform {
 		}
 	}
 
-	/** Runs the work items from `first` to before `end`. */
+	/** Runs the work items from `first` up to `end` (exclusive). */
 	#runItems(task: SlotTask, first: number, end: number): void {
 		const runItem = (item: number): void => runSlotItem(this.#kernel, task, item);
 		if (this.#team !== undefined) return this.#team.share(task, first, end, runItem);

@@ -67,7 +67,7 @@ export function fillWeightTables(views: TableViews, shape: Shape, exponents: rea
 	}
 	for (let lane = 0; lane < shape.lanes; lane++) {
 		const sizes = sizesOf(lane);
-		// The lanes of a single residue share the columns' weights.
+		// If all lanes belong to one residue, they have the same column weights, so write those only once.
 		if (lane === 0 || shape.independentLanes) setOffsetWeights(views, shape, sizes, lane);
 		const offsetLogs = Array.from({ length: 2 * shape.columns + 1 }, (_, offset) => sizes.logWeight(offset));
 		for (const [row, position] of positions.entries()) {
@@ -144,9 +144,9 @@ function setWordWeights({ flags, wordWeights }: TableViews, shape: Shape, { row,
 }
 
 /**
- * The carry rounds a word by adding MAGIC, and multiplies it by 1 / base. An overflow needs half of the first constant,
- * and a word with an extra bit half of the second. This table has a ready vector for each pattern of flagged lanes.
- * With 2 lanes, flagBits() is 00 01 10 11, and a constant x gives
+ * Fills the table of constants for carry propagation: MAGIC, which rounds a word, and 1 / base. MAGIC is halved in
+ * lanes whose weight overflows, and 1 / base in lanes whose word has an extra bit. The table has a precomputed vector
+ * for each combination of such lanes. With 2 lanes, flagBits() is 00 01 10 11, and a constant x gives
  *
  *     x, x,   x, x/2,   x/2, x,   x/2, x/2
  */

@@ -81,8 +81,8 @@ export function wordsToBytes(words: Int32Array, exponent: number): Uint8Array<Ar
 	const smallBits = Math.floor(exponent / length);
 	const remainder = exponent % length;
 	let surplus = 0;
-	// The part of the number that has been read but not yet written. It covers pendingBits bits, but may be larger than
-	// that, or negative.
+	// An accumulator for bits that were read from `words` but not yet written to `units`. It spans `pendingBits` bit
+	// positions, but because of carries its value may be negative or exceed 2^pendingBits.
 	let pending = 0;
 	let pendingBits = 0;
 	let unitCount = 0;
