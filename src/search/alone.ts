@@ -113,7 +113,8 @@ export class SoloSearch {
 			if (!isComposite) this.#outputs.push({ type: "test", exponent });
 		}
 		if (this.#tests.values().next().value === false) return this.#advance();
-		// If no test is running, the candidates are used up, unless this node runs no tests at all.
+		// The search is not over while tests are running, or if this node runs no tests at all. Otherwise no candidates are
+		// left.
 		if (this.#tests.size > 0 || testsAtOnce === 0) return;
 		// A range without an upper bound cannot be completed: the larger exponents remain, but the engine cannot test them.
 		if (to === null) return this.#endWithoutPrime();

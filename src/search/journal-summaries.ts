@@ -1,14 +1,21 @@
-// Summarizes each key's journal for display: its result counts, latest status and chosen name. The name is a journal
-// record, so it is signed and remains known while its owner is offline. Older releases forward it without reading it.
+// Summarizes each node's journal for display: its result counts, latest status and chosen name. A journal is the log in
+// which a node publishes its results, in numbered batches signed with its key. summarize() condenses one batch, and
+// JournalSummaries adds the batches up.
+//
+// The name is a journal record too, so it is signed and remains known while its owner is offline. Older releases
+// forward it without reading it.
 import { printableName } from "../common/printable-name.ts";
 import type { Batch } from "./batch.ts";
 import { type MemberStatus, statusIn } from "./member-status.ts";
 import type { WireRecord } from "./record.ts";
 
 const MAX_NAME_LENGTH = 64;
-/** How many exponents are tracked, to bound memory. Beyond this, repeated tests count as first tests. */
+/**
+ * The most exponents whose tests are tracked, to bound memory use. For any further exponent, a repeated test is counted
+ * as if it were the first.
+ */
 const MAX_FIRST_TESTS = 65_536;
-/** How many tests are tracked per exponent. Any further tests count as checks. */
+/** How many tests are tracked per exponent. Any further tests are counted as checks of an earlier result. */
 const MAX_TESTS_PER_EXPONENT = 8;
 /** At least this many of the latest batches with results are kept, to measure the pace of a club (private network). */
 const LATEST_BATCHES = 512;
@@ -72,8 +79,9 @@ export function summarize({ key, seq, time, records }: Batch): BatchSummary {
 }
 
 /**
- * Counts each key's tests, factors and checks. Of two tests of one exponent, the one with the later batch date is the
- * check, so a node that joins late gets the same counts. A key can forge dates, so the counts are only for display.
+ * Counts each node's tests, factors, and checks of earlier results. If two nodes test the same exponent, the test with
+ * the later timestamp counts as the check, so the counts don't depend on the order of arrival. Timestamps can be
+ * forged, so the counts are only for display.
  */
 export class JournalSummaries {
 	readonly #byKey = new Map<string, JournalSummary>();
@@ -170,7 +178,8 @@ function compareTests(a: PublishedTest, b: PublishedTest): number {
 
 function addToCounts(earliestFirst: readonly PublishedTest[], amount: 1 | -1): void {
 	for (const [index, { journal, shift }] of earliestFirst.entries()) {
-		// The same random shift means the same test, which its node has published again with a new key.
+		// A test with the same random shift as the first one is that same test, republished under a new key, so don't count
+		// it as a check.
 		const isFirstTest = index === 0 || (shift > 0 && shift === earliestFirst[0]!.shift);
 		journal[isFirstTest ? "tests" : "checks"] += amount;
 	}

@@ -136,8 +136,9 @@ export class Announcer {
 	}
 
 	/**
-	 * Schedules a checksum for partners that have not confirmed this node's journal. A partner replies with its own
-	 * checksum, or with its head of that journal.
+	 * Asks the peers that have not acknowledged all of this node's journal to do so, by scheduling a checksum message to
+	 * them. A peer replies with its own checksum, or with the number of the last batch that it has of this node's
+	 * journal.
 	 */
 	askForConfirmation(now: number): void {
 		if (this.#unconfirmed.length > 0) this.#confirmations.request(now);
@@ -149,8 +150,8 @@ export class Announcer {
 	}
 
 	/**
-	 * Answers a differing checksum with this node's heads of the journals that the partner listed, and of those in which
-	 * the partner seems to be behind.
+	 * Called when a peer's journal checksum differs from this node's. Announces the last batch of each journal that the
+	 * peer listed, and of each journal in which the peer seems to be behind.
 	 */
 	onChecksumMismatch(partner: PartnerState, partnerHeads: readonly Head[]): void {
 		const { table, random } = this.#dependencies;
@@ -192,7 +193,7 @@ export class Announcer {
 		const heads = journals.map(({ key, seq, hash }) => headOf(key, seq, hash));
 		while (heads.length > 0) {
 			const part = heads.splice(0, MAX_HEADS_PER_MESSAGE);
-			// A checksum message lists only the latest forks, so forks are also reported with the heads.
+			// Report which of these journals have forked, because checksum messages list only the most recent forks.
 			const forks = part.map(([key]) => key).filter((key) => this.#dependencies.forks.has(key));
 			this.#send([partner], { heads: part, forks });
 		}

@@ -23,8 +23,8 @@ const MAX_IN_FLIGHT_PER_LINK = 24;
  */
 const MAX_IN_FLIGHT_FOR_UNTRUSTED = 16;
 /**
- * With this many batches in flight overall, untrusted batches are requested only on idle links, so that a flood on
- * other links cannot block them.
+ * The limit on outstanding batches across all links. Once it is reached, batches of untrusted journals are requested
+ * only on idle links, which are exempt so that a flood on other links cannot starve them.
  */
 const MAX_IN_FLIGHT = 256;
 /** The timing of request rounds. The short delay after an announcement lets one WANT request many batches. */
@@ -92,7 +92,7 @@ export class Fetcher {
 		this.#dependencies = dependencies;
 	}
 
-	/** Whether a partner has further batches of a queued or requested journal. */
+	/** Whether any peer has batches that this node still lacks, among the journals that are queued or being fetched. */
 	get isBehind(): boolean {
 		const { partners, table } = this.#dependencies;
 		return [...this.#trustedQueue, ...this.#queue, ...this.#requests.keys()].some(
@@ -180,7 +180,10 @@ export class Fetcher {
 		return this.#dependencies.table.find(key)?.trust === "trusted" ? this.#trustedQueue : this.#queue;
 	}
 
-	/** One round of requests. A journal whose partners are all busy moves to the end of the queue. */
+	/**
+	 * Sends one round of requests for the queued journals. If all peers that have a journal are busy, the journal moves
+	 * to the end of the queue.
+	 */
 	#sendRequests(now: number): void {
 		if (!this.isStarted) return;
 		const { table, partners, emit } = this.#dependencies;
@@ -240,8 +243,8 @@ export class Fetcher {
 	}
 
 	/**
-	 * The keys to request in this round. A node that has lost its own journal fetches it first. Otherwise its results
-	 * would seem to confirm keys that merely copied them.
+	 * Returns the keys whose journals to request in this round. A node that has lost its own journal fetches that one
+	 * first: if its results arrived after other nodes' copies of them, they would seem to confirm those copies.
 	 */
 	#keysOfRound(): ReadonlySet<string> {
 		const { isRecovering, partners, table } = this.#dependencies;
@@ -297,8 +300,8 @@ export class Fetcher {
 		}
 		if (expected.length === 0) return;
 		this.#unresponsive.delete(from.link);
-		// A partner answers in order, so its later requests get more time too, unless another partner is free to answer
-		// them.
+		// Restart the timeouts of the answered requests. A peer answers in order, so also restart the timeouts of later
+		// requests on this link, unless another peer is free to answer them.
 		const onLink = [...this.#requests.values()].filter(({ link }) => link === from.link);
 		const answered = new Set(expected.map(({ request }) => request));
 		for (const request of onLink.slice(onLink.findIndex((each) => answered.has(each)))) {
@@ -330,7 +333,10 @@ export class Fetcher {
 		this.#store(appended.filter(({ journal }) => journal !== table.own));
 	}
 
-	/** Stores batches durably, because the next HAVE tells their author that it may delete its own copy. */
+	/**
+	 * Stores fetched batches durably. Once this node acknowledges them in a HAVE message, their author may delete its own
+	 * copy.
+	 */
 	#store(appended: readonly Appended[]): void {
 		const batches = appended.map(({ batch, hash }) => ({ batch, hash }));
 		if (batches.length > 0) this.#dependencies.emit({ type: "store", change: { batches }, isDurable: true });

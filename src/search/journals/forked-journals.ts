@@ -1,10 +1,11 @@
-// Reads the forked journals of this node's former keys, so that it can publish their results again under its present
-// key. Other nodes ignore everything that a forked key has signed, although the usual cause is harmless: a restored
-// backup, or a copied data folder.
+// Reads the journals (signed logs of results) that this node wrote under former keys and that have forked, so that it
+// can republish their results under its current key. A journal forks when two different batches of results are signed
+// with the same sequence number. Other nodes then ignore the whole journal, although the usual cause is harmless: a
+// restored backup, or a copied data folder.
 //
-// The database has one branch of such a journal, and partners may have others. Each branch is read backwards from its
-// head, until it joins one that was read before. Nothing is stored about this, and every start repeats it, so neither a
-// crash nor a peer that returns months later loses a result.
+// The database has one version ("branch") of such a journal, and peers ("partners") may have others. A peer's branch is
+// read backwards from its last batch, until it joins a branch that was read before. Progress is not stored: every start
+// repeats the process, so no result is lost after a crash or when a peer returns months later.
 import type { Batch } from "../batch.ts";
 import { MAX_BATCHES_PER_WANT, WANT_TIMEOUT_MS } from "../limits.ts";
 import type { Want } from "../payloads.ts";
@@ -132,7 +133,7 @@ export class ForkedJournals {
 		const lowest = received[0]!;
 		verify(received, (_now, answers) => {
 			ask({ type: "read-batches", wants: [[key, lowest.seq, 1]] }, (now, { batches: [stored] }) => {
-				// The request may have timed out meanwhile.
+				// Ignore these batches if the download timed out while they were being verified.
 				if (this.#download !== download || download.received !== received) return;
 				this.#onVerified(now, download, answers, stored?.sig === lowest.sig);
 			});

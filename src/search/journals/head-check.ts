@@ -13,7 +13,9 @@ import { FIRST_PEER_TIMEOUT_MS } from "../../protocol/limits.ts";
 
 /** How long partners get to report this node's journal head, counted from the first partner's greeting. */
 const ANSWER_MS = 2_000;
-/** How long to wait for an announced batch, which may not exist. Long enough to try a second source. */
+/**
+ * How long to wait for a batch that a peer has announced but may never deliver. It is long enough to ask a second peer.
+ */
 const DELIVERY_MS = 2 * WANT_TIMEOUT_MS;
 const POLL_INTERVAL_MS = 250;
 

@@ -24,15 +24,15 @@ const UNTHROTTLED_BYTES_PER_KEY = 64 * 1_048_576;
  */
 const UNTHROTTLED_BYTES = 256 * 1_048_576;
 /**
- * Beyond UNTHROTTLED_BYTES or UNTHROTTLED_BYTES_PER_KEY, a trusted journal may grow by about one single-record batch
- * per second. No machine produces more at such high exponents. Unlike a fixed quota, this lets the search continue
- * forever, and a faulty node still cannot fill the disk quickly.
+ * The growth limit of a trusted journal beyond UNTHROTTLED_BYTES or UNTHROTTLED_BYTES_PER_KEY: about one single-record
+ * batch per second. By then the exponents are so high that no machine produces more. Unlike a fixed quota, a rate lets
+ * the search continue forever, yet keeps a faulty node from filling the disk quickly.
  */
 const THROTTLED_BYTES_PER_SECOND = 256;
 const MAX_REMEMBERED_DELETIONS = 16_384;
 /**
- * A deleted journal is not fetched again for as long as its download would take at this rate. Otherwise a few large
- * journals would evict each other without a pause.
+ * After a journal is evicted, this node waits (its size / this rate) seconds before fetching it again. Otherwise a few
+ * large journals would keep evicting each other.
  */
 const REFETCHED_BYTES_PER_SECOND = 1_024;
 
@@ -163,7 +163,10 @@ export class JournalTable {
 		return this.hasRoom(now, key) && this.isNew(key, seq);
 	}
 
-	/** Whether batch `seq` comes after all batches that were deleted with the key's journal. Always false for 0. */
+	/**
+	 * Whether batch `seq` is newer than anything that this node has evicted from the key's journal. Always false if `seq`
+	 * is 0.
+	 */
 	isNew(key: string, seq: number): boolean {
 		return seq > (this.#deleted.get(key)?.seq ?? 0);
 	}
@@ -197,7 +200,7 @@ export class JournalTable {
 		return chosen;
 	}
 
-	/** Deletes a journal, whose key must not be trusted. Its number may be given to another key. */
+	/** Deletes a journal, and frees its number for reuse. The caller must not pass a trusted journal. */
 	delete(now: number, journal: Journal): void {
 		const lastSeq = journal.trust === "rejected" ? Number.POSITIVE_INFINITY : journal.seq;
 		const pausedUntil = now + (1_000 * journal.bytes) / REFETCHED_BYTES_PER_SECOND;

@@ -93,7 +93,7 @@ export class Journals {
 		this.#forkedJournals = new ForkedJournals(common);
 	}
 
-	/** The keys that this node has retired since its last wrong result. */
+	/** This node's previous signing keys, counting only those used since its last wrong result. */
 	get formerKeys(): readonly string[] {
 		return this.#forkedJournals.formerKeys;
 	}
@@ -132,7 +132,10 @@ export class Journals {
 		return this.#headCheck.isWaiting && this.partners.active().length === 0 && this.writer.isSaved;
 	}
 
-	/** After a start, allows RECONNECT_MS for the first partner to connect, unless there is nothing to send to it. */
+	/**
+	 * Called at startup when peers are expected. If this node has results to deliver, it waits up to RECONNECT_MS for a
+	 * peer before it may exit.
+	 */
 	expectPartner(now: number): void {
 		this.#lastPartner = { leftAt: now, seq: 0 };
 		this.#headCheck.isWaiting = this.#mayBeBackup;
@@ -155,9 +158,10 @@ export class Journals {
 
 	/** Loads what the database holds. Call this before start(). */
 	restore(now: number, stored: StoredJournals): void {
-		// An earlier run may have had a larger capacity. All stored journals are loaded regardless.
+		// Raise the capacity if necessary, so that all stored journals fit. An earlier run may have had a higher limit.
 		this.table.capacity = Math.max(this.table.capacity, stored.journals.length + 1);
-		// What was stored in earlier runs does not count towards the limit on how fast a journal may grow.
+		// Date the stored batches in the distant past, so that they don't count towards the limit on how fast a journal may
+		// grow.
 		const longAgo = Number.NEGATIVE_INFINITY;
 		for (const { key, seq, hash, bytes } of stored.journals) {
 			const journal = this.table.admit(0, key);
@@ -206,7 +210,8 @@ export class Journals {
 		if (now >= this.server.timerAt) this.server.serve(now);
 		if (now >= this.recovery.timerAt) this.recovery.onTimer(now);
 		if (now >= this.#headCheck.timerAt) this.#headCheck.onTimer(now);
-		// Republishing waits for recovery, because the missing batches may already contain the former keys' results.
+		// Don't republish results from former keys until this node's journal is recovered: the missing batches may already
+		// contain them.
 		if (!this.#isRecovering) this.#forkedJournals.onTimer(now);
 		if (now >= this.writer.timerAt) this.writer.write(now);
 	}
@@ -229,8 +234,8 @@ export class Journals {
 	onUnlinked(now: number, link: number): void {
 		const partner = this.partners.get(link);
 		if (partner?.isActive === true) {
-			// An exiting partner waits for the batches that it requested, but may leave without confirming them. If it was
-			// sent all batches, don't wait for it to reconnect. Only confirmed batches count as delivered, though.
+			// If the peer was sent all of this node's batches, don't wait for it to reconnect: an exiting peer waits for the
+			// batches that it requested, but may not acknowledge them. `deliveredSeq` still counts only acknowledged batches.
 			const { key, seq } = this.table.own;
 			const hasAll = this.partners.hasOwnJournal(partner) || partner.heads.get(key) >= seq;
 			this.#lastPartner = { leftAt: now, seq: hasAll ? seq : null };
@@ -281,7 +286,7 @@ export class Journals {
 		// Batch number 0 stands for the proof of a fork.
 		for (const key of have.forks) if (table.wantsForkProof(key)) forkDetector.investigate(now, partner, key, 0);
 		if (have.sum === table.checksum) {
-			// The partner has the same batches of all trusted keys, which include this node's key.
+			// The checksum covers this node's own journal, so a peer with the same checksum has all of it.
 			partner.heads.raise(table.own.key, table.own.seq);
 			announcer.sendChecksumIfNew([partner]);
 			if (isFirstHave) announcer.announceUntrusted(partner);

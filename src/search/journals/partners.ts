@@ -6,8 +6,8 @@ import type { Journal, Partner } from "../shared/events.ts";
 import type { JournalTable } from "./journal-table.ts";
 
 /**
- * The minimum number of unknown journals whose heads are remembered per partner. The limit rises to an equal share of
- * the journal table's capacity if that is larger. Heads that don't fit are announced again later.
+ * Peers also announce journals that this node does not have yet. This is how many of those are remembered per peer,
+ * unless an equal share of the journal table's capacity is larger. Journals that don't fit are announced again later.
  */
 const MIN_UNKNOWN_KEYS = 2_048;
 
@@ -22,8 +22,8 @@ export interface PartnerState extends Partner {
 	checksum?: number | undefined;
 	sentChecksum?: number;
 	/**
-	 * What the partner has of each journal, judging by its HAVE messages. For this node's journal, the batches that it
-	 * was sent count too.
+	 * The number of the last batch that the peer has of each journal, according to its HAVE messages. For this node's own
+	 * journal, batches sent to the peer count too.
 	 */
 	readonly heads: Heads;
 	/**
@@ -116,8 +116,8 @@ export class Partners {
 	}
 
 	/**
-	 * The active partners that have batch `seq` of the key's journal. If a peer has two links, the older one is returned
-	 * only when there is no other source: it may be dead, but it may also be the link that survives.
+	 * The active peers that have batch `seq` of the key's journal. If a peer has two links, the older link may be dead,
+	 * so it is returned only as a last resort.
 	 */
 	withBatch(key: string, seq: number): PartnerState[] {
 		const hasBatch = ({ isActive, heads }: PartnerState): boolean => isActive && heads.get(key) >= seq;
@@ -130,8 +130,8 @@ export class Partners {
 class Heads {
 	readonly #table: Table;
 	/**
-	 * The last batch number of each journal that this node has. Indexing by object instead of key string saves memory,
-	 * since there may be thousands of journals for each of dozens of partners.
+	 * The batch numbers for journals that are in this node's journal table. Indexing by object instead of key string
+	 * saves memory, since there may be thousands of journals for each of dozens of peers.
 	 */
 	readonly #byJournal = new WeakMap<Journal, number>();
 	readonly #byUnknownKey = new Map<string, number>();

@@ -132,8 +132,9 @@ export class Server {
 			const requests = this.#requestsOf(to);
 			this.#enqueue({ ...requests, wants: [...remaining, ...requests.wants] });
 			if (batches.length > 0) this.#send(now, to, { msg_type: "RESULT", data: batches }, bytes);
-			// Count only this node's own batches as received, since its journal head is repeated with every checksum anyway.
-			// Other batches may need another announcement, because the partner ignores those that arrive too late.
+			// Assume that the peer now has the batches sent from this node's own journal. That is safe, because every
+			// checksum message announces that journal again. Don't assume it for other journals: the peer ignores batches
+			// that arrive late, and would then need another announcement.
 			for (const { key, seq } of batches) if (key === this.#dependencies.table.own.key) partner.heads.raise(key, seq);
 		}
 		this.serve(now);

@@ -1,8 +1,8 @@
 // Writes this node's journal, the signed append-only log of its results. Records are collected for up to a few seconds
 // and then signed as one batch, which contains the hash of the previous batch. A batch is stored durably before it is
 // announced, so that a crash cannot make the node sign two different batches with the same number. Other nodes would
-// take that for a fork and reject the key. Users can read a record as soon as it is stored, signed or not, so its time
-// is fixed then.
+// take that for a fork and reject the key. Users can read a record as soon as it is stored, signed or not, so its
+// timestamp is fixed when it is first stored.
 import { scaled } from "../../common/timer-scale.ts";
 import { batchText, byteLength, MAX_BATCH_BYTES } from "../batch.ts";
 import { MAX_RECORDS_PER_BATCH } from "../../protocol/limits.ts";
@@ -29,7 +29,10 @@ interface Dependencies extends Pick<
 
 interface Pending {
 	readonly record: WireRecord;
-	/** The time for the record's batch, in Unix seconds; undefined until the record is first stored. */
+	/**
+	 * The timestamp under which the record will be published, in Unix seconds; undefined until the record is first
+	 * stored.
+	 */
 	time: number | undefined;
 }
 
@@ -97,7 +100,7 @@ export class Writer {
 		this.write(now);
 	}
 
-	/** Writes or saves all pending records, however many batches they fill. */
+	/** Signs all pending records, in as many batches as necessary. If signing is blocked, stores them unsigned. */
 	flush(now: number): void {
 		do this.write(now);
 		while (this.#pending.length > 0 && !this.#isBlocked);
@@ -137,7 +140,8 @@ export class Writer {
 		const hashed = { batch: { ...unsigned, sig: sign(text) }, hash: hash(text) };
 		this.timerAt = this.#pending.length > 0 ? now + scaled(BATCH_INTERVAL_MS) : Number.POSITIVE_INFINITY;
 		table.advance(now, own, unsigned.seq, hashed.hash, byteLength(text));
-		// If the database has a list of unwritten records, the same transaction removes the written ones from it.
+		// If pending records were stored unsigned, update that list in the same transaction, so that it no longer includes
+		// the records just signed.
 		const unwritten = this.#saved.length > 0 ? this.#markSaved(now) : {};
 		emit({ type: "store", change: { batches: [hashed], ...unwritten }, isDurable: true });
 		emit(event("page-written", { seq: unsigned.seq, records: records.length }));

@@ -96,7 +96,8 @@ export function disputeOf(exponent: number, residues: readonly Entry[], evaluato
 	if (!disagree(residues) || certainOf(exponent, residues, evaluator).length > 0) return null;
 	const trusted = residues.filter(evaluator.isTrusted);
 	if (!disagree(trusted)) return "untrusted";
-	// A test of the other kind is irrelevant to the dispute, unless the dispute is about whether the number is prime.
+	// Count only the nodes that ran the kind of test (LL or PRP) whose residues conflict. If the dispute is about whether
+	// the number is prime, count them all.
 	const ofDisputedKinds = [LL, PRP].map((kind) => trusted.filter((entry) => entry.kind === kind)).filter(disagree);
 	const isAboutPrime = trusted.some(isPrimeEntry);
 	const involved = ofDisputedKinds.length > 0 && !isAboutPrime ? ofDisputedKinds.flat() : trusted;
@@ -104,11 +105,12 @@ export function disputeOf(exponent: number, residues: readonly Entry[], evaluato
 }
 
 /**
- * The residue that at least two keys have published, and more keys than any other residue; undefined if there is none.
+ * Returns the most common residue, provided that at least two nodes have published it and there is no tie; otherwise
+ * undefined.
  */
 function majorityOf(residues: readonly Entry[]): Entry | undefined {
 	if (residues.length < 2) return undefined;
-	// A key has each residue at most once, so the size of a group is its number of keys.
+	// Group equal residues. No key appears twice in a group, so a group's size is the number of nodes that agree.
 	const [largest, second] = [...Map.groupBy(residues, ({ high, low }) => `${high} ${low}`).values()].sort(
 		(a, b) => b.length - a.length,
 	);

@@ -17,7 +17,7 @@ export const FACTORED = 2;
 export const TESTED = 3;
 export const DOUBLE_CHECKED = 4;
 export const PRIME = 5;
-/** A prime exponent without a trusted result, not yet tried for small factors. */
+/** The state of a prime exponent that has no trusted result and has not been checked for small factors yet. */
 export const UNCHECKED = 6;
 /** Like UNCHECKED, but known to have no small factor. */
 export const OPEN = 7;
@@ -83,8 +83,8 @@ export class Chunk {
 	}
 
 	/**
-	 * Tries the UNCHECKED exponents in the interval for small factors, which takes about 2 us each. Returns how many
-	 * there were.
+	 * Looks for small factors of each UNCHECKED exponent in the interval, at about 2 us each. Returns how many exponents
+	 * it examined.
 	 */
 	trySmallFactors({ start, end }: Block): number {
 		const count = this.counts[UNCHECKED]!;
@@ -112,7 +112,7 @@ export class Chunk {
  * left out.
  */
 export interface Column {
-	/** How many exponents need a test. This is an estimate where they have not been tried for small factors yet. */
+	/** How many exponents need a test. This is an estimate where they have not been checked for small factors yet. */
 	readonly open: number;
 	/** How many exponents are tested but not double-checked. */
 	readonly tested: number;
@@ -137,7 +137,7 @@ export class ExponentStates {
 	}
 
 	/**
-	 * The state in readable form. Unlike state(), this tries the exponent for small factors if that has not been done
+	 * The state in readable form. Unlike state(), this checks the exponent for small factors if that has not been done
 	 * yet.
 	 */
 	nameOf(exponent: number): State {
@@ -203,8 +203,8 @@ export class ExponentStates {
 	}
 
 	/**
-	 * The lowest gaps: sequences of blocks (blocks.ts) that may need tests, from the lowest open exponent (`frontier`) up
-	 * to the highest result.
+	 * Returns the lowest `limit` gaps between the lowest open exponent (`frontier`) and the highest result. A gap is a
+	 * run of consecutive blocks (blocks.ts) that may need tests.
 	 */
 	gaps(frontier: number, to: number, limit: number): Block[] {
 		const highest = this.highestResolved(to);
@@ -246,15 +246,15 @@ function isResolvedByResult(state: number): boolean {
 }
 
 /**
- * Corrects an evaluated state for small factors: whatever the results say, a number with one is not OPEN, DISPUTED or
- * PRIME.
+ * Returns the state to store for an exponent whose results suggest the state `evaluated`. A small factor overrides
+ * OPEN, DISPUTED and PRIME.
  */
 function stateToStore(exponent: number, before: number, evaluated: number): number {
 	if (evaluated !== OPEN && evaluated !== DISPUTED && evaluated !== PRIME) return evaluated;
 	if (before === SMALL_FACTOR) return SMALL_FACTOR;
 	if (before === OPEN || before === DISPUTED) return evaluated;
-	// The exponent has not been tried for small factors. Defer that work if it is open, because very many exponents may
-	// be reopened at once.
+	// The exponent has not been checked for small factors. If it is merely open, defer the check, because a large number
+	// of exponents may be reopened at once.
 	if (evaluated === OPEN) return UNCHECKED;
 	return hasSmallFactor(exponent) ? SMALL_FACTOR : evaluated;
 }

@@ -28,8 +28,8 @@ export class RestoredNotices {
 	}
 
 	/**
-	 * Truncates all lists to a common length, which frees half of the buffer. Active reservations are dropped last, and a
-	 * trusted key keeps them even if they exceed that length.
+	 * Frees half of the buffer by truncating every key's list of notices to the same maximum length. Active reservations
+	 * are dropped last, and a trusted key keeps them even if they exceed that length.
 	 */
 	#shorten(): void {
 		const share = fairShare([...this.byKey.values()].map(({ length }) => length));
@@ -64,7 +64,8 @@ function currentReservations(notices: readonly Notice[]): Notice[] {
 	const latest = new Map<number, Notice>();
 	for (const notice of notices) {
 		const [exponent, kind] = notice.record;
-		// A proof offer also ends a reservation, because it is published after the result.
+		// Any notice except "T" (a proof check has begun) supersedes the exponent's earlier reservation. That includes a
+		// proof offer, which is published only after the test has finished.
 		if (kind !== "T") latest.delete(exponent);
 		if (typeof reservationIn(notice.record)?.done === "number") latest.set(exponent, notice);
 	}

@@ -13,12 +13,15 @@ export interface StoredAgenda {
 	/** The exponents whose tests the user has dropped. */
 	readonly dropped?: readonly number[] | undefined;
 	readonly checks: readonly OwedCheck[];
-	/** The exponents in `checks` for which only a trusted key's proof may replace the test. */
+	/**
+	 * The exponents in `checks` for which a proof could not be obtained or checked. For these, only a trusted node's
+	 * proof is accepted in place of a test.
+	 */
 	readonly failedProofs?: readonly number[] | undefined;
 	readonly doubleChecksInARow?: number | undefined;
 	/**
-	 * `coveredResidues` and `finalChecks` store the fields `coveredResidues` and `final` of DoubleChecks
-	 * (double-checks.ts).
+	 * The state of DoubleChecks (double-checks.ts): its `coveredResidues` is stored here, and its `final` in
+	 * `finalChecks`.
 	 */
 	readonly coveredResidues?: number | undefined;
 	readonly finalChecks?: readonly number[] | undefined;
@@ -76,11 +79,11 @@ export interface Test {
 export interface BegunTest extends Test {
 	/** The completed fraction of the test, from 0 to 1. */
 	readonly done: number;
-	/** Set while the test is yielded to another key that reports more progress. */
+	/** Set while this node has stopped the test in favour of another node that reports more progress. */
 	readonly isLeft?: boolean | undefined;
 	/** When this node first left the test to another node, in Unix milliseconds. */
 	readonly leftAt?: number | undefined;
-	/** Set once this node has answered another key's reservation with its own progress. */
+	/** Set once this node has published its progress in response to another node reserving the same exponent. */
 	readonly hasAnswered?: boolean | undefined;
 	/**
 	 * Set if the user has taken the exponent over: reservations of others count only if they were written after this

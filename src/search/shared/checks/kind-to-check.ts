@@ -8,9 +8,9 @@ import type { CheckReason } from "../stored-agenda.ts";
 import { OWN } from "./trust.ts";
 
 /**
- * Chooses a kind of test that other keys have run, preferably one with conflicting residues; undefined if they have no
- * residues. A node that has run both kinds repeats the contradicted one, or else the more error-prone Lucas-Lehmer
- * test. It never tests the exponent again after that.
+ * Chooses the kind of test (LL or PRP) with which to check the exponent: one that other nodes have run, preferably one
+ * whose residues conflict. Returns undefined if no other node has a residue. If this node has already run both kinds,
+ * its third and last test repeats the contradicted kind, or else the more error-prone Lucas-Lehmer test.
  */
 export function kindToCheck(evidence: Evidence, exponent: number, reason?: CheckReason): TestKind | undefined {
 	const { checks, knowledge, trust } = evidence;
@@ -23,7 +23,7 @@ export function kindToCheck(evidence: Evidence, exponent: number, reason?: Check
 	const trusted = records.filter(({ key }) => trust.isTrusted(key));
 	const kindOf = (some: readonly KnownRecord[]): TestKind | undefined =>
 		kinds.find((kind) => some.some((record) => record.kind === kind && record.key !== OWN));
-	// A double check uses the trusted key's kind of test, whatever untrusted keys have published.
+	// A double check must run the same kind of test as the trusted node did, whatever untrusted nodes have published.
 	const isDoubleCheck = reason === "double-check" || checks.doubleChecks.drawn.has(exponent);
 	const doubleChecked = isDoubleCheck && !evidence.isTestedHere(exponent) ? kindOf(trusted) : undefined;
 	const urgent = kinds.find(differsAmong(trusted)) ?? doubleChecked ?? kinds.find(differsAmong(records));

@@ -14,8 +14,8 @@ export class RestoredResults {
 	readonly #newlyTrusted: number[] = [];
 	readonly #contested = new Set<number>();
 	/**
-	 * An exponent for which the stored journal of this node has a wrong residue. Earlier releases kept their key after
-	 * such a mistake.
+	 * An exponent for which this node's stored journal contains a wrong residue. This can happen because earlier releases
+	 * did not switch to a new key after a wrong result.
 	 */
 	ownMistake: number | null = null;
 
@@ -44,7 +44,7 @@ export class RestoredResults {
 			if (isClaim && knowledge.needsResidue(exponent)) checks.onPrimeClaimed(key, exponent);
 			review.awaitTrust(now, key, exponent);
 		}
-		// No test has started yet, so the consequences can be discarded.
+		// Discard the list of changes that these results caused: no test is running yet, so nothing has to react to them.
 		review.takeConsequences();
 	}
 
@@ -72,8 +72,8 @@ export class RestoredResults {
 }
 
 /**
- * The stored records without those that this node ignored when it received them, and without the factors in the
- * journals of rejected keys, which may be millions of false ones.
+ * Filters the stored results. Drops those that this node ignored when it first received them, and all factors from
+ * rejected keys, which may have published millions of false ones.
  */
 function sharedRows(rows: Uint32Array, isRejected: (journalIndex: number) => boolean): Uint32Array {
 	const kept = new Uint32Array(rows.length);

@@ -2,6 +2,9 @@
 // key by publishing the same residue for the exponent, and a key with CONFIRMATIONS_FOR_TRUST confirmed results becomes
 // trusted. A key that is caught lying is rejected, and its confirmations no longer count. review.ts reports agreements
 // and lies. Keys are given by the numbers of their journals (journals/journal-table.ts).
+//
+// A "key" stands for the node that signs with it, and a residue is the final value of a primality test. The number of
+// trusted keys is limited, and the limit rises with each result that this node checks itself.
 import { CONFIRMATIONS_FOR_TRUST, MAX_JOURNALS } from "../../limits.ts";
 import type { TrustLevel } from "../events.ts";
 
@@ -22,8 +25,8 @@ export const KEYS_PER_CHECK = 32;
 const MAX_TRUSTED_FRACTION = 3 / 4;
 export const MAX_TRUSTED_KEYS = MAX_TRUSTED_FRACTION * MAX_JOURNALS;
 /**
- * A result's agreement is recorded with at most this many earlier trusted keys, and as many untrusted ones. Otherwise
- * the pairs would grow quadratically with the number of keys that publish one residue.
+ * When a new residue matches those of earlier keys, the agreement is recorded with at most this many trusted keys and
+ * as many untrusted ones. Otherwise the number of recorded pairs would grow quadratically.
  */
 const MAX_PAIRS_PER_RESULT = 8;
 
@@ -55,7 +58,10 @@ export class Trust {
 		return this.levelOf(key) === "trusted";
 	}
 
-	/** Whether the key is trusted without confirmations, so that other nodes may not trust it. */
+	/**
+	 * Whether this node trusts the key unconditionally, rather than because its results were confirmed. Other nodes might
+	 * not trust such a key.
+	 */
 	isRoot(key: number): boolean {
 		return this.#roots.has(key);
 	}
@@ -107,8 +113,8 @@ export class Trust {
 	addAgreements(later: number, earlier: readonly number[], exponent: number): number[] {
 		const trusted = earlier.filter((key) => this.isTrusted(key)).slice(0, MAX_PAIRS_PER_RESULT);
 		const untrusted = earlier.filter((key) => this.isUntrusted(key));
-		// The first few trusted keys with this residue are paired with every untrusted key, so that keys that copy the
-		// residue cannot crowd out an honest one.
+		// If `later` is one of the first trusted keys to publish this residue, record its agreement with every untrusted
+		// key. With a limit, keys that copied the residue could crowd out the one that computed it.
 		const confirmsAll = this.isTrusted(later) && trusted.length < MAX_PAIRS_PER_RESULT;
 		const paired = [...trusted, ...(confirmsAll ? untrusted : untrusted.slice(0, MAX_PAIRS_PER_RESULT))];
 		if (later === OWN && earlier.length > 0 && paired.length === 0) this.#checkedExponents.add(exponent);
@@ -158,8 +164,8 @@ export class Trust {
 	}
 
 	/**
-	 * Trusts a key without confirmations, until it is rejected itself. Returns false if it is rejected already, or there
-	 * is no room.
+	 * Trusts a key without requiring confirmations, so that rejecting other keys does not affect it. Returns false if the
+	 * key is already rejected, or if the limit on trusted keys is reached.
 	 */
 	trustUnchecked(key: number): boolean {
 		if (this.#trusted.size < this.#maxTrustedKeys && this.restore(key)) this.#roots.add(key);
@@ -202,7 +208,7 @@ export class Trust {
 		return trusted;
 	}
 
-	/** Removes all data about a key, which must not be trusted. */
+	/** Removes all data about a key. The caller must not pass a trusted key. */
 	forget(key: number): void {
 		this.#rejected.delete(key);
 		this.#waiting.delete(key);

@@ -42,8 +42,8 @@ interface Download {
 	/** Whether any piece is on the disk. */
 	hasPieces: boolean;
 	/**
-	 * Set once the file has had a wrong hash. Each source must then send all of it, so that one liar cannot spoil the
-	 * pieces of the others.
+	 * Set once a completed download has had the wrong hash. From then on the whole file must come from a single peer, so
+	 * that one dishonest peer cannot corrupt every attempt.
 	 */
 	isFromOneSource: boolean;
 	/** When the download from the current partner began. `firstByte` is the offset at which it began. */
@@ -51,7 +51,7 @@ interface Download {
 	firstByte: number;
 	/** When the latest piece was requested; null while the request waits for the rate limit. */
 	requestedAt: number | null;
-	/** Whether the source has delivered a piece since it last let a request time out. */
+	/** Whether the current peer has delivered a piece, and no request to it has timed out since. */
 	isDelivering: boolean;
 }
 
@@ -71,7 +71,7 @@ export class ProofFetcher {
 	 * entry when the verdict arrives.
 	 */
 	readonly awaitingVerdict = new Map<number, number>();
-	/** When the rate limit allows a request that is waiting for it. */
+	/** When the next rate-limited request may be sent; infinity if none is waiting. */
 	timerAt = Number.POSITIVE_INFINITY;
 
 	/** onFailure is called when no partner could deliver the rest of a file. */
@@ -190,15 +190,15 @@ export class ProofFetcher {
 	}
 
 	/**
-	 * Ends the download of a valid proof. The file stays on the disk, and is served to others. Its source gets a receipt,
-	 * and so knows that it no longer has the only copy.
+	 * Ends the download of a valid proof. The file stays on disk, to be served to other peers. The peer that sent it gets
+	 * an acknowledgement, so that it knows that a second copy exists.
 	 */
 	finish(exponent: number): void {
 		const download = this.#downloads.get(exponent);
 		this.#downloads.delete(exponent);
 		if (download?.source === undefined || !this.#isConnected(download.source)) return;
 		const { source, proof } = download;
-		// The receipt counts towards the rate limit of the link.
+		// The acknowledgement sent below is a PIECE message, so count it towards the link's rate limit.
 		this.#bucketEmptyAt.set(source.link, (this.#bucketEmptyAt.get(source.link) ?? 0) + REQUEST_RATE.intervalMs);
 		const data = { hash: proof.hash, at: 0, bytes: "", stored: true } as const;
 		this.#dependencies.emit({ type: "send", to: [source], payload: { msg_type: "PIECE", data } });
@@ -211,7 +211,7 @@ export class ProofFetcher {
 		if (download?.hasPieces === true) this.#dependencies.emit({ type: "drop-proof", hash: download.proof.hash });
 	}
 
-	/** Deletes what an interrupted download of this file has left. */
+	/** Deletes the partial file left by an interrupted download, if there is one. */
 	discard(hash: string): void {
 		if (this.#interrupted.delete(hash)) this.#dependencies.emit({ type: "drop-proof", hash });
 	}

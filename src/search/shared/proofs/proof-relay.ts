@@ -1,6 +1,10 @@
 // Stores and forwards proof files on a node without workers, so that nodes that are never switched on together can
 // check each other's tests. It downloads the files that journals offer, and keeps those that have the offered hash. It
 // checks only the proofs of primes, one at a time, and publishes nothing about the others.
+//
+// A proof is a file with which a PRP test can be verified in a fraction of the test's time. A node "offers" one by
+// publishing its hash in its journal (its signed log of results). A "key" stands for the node that signs with it, and a
+// partner is a peer in the shared search.
 import { isKnownMersenne } from "../../exponents.ts";
 import { MAX_CONCURRENT_PROOFS, PAUSE_FACTOR } from "../../limits.ts";
 import type { Notice } from "../../notices.ts";
@@ -14,8 +18,8 @@ import { ProofFetcher } from "./proof-fetcher.ts";
 import { savesTest } from "./proof-offers.ts";
 
 /**
- * The list of offered proofs is trimmed to this size once it is twice as long. Each key keeps an equal share, newest
- * first.
+ * When the list of offered proofs reaches twice this length, it is trimmed to this length. The newest offers of each
+ * node are kept, in equal numbers.
  */
 const KEPT_OFFERS = 1_024;
 /** The exponential backoff for failed downloads. A download is also retried when a partner connects. */
@@ -47,7 +51,10 @@ export class ProofRelay {
 	#offers: Offer[] = [];
 	/** The offers whose files are being fetched, by exponent. */
 	readonly #running = new Map<number, Offer>();
-	/** When proof checks may resume. Anybody can claim a prime, so a check that confirms none is followed by a pause. */
+	/**
+	 * When proof checks may resume. Anybody can claim a prime, so checking pauses after each proof that fails to confirm
+	 * one.
+	 */
 	#checksPausedUntil = Number.NEGATIVE_INFINITY;
 
 	constructor(dependencies: Dependencies) {
@@ -157,8 +164,9 @@ export class ProofRelay {
 	}
 
 	/**
-	 * The offers to fetch or check now. Only stored files count against the disk quota, because offers cost nothing. The
-	 * proof of a new prime is exempt from the quota, and needs no partner if it is already on disk.
+	 * Returns the offered proofs to download or check now. Only stored files count against the disk quota, since anybody
+	 * can offer files that don't exist. The proof of a new prime is returned regardless of the quota, and even with no
+	 * peer connected, because it may already be on disk.
 	 */
 	#due(now: number): Offer[] {
 		const { evidence, journals, options } = this.#dependencies;
@@ -192,8 +200,9 @@ export class ProofRelay {
 	}
 
 	/**
-	 * Whether work on the offered proof may start now. Each key gets one slot, so that a slow one does not hold up the
-	 * others. Proofs of primes share a separate slot, since a check takes hours.
+	 * Whether this proof may be downloaded now. Only one proof per author is downloaded at a time, so that a slow author
+	 * does not hold up the others. Proofs of primes are limited separately, to one at a time in total, since checking one
+	 * takes hours.
 	 */
 	#hasFreeSlot({ exponent, hash, journal, primeResidue }: Offer): boolean {
 		const running = [...this.#running.values()];

@@ -17,8 +17,8 @@ interface Search {
 }
 
 /**
- * The most double checks to run between two of this node's own tests. Faster nodes can supply an endless stream of
- * them, which must not stop its search.
+ * The most double checks to run between two of this node's own tests. Faster nodes can produce results to check without
+ * end, which would otherwise stall this node's own search.
  */
 const MAX_DOUBLE_CHECKS_IN_A_ROW = 4;
 
@@ -52,14 +52,14 @@ function nextCheck(
 		const { exponent, reason } = check;
 		if (tests.has(exponent) || scheduler.begun.isPaused(now, exponent)) continue;
 		if (reason === "double-check") {
-			// If the exponent has been reopened, nothing depends on its result, so the check can wait for whoever reserved
-			// it.
+			// Defer the double check if the exponent is unresolved again and another node has reserved it. Nothing relies on
+			// the old result in the meantime.
 			const isLeftToOthers =
 				!evidence.isResolved(exponent) && scheduler.reservations.rivalsOf(now, exponent).length > 0;
 			if (skipsDoubleChecks || isLeftToOthers) continue;
 		}
-		// Run a final double check as a test if its proof file cannot be downloaded: at the end of the range the worker is
-		// idle anyway.
+		// If the range cannot finish without this double check and its proof file is unavailable, repeat the test instead.
+		// The worker would be idle anyway.
 		const isOverdue = evidence.checks.doubleChecks.final.includes(exponent) && proofs.isMissing(exponent);
 		if (proofs.checkInsteadOfTest(exponent, reason) && !isOverdue) continue;
 		evidence.checks.onTestStarted(now, check);

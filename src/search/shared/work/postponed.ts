@@ -23,12 +23,12 @@ export class Postponed {
 	readonly #unixMs: (now: number) => number;
 	readonly #from: number;
 	/**
-	 * The postponed tests by exponent. Each has two deadlines: `until` in Unix time, for storage, and `endsAt` on the
-	 * clock of the inputs, in case the system clock is set back.
+	 * The postponed tests by exponent. Each deadline is kept twice: `until` is in Unix time, for storage, and `endsAt` is
+	 * on the clock that supplies `now`, in case the system clock is set back.
 	 */
 	readonly #byExponent = new Map<number, { readonly key: number; until: number; readonly endsAt: number }>();
 	readonly #countByKey = new Map<number, number>();
-	/** The postponed exponents of long tests, from the start of the range up. */
+	/** The postponed exponents whose tests are long, excluding those below the search range. */
 	readonly #long = new Set<number>();
 	/** The cached lowest exponents in `#long`; null after a change that may affect them. */
 	#lowestLong: readonly number[] | null = null;
@@ -57,8 +57,8 @@ export class Postponed {
 	}
 
 	/**
-	 * The postponements to store: those of the long tests with the lowest exponents. If every restart renewed them, a
-	 * machine that is off at night would never run these tests.
+	 * The deadlines to store for the next run: those of the lowest postponed long tests. If each restart set new
+	 * deadlines, a machine that is off at night would never run these tests.
 	 */
 	get toStore(): Postponement[] {
 		this.#lowestLong ??= [...this.#long].sort((a, b) => a - b).slice(0, MAX_STORED);
