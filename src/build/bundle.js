@@ -35,8 +35,8 @@ const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
  */
 const COMPILER = /[\\/](respond[\\/]link\.ts$|(sucrase|@jridgewell|ts-interface-checker|lines-and-columns)[\\/])/;
 /**
- * How bundles are split. Node needs a millisecond for each file, so modules that at least four commands use share a
- * file: one for those that every node loads, and one for the others.
+ * The code-splitting settings for each entry point. Each file adds a millisecond to start-up, so modules used by at
+ * least four commands are merged into two files: "common" if `run` always loads them, otherwise "tools".
  */
 const SPLITTING = {
 	"cli/main.ts": {
@@ -143,8 +143,8 @@ function bundle(file, ...others) {
 }
 
 /**
- * Modules locate other files through import.meta.url, so it is rewritten to the URL that the module would have
- * unbundled. `path` is relative to the bundle.
+ * Rewrites import.meta.url to the URL that the module would have without bundling, because modules use it to locate
+ * other files. `path` is the module's path relative to the bundle.
  */
 function preserveModuleUrl(code, path) {
 	const url = path.replaceAll("\\", "/").replace(/ts$/, "js");

@@ -30,14 +30,14 @@ export function linkNode() {
 	if (runtime.IS_WINDOWS) {
 		// Provide an `exec` command, which cmd.exe lacks. Our npm scripts use it so that signals reach their command.
 		fs.writeFileSync(join(BIN, "exec.cmd"), "@%*\r\n");
-		// Version 1.4.0 wrote node.cmd in place of node.exe.
+		// Remove the node.cmd that version 1.4.0 created instead of node.exe.
 		runtime.remove(join(BIN, "node.cmd"));
 	}
 	try {
 		if (Number.parseInt(version, 10) >= runtime.MIN_NODE_MAJOR) runtime.remove(link);
 		else if (runtime.probe(link).version !== runtime.probe(node).version) createLink(link);
 	} catch (error) {
-		// Windows cannot replace a running program. The next build tries again.
+		// Keep the old node.exe on Windows, which cannot replace it while it is running. The next build tries again.
 		if (!runtime.IS_WINDOWS || !fs.existsSync(link)) throw error;
 	}
 }

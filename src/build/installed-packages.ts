@@ -20,10 +20,10 @@ export function arePackagesInstalled(root: string): boolean {
 		if (!installed.has(folder)) return folder === "" || optional === true;
 		return installed.get(folder)?.version === version && existsSync(join(root, folder));
 	});
-	// Require at least one optional package: most are for other platforms, but the build tools' binaries are needed.
+	// If no optional package is installed, reinstall: the build tools' native binaries are optional packages.
 	if (!isComplete || !installed.values().some(({ optional }) => optional === true)) return false;
-	// Look for missing optional dependencies only if the lock file changed after the last installation. An unavailable
-	// one then causes just one attempt to install it.
+	// Check for missing optional dependencies only if the lock file is newer than the installation. Otherwise a package
+	// that cannot be installed would trigger `npm ci` on every build.
 	if (statSync(record).mtimeMs >= statSync(lockFile).mtimeMs) return true;
 	return Object.keys(locked.get("")?.optionalDependencies ?? {})
 		.map((name) => `node_modules/${name}`)

@@ -1,6 +1,6 @@
 // Builds dist/python from the optional package pyodide:
 //   python_stdlib.zip   Python's standard library with src/daemon/respond/python/gimps_node added, for --respond
-//   pyodide.js          that and the interpreter, for the pages. It is a script that defines a
+//   pyodide.js          the zip and the interpreter, for browsers. It is a script that defines a
 //                       global, because a page that is opened from disk may not fetch other files.
 import { existsSync, globSync, mkdirSync, readFileSync, rmSync } from "node:fs";
 import { gzipSync } from "node:zlib";
@@ -51,7 +51,7 @@ async function pack() {
 	const read = (name) => readFileSync(`${PACKAGE}/${name}`);
 	const files = { "python_stdlib.zip": compress(library) };
 	for (const name of ["pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm"]) files[name] = compress(read(name));
-	// The lock file lists the packages that Pyodide could download. The pages need none of them.
+	// Empty Pyodide's list of downloadable packages, since our web pages use none of them.
 	const lock = { info: JSON.parse(read("pyodide-lock.json")).info, packages: {} };
 	const notice = readFileSync("src/daemon/respond/python/NOTICE", "utf8").replaceAll("VERSION_OF_PYODIDE", version);
 	await writeAtomically(`${TARGET}/python_stdlib.zip`, [library]);

@@ -27,7 +27,7 @@ function isInterrupted() {
 		// A build that `npm start` is still running in the background needs no repair: nodes wait for the files they need.
 		return !(backgroundPid && exists("dist/.building") && isRunning(backgroundPid));
 	} catch {
-		// No build was started, or this user cannot run one.
+		// There is nothing to repair if dist/.build-plan is missing, and no way to repair if dist/ is read-only.
 		return false;
 	}
 }

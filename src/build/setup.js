@@ -1,5 +1,5 @@
-// `npm run build`, with the options of build.ts. It is also the script `prepare`: `npm link` and an installation from
-// git need the build, but after `npm install` in a clone it can wait.
+// Implements `npm run build`, which takes the options of build.ts. npm also runs this file as the `prepare` script,
+// because `npm link` and installing from git need a build. After `npm install` in a clone, the build is skipped.
 import { realpathSync } from "fs";
 import { ROOT } from "../../bin/runtime.js";
 import { build, linkNode } from "./clone.js";
