@@ -6,7 +6,8 @@
 // has a keyword, an optional assignment id, the number k*b^n+c as k,b,n,c (here 2^110527 - 1), and fields that depend
 // on the keyword. The kinds of work are primality tests (LL, PRP), searches for factors (TF for trial factoring, and
 // P-1), and certificates (Cert), which verify the proof of another user's test. The parser reads the dialects of
-// GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. Pure.
+// GIMPS's programs Prime95, PRPLL, Mlucas and AutoPrimeNet, and gives a reason for each line that it refuses. It does
+// no I/O.
 import type { TestKind } from "../engine/engine.ts";
 import * as limits from "../engine/limits.ts";
 
@@ -26,7 +27,7 @@ export type Bounds = Readonly<Record<"b1" | "b2", number>>;
 export interface TestAssignment extends BaseAssignment {
 	readonly type: "test";
 	readonly kind: TestKind;
-	/** Verified factors, set for a PRP test of the cofactor: 2^p - 1 divided by their product. */
+	/** Known, verified factors of 2^p - 1. If set, the PRP test runs on the cofactor left after dividing them out. */
 	readonly knownFactors?: readonly string[];
 	/** Trial factoring has found no factor below 2^tfBits. Undefined if the line does not mention trial factoring. */
 	readonly tfBits: number | undefined;
@@ -120,8 +121,8 @@ const PARSERS = new Map<string, (parts: LineParts) => Assignment>([
 ]);
 
 /**
- * Parses one line of worktodo.txt. Returns undefined for a comment. An assignment that is indented or in quotes is
- * refused instead, so that the user notices it.
+ * Parses one line of worktodo.txt, and returns undefined for a comment. GIMPS's programs treat an indented or quoted
+ * assignment as a comment too, but this returns a Refusal for it, so that the user notices.
  */
 export function parseLine(line: string): Assignment | Refusal | undefined {
 	if (line.length > MAX_LINE_LENGTH) {

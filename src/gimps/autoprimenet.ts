@@ -64,7 +64,7 @@ export interface AutoPrimeNetOptions {
 	/** Command-line options for AutoPrimeNet. Those without a value are left out. */
 	readonly flags: Readonly<Record<string, string | null | undefined>>;
 	readonly log: (line: string) => void;
-	/** Called if AutoPrimeNet ends unexpectedly, or reports an error after which it must try again. */
+	/** Called if AutoPrimeNet ends unexpectedly, or reports an error that requires a retry. */
 	readonly onFailure?: (cause: string) => void;
 	readonly signal?: AbortSignal;
 	readonly onAnswer?: (answer: Answer) => void;
@@ -161,7 +161,7 @@ export class AutoPrimeNet {
 
 	async #runUntilDone(...args: readonly string[]): Promise<boolean> {
 		this.#stopped = new AbortController();
-		// The user is waiting, so the backoff restarts from its shortest pause.
+		// Reset the backoff to its shortest pause, because the user is waiting for this command to finish.
 		this.#failuresInARow = Math.min(this.#failuresInARow, 1);
 		while (this.#failuresInARow < MAX_ATTEMPTS_OF_EXCHANGE && (await this.#awaitTurn())) {
 			const exit = await this.run(...args);
@@ -241,7 +241,8 @@ export class AutoPrimeNet {
 				if (line.startsWith(ANSWER_PREFIX)) {
 					seesRequests = true;
 					const answer = parseAnswer(line.slice(ANSWER_PREFIX.length));
-					// A response delays restarts while AutoPrimeNet records it. Progress reports ("ap") have nothing to record.
+					// Note when the server responded, so that AutoPrimeNet is not restarted while it saves the response.
+					// Responses to progress reports ("ap") contain nothing to save.
 					if (answer?.request !== "ap") this.#answeredAt = performance.now();
 					return answer && onAnswer?.(answer);
 				}
@@ -279,8 +280,8 @@ export class AutoPrimeNet {
 	}
 
 	/**
-	 * Restarts AutoPrimeNet so that it asks for work, unless it has started only recently. `isUrgent` waives that minimum
-	 * time, for a caller that limits its own requests.
+	 * Restarts AutoPrimeNet so that it asks for work, provided that it has run for #minRunSeconds. A caller that does its
+	 * own rate limiting can skip that condition with `isUrgent`.
 	 */
 	requestWork({ isUrgent = false } = {}): void {
 		const isQuiet = performance.now() - Math.max(this.#answeredAt, this.#startedAt) >= QUIET_MS;
@@ -328,7 +329,7 @@ function parseAnswer(json: string): Answer | undefined {
 }
 
 /**
- * Finds a Python that can run `probe`, a program that is empty or imports the package Requests. If the package is
+ * Finds a Python interpreter that can run the script `probe`, which is "import requests" or empty. If the package is
  * missing, it is installed into a virtual environment, because Debian, Ubuntu and Homebrew do not let pip change the
  * system's Python (PEP 668).
  */

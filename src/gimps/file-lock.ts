@@ -53,10 +53,9 @@ export async function withFileLock<T>(
 }
 
 /**
- * Deletes the lock files that a killed AutoPrimeNet left behind. bin/start-autoprimenet.py writes into each lock which
- * of our commands started it, and only the locks of `command` are deleted. That command must not be running
- * AutoPrimeNet in this folder. `includesUnmarked` also deletes empty lock files, which a standalone AutoPrimeNet
- * leaves.
+ * Deletes the lock files that a killed AutoPrimeNet left behind. Each lock file names the gimps-node command that
+ * launched AutoPrimeNet, and only those that name `command` are deleted. That command must not be running AutoPrimeNet
+ * in this folder now. `includesUnmarked` also deletes the empty lock files of a standalone AutoPrimeNet.
  */
 export function removeAutoPrimeNetLocks(
 	folder: string,
@@ -89,8 +88,8 @@ function locksIn(folder: string): string[] {
 }
 
 /**
- * Tries to create the lock file, and returns whether that succeeded. Where possible it is a hard link to a complete
- * file, so that a killed process does not leave a lock without our name in it.
+ * Tries to create the lock file, and returns whether that succeeded. Where possible, the file is written under a
+ * temporary name and then hard-linked, so that a crash cannot leave an empty lock file with no known owner.
  */
 function tryLock(lock: string): boolean {
 	const isStale = attempt(() => readFileSync(lock).toString("latin1").startsWith(`${OWNER} `), false);

@@ -36,7 +36,7 @@ export interface JobDependencies {
 	readonly engine: Pick<Engine, "test" | "factor" | "certify" | "resumableKinds" | "savedTests">;
 	readonly folder: WorkFolder;
 	readonly credit: Pick<GimpsResultOptions, "user" | "computer">;
-	/** Chooses the proof that this PRP test makes, if any. */
+	/** Returns the options for generating a proof of this PRP test, or undefined for no proof. */
 	readonly proofFor: (test: TestAssignment, signal?: AbortSignal) => Promise<ProofOptions | undefined>;
 	/** If set, an unfinished test is imported from Prime95 only if this program can also complete the test's proof. */
 	readonly needsProofs?: boolean;
@@ -104,7 +104,7 @@ async function factorAndTest(job: Job, assignment: TestAssignment): Promise<void
 	const { exponent, kind } = assignment;
 	const hasSaveFile = (): boolean => job.engine.resumableKinds(exponent).includes(kind);
 	if (!hasSaveFile()) await job.folder.importPrime95Test(exponent, kind, job.needsProofs);
-	// A test that has begun is resumed without a search for factors.
+	// Skip the search for factors if the primality test is already in progress.
 	const isBegun = hasSaveFile();
 	checkFences(job.folder.path);
 	if (!isBegun && (await findFactor(job, assignment))) return;
@@ -174,7 +174,7 @@ function factor(job: Job, search: FactorSearch): Promise<FactorResult> {
 	return job.compute((options) => job.engine.factor(job.assignment.exponent, search, options));
 }
 
-/** Records a result in the folder. With null, the line is removed without a result. */
+/** Writes the job's result to the work folder. If `result` is null, it only removes the line from worktodo.txt. */
 async function record(
 	{ assignment, folder, onResult }: Job,
 	result: GimpsResult | null,

@@ -1,7 +1,10 @@
 // Decides how `gimps-node work` reacts to responses from GIMPS's server, PrimeNet, and to lines of worktodo.txt that it
-// cannot run. The error codes come from primenet.h in the source of Prime95, GIMPS's main program. Where AutoPrimeNet,
-// the client that we use to contact the server, does not react like Prime95's commonc.c, these rules do. This file has
-// no I/O: primenet-session.ts carries out the decisions.
+// cannot run. The error codes come from primenet.h in the source of Prime95, GIMPS's main program. We contact the
+// server through AutoPrimeNet, and these rules add the error handling of Prime95's commonc.c that it lacks. This file
+// has no I/O: primenet-session.ts carries out the decisions.
+//
+// An assignment is a piece of work that the server has reserved for this machine. A certificate is a short assignment
+// that verifies another user's proof of a primality test.
 
 /** One answer of the server, as bin/start-autoprimenet.py reports it. */
 export interface Answer {
@@ -149,8 +152,8 @@ export interface Fetched {
  */
 export class Intake {
 	/**
-	 * The assignments that this process has fetched, by id. `attempts` is how often it may still try to return one, and
-	 * is 0 once work has started.
+	 * The assignments that this process has fetched, by id. `attempts` is the number of tries left for returning the
+	 * assignment to the server, and drops to 0 once work on it starts.
 	 */
 	readonly #fetched = new Map<string, { readonly exponent: number; readonly at: number; attempts: number }>();
 	/**
@@ -246,11 +249,14 @@ export class Intake {
  * is lower than for accepting one, because its length is unknown until it arrives.
  */
 const CERTIFICATE_SECONDS = { requested: 24 * 3_600, accepted: 3 * 24 * 3_600 } as const;
-/** A certificate's cost as a fraction of the test, for a proof of power 8. Most proofs have a higher power. */
+/**
+ * The cost of certifying a proof of power 8, as a fraction of the cost of the whole primality test. Most proofs have a
+ * higher power, and are cheaper to certify.
+ */
 const CERTIFICATE_SHARE = 2 ** -8;
 const EXPONENT_STEP = 10_000_000;
 
-/** Estimates how long a whole test takes on this machine, including the hours in which it does not work. */
+/** Estimates how many seconds a primality test takes on this machine, including the hours when work is paused. */
 export type TestSeconds = (exponent: number) => number;
 
 /** The largest exponent for which certificates are requested; 0 for none. */

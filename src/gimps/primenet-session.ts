@@ -135,8 +135,8 @@ export class PrimeNetSession {
 	}
 
 	/**
-	 * Whether another exchange() may bring work, because a line has become unusable since the last one began. Waits out
-	 * any backoff first, and rejects with EngineError if that would take too long.
+	 * Whether to call exchange() again, to replace an assignment that has become unusable since the previous call began.
+	 * Waits out any backoff first, and rejects with EngineError if that would take too long.
 	 */
 	async awaitOtherWork(): Promise<boolean> {
 		await this.#prepare();
@@ -242,7 +242,7 @@ export class PrimeNetSession {
 
 	/**
 	 * Writes the saved progress of newly listed assignments for AutoPrimeNet to report. GIMPS recycles assignments that
-	 * look unstarted, so a save must be reported even while its line waits.
+	 * look unstarted, so progress must be reported even for those that are still queued.
 	 */
 	async #publishSavedProgress({ assignments }: Worktodo): Promise<void> {
 		const { folder, dataDir, testSeconds } = this.#options;
@@ -259,8 +259,8 @@ export class PrimeNetSession {
 		const idsOf = (lines: readonly string[]): Set<string> => new Set(lines.flatMap((line) => idOfLine(line) ?? []));
 		const runnable = new Set(worktodo.assignments.flatMap((line) => serverId(line)?.toUpperCase() ?? []));
 		const unsupported = idsOf(setAside.filter((line) => parseLine(line) instanceof Unsupported)).difference(runnable);
-		// An unsupported assignment counts towards the limit only if this process fetched it, because then the next request
-		// may bring more of the same.
+		// Assignments of unsupported types count towards the assignment limit only if this process fetched them, since only
+		// then is the server likely to send more.
 		const inherited = unsupported.difference(this.#fetchedIds);
 		const stuck = idsOf(setAside).difference(inherited);
 		this.#held = undefined;
@@ -273,8 +273,8 @@ export class PrimeNetSession {
 				this.#limitWarning = `fetching is paused: ${count} assignments are unfinished (limit ${limit}) and ${stuck.size} of them are set aside. Fix the cause and restart, or stop and return them with "gimps-node work --give-back EXPONENT"`;
 			}
 		}
-		// bin/start-autoprimenet.py counts every assignment in worktodo.txt, so raise the limit by the number that we
-		// exclude.
+		// Raise the limit by the number of `inherited` assignments: we don't count them, but bin/start-autoprimenet.py
+		// counts every assignment in worktodo.txt.
 		const limitInFile = this.#held === undefined ? null : this.#held.limit + inherited.size;
 		this.#client.setPolicy({ setAside, unsupported: [...unsupported], limit: limitInFile });
 	}
@@ -299,8 +299,8 @@ export class PrimeNetSession {
 	}
 
 	/**
-	 * Runs an action and ignores file errors, EngineErrors and aborts, so that tests continue. The next worker that needs
-	 * a line reports a file error.
+	 * Runs an action, ignoring file errors, EngineErrors and aborts so that running tests continue. A file error is
+	 * reported later, when a worker next reads worktodo.txt.
 	 */
 	async #unlessFilesFail(action: () => Promise<void>): Promise<void> {
 		try {

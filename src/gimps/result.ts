@@ -127,7 +127,7 @@ export function gimpsFactorResult(result: FactorResult, options: GimpsResultOpti
 	const { exponent, method, factor } = result;
 	const common = { status: factor === null ? "NF" : "F", exponent, worktype: method };
 	const factors = factor === null ? undefined : [factor];
-	// The server computes the credit for P-1 from the transform length.
+	// Include the FFT length in a P-1 result, because the server computes the credit from it.
 	if (method === "P-1") {
 		return { ...common, ...boundFields(result), factors, "fft-length": fftLength(result), ...commonFields(options) };
 	}
@@ -165,12 +165,12 @@ function withChecksum(line: GimpsResult): GimpsResult {
 	return { ...line, checksum: { version: 1, checksum: toHex32(crc32(text)) } };
 }
 
-/** True for a factor from an imported list, and for a residue from the check of another node's proof. */
+/** Whether this node did not compute the result itself, but imported the factor or verified another node's proof. */
 export function isComputedByOthers(record: ResultRecord): boolean {
 	return (record.kind === "factor" ? record.isListed : record.isByProof) === true;
 }
 
-/** Formats a result from a node's database, with what else is known of its run. */
+/** Formats a result from a node's database as a GIMPS result line. `details` adds fields that the database lacks. */
 export function gimpsRecordResult(
 	record: ResultRecord,
 	options: GimpsResultOptions,

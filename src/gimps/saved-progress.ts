@@ -10,8 +10,8 @@ import { readText } from "./text-file.ts";
 import { RESULTS_FILE } from "./upload-state.ts";
 
 /**
- * Returns the progress in all our own saves. For each assigned test that has none, it adds Prime95's most advanced
- * save.
+ * Returns the progress recorded in gimps-node's save files. For an assigned test without such a file, it uses the most
+ * advanced of Prime95's save files.
  */
 export async function savedProgress(
 	folder: string,

@@ -55,8 +55,8 @@ export function appendText(path: string, text: ByteString): void {
 }
 
 /**
- * If the file contains `expected` at this offset, overwrites the beginning of that text with `start`. Returns false if
- * the file is read-only or its bytes differ, which is always the case in UTF-16.
+ * Overwrites the file at `offset` with `start`, provided that it still contains `expected` there. Returns false if the
+ * file is read-only or its bytes differ, as they always do in a UTF-16 file.
  */
 export function overwriteStart(path: string, offset: number, expected: ByteString, start: ByteString): boolean {
 	const file = attempt(() => openSync(path, "r+"), undefined);

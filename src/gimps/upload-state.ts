@@ -85,8 +85,8 @@ export function markSentByPrime95(folder: string, log: (line: string) => void): 
 }
 
 /**
- * Whether this is a Prime95 folder that gimps-node has not taken over yet. AutoPrimeNet's settings are checked too, so
- * that deleting results_sent.txt resends everything.
+ * Whether this is a Prime95 folder that gimps-node has not taken over yet. A folder whose AutoPrimeNet settings name
+ * gimps-node counts as taken over even without results_sent.txt, so users can delete that file to resend everything.
  */
 function isSwitchPending(folder: string): boolean {
 	if (existsSync(join(folder, SENT_FILE)) || !isPrime95Folder(folder)) return false;
@@ -101,7 +101,7 @@ function appendLines(folder: string, name: string, lines: readonly ByteString[])
 	appendText(path, `${start}${lines.join("\n")}\n`);
 }
 
-/** When the oldest result or proof that is not sent yet was written. Undefined if none has a time. */
+/** Returns the time of the oldest unsent result or proof, or undefined if none of them has a timestamp. */
 export function waitingSince(folder: string, { unsent }: UploadState): Date | undefined {
 	const ofResults = unsent.map((line) => Date.parse(`${String(parseResult(line)["timestamp"])}Z`));
 	const ofProofs = proofFiles(folder, ".proof").map((name) =>

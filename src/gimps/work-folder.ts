@@ -74,18 +74,15 @@ interface Recording {
 	 */
 	readonly rest: FactoringDone | string | null;
 	/**
-	 * How many lines of worktodo.txt matched `key` before the first attempt to change the file. If a replay finds another
-	 * number, it assumes that the change was made.
+	 * How many lines of worktodo.txt matched `key` before the file was changed. If the count differs during crash
+	 * recovery, the change is assumed to be complete.
 	 */
 	readonly count: number | null;
 	/** The line to add to the list of unconfirmed primes. */
 	readonly unconfirmed?: string | undefined;
 	/** The exponent of a finished test, whose save files are deleted. */
 	readonly tested: number | null;
-	/**
-	 * The input file of a finished certificate (a check of another user's proof), which is deleted. Earlier versions
-	 * stored null for none.
-	 */
+	/** The input file to delete after a "Cert=" assignment has finished. Earlier versions stored null for none. */
 	readonly used?: string | null | undefined;
 	/**
 	 * A checksum of the other fields. Change them only through #update(), which recomputes it. Earlier versions stored no
@@ -283,8 +280,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Imports a test that Prime95 left unfinished in this folder, unless the results show that it has ended. A random
-	 * number, the shift, identifies the run.
+	 * Imports a test that Prime95 left unfinished in this folder, unless the results file already has a result for that
+	 * run. Runs are identified by their random shift count.
 	 */
 	async importPrime95Test(exponent: number, kind: TestKind, needsProof?: boolean): Promise<void> {
 		const { folder, dataDir, log } = this.#options;
@@ -311,8 +308,8 @@ export class WorkFolder {
 					this.#appendResult(recording, line && serverId(line)),
 				);
 			}
-			// 2. Remove or update the line in worktodo.txt. The number of matching lines is stored only now, because users
-			//    may edit the file while a full disk delays step 1.
+			// 2. Remove or update the line in worktodo.txt. Matching lines are counted here rather than in record(), because
+			// the user may edit the file while step 1 waits for disk space.
 			this.#update(recording, { count: recording.count ?? matches.length });
 			if (line === undefined || matches.length !== recording.count) return;
 			this.#saveRecordings();
@@ -334,8 +331,8 @@ export class WorkFolder {
 	}
 
 	/**
-	 * Appends a result to the results file, unless an earlier attempt did. `aid` is the id that its assignment has now,
-	 * which may be new.
+	 * Appends a result to the results file, unless an earlier attempt did. `aid` is the current assignment id, which may
+	 * have changed since the work started.
 	 */
 	#appendResult(recording: Recording, aid: string | undefined): void {
 		this.#assertIntact(recording);

@@ -99,8 +99,8 @@ export class WorkQueue {
 	next(running: readonly Assignment[]): Assignment | undefined {
 		const busy = new Set(running.map(({ exponent }) => exponent));
 		const worktodo = this.#worktodo;
-		// The groups are in order of priority. The run that confirms a prime must precede other lines for its exponent,
-		// which would otherwise resume from its save files.
+		// The candidate assignments, in order of priority. A run that confirms a prime must come before other assignments
+		// for the same exponent, which would otherwise resume from its save files.
 		const groups = [
 			worktodo.certificates,
 			this.#folder.unconfirmed,
@@ -135,8 +135,8 @@ export class WorkQueue {
 	}
 
 	/**
-	 * Identifies a line together with its input file, so that a failed certificate is tried again when its start value is
-	 * downloaded again.
+	 * Returns the key under which an assignment's failure is remembered. For a certificate, the key includes the size and
+	 * time of its input file, so that downloading the file again allows a retry.
 	 */
 	attemptId(assignment: Assignment): string {
 		const input = assignment.type === "Cert" ? findStartValue(this.#folder.path, assignment).fingerprint : "";
@@ -153,8 +153,8 @@ export class WorkQueue {
 	}
 
 	/**
-	 * Adds started work whose line is missing or was cancelled to `displaced`. A cancelled line stays in worktodo.txt as
-	 * a comment, which preserves its priority across restarts.
+	 * Adds an exponent to `displaced` if work on it has started, but its line in worktodo.txt is now missing or
+	 * cancelled. A cancelled line stays in the file as a comment, so it is found again after a restart.
 	 */
 	#findDisplaced(): void {
 		const dropped = this.#worktodo.dropped.map(({ line }) => parseLine(line));

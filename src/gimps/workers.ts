@@ -35,9 +35,9 @@ interface WorkersOptions extends JobDependencies {
 	readonly onProgress: (worker: number, progress: FactorProgress) => void;
 	readonly onStep?: (worker: number, progress: StepProgress) => void;
 	readonly onResult: (worker: number, result: GimpsResult) => void;
-	/** Called with the line of the log that says why an assignment cannot be done. */
+	/** Called with the log message that explains why an assignment failed. */
 	readonly onFailure?: (cause: string) => void;
-	/** Called about once a second while a worker waits for a line, except during a pause. */
+	/** Called about once a second while a worker waits for an assignment, except during a pause. */
 	readonly onIdle?: () => void;
 	/** Returns the reason why a waiting certificate must not be started, or undefined if it may start. */
 	readonly whyNot?: (certificate: CertAssignment) => string | undefined;
@@ -65,7 +65,7 @@ export class Workers {
 	/** For each running job, the number of consecutive polls in which its line was missing from worktodo.txt. */
 	readonly #pollsWithoutLine = new WeakMap<RunningJob, number>();
 	#lastJobNumber = 0;
-	/** The `number` of each preempted job, which the next jobs reuse. */
+	/** Job numbers (as in "line 2 of 5") that interrupted jobs have released, for the next jobs to reuse. */
 	readonly #freedJobNumbers: number[] = [];
 	#hasLoggedOutOfWork = false;
 	/** The running requests to the engine. pause() aborts them through #nextPause, and waits until they have saved. */
@@ -166,7 +166,7 @@ export class Workers {
 		const { folder, isPaused } = this.#options;
 		while (await sleep(POLL_INTERVAL_MS, true, { signal }).catch(() => false)) {
 			if (folder.isLocked) continue;
-			// If the files cannot be read, tests continue, and the next worker that needs a line reports the error.
+			// Ignore read errors so that running tests continue. A worker reports them when it needs a new assignment.
 			await this.#readLines(signal).catch(() => {});
 			if (!isPaused()) this.#jobToPreempt()?.preempt.abort();
 			this.#reportDeletedLines();
@@ -183,8 +183,8 @@ export class Workers {
 	}
 
 	/**
-	 * Returns the job to interrupt for more urgent work, if any. If all workers are busy, a certificate may take one of
-	 * them, and a test that the user has resumed takes over from the most recently started job.
+	 * Returns the job to interrupt if all workers are busy and more urgent work is waiting. Certificates may preempt one
+	 * worker at a time. A test that the user has put back in worktodo.txt preempts the most recently started job.
 	 */
 	#jobToPreempt(): RunningJob | undefined {
 		const { workers, folder } = this.#options;

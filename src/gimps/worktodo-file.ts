@@ -20,8 +20,8 @@ import { CROSSED_OUT, Worktodo } from "./worktodo.ts";
 const ADD_FILES = ["worktodo.add", "worktodo.add.txt", "worktodo.txt.txt"];
 
 /**
- * The size from which finished lines are commented out in place. Rewriting a smaller worktodo.txt costs no more than
- * recording the result.
+ * In a worktodo.txt of at least this size, finished lines are commented out in place. A smaller file is simply
+ * rewritten, which costs no more than recording the result.
  */
 const LONG_LIST_BYTES = 32_768;
 /** The average rate at which a long worktodo.txt may be rewritten: about every 20 seconds for 100,000 lines. */
@@ -73,8 +73,8 @@ export function openWorktodoFile(options: FolderOptions) {
 	}
 
 	/**
-	 * Runs an action while holding the lock of worktodo.txt, which loading and changing it require. First completes a
-	 * write that a crash or a full disk interrupted.
+	 * Runs an action while holding the lock on worktodo.txt, which is required to load or change the file. Any write that
+	 * a crash or a full disk interrupted is completed first.
 	 */
 	function withLock(action: () => void | Promise<void>): Promise<void> {
 		return withFileLock(path, options, () => {

@@ -102,7 +102,7 @@ export class Worktodo {
 		return this.#open.size;
 	}
 
-	/** A copy of the whole list. Iterate over this object instead if the first few are enough. */
+	/** A new array of all assignments. To read only the first few, iterate over the Worktodo itself. */
 	get assignments(): readonly Assignment[] {
 		return [...this];
 	}

@@ -1,7 +1,7 @@
 // Parses the lists that GIMPS publishes, line by line, for `gimps-node known`: mersenne.ca's tables of factors and
 // bounds, mersenne.org's reports of tests, and the JSON result lines of GIMPS's programs. The kind of table is
 // recognized by its header row. A table may have been saved by a spreadsheet, with other delimiters, quotes and empty
-// cells. Pure.
+// cells. This file does no I/O.
 import { dividesMersenne, isPrime, LARGEST_EXPONENT } from "../../search/exponents.ts";
 import { isResidueOfPrime } from "../../search/record.ts";
 
@@ -23,7 +23,7 @@ export interface Fact {
 	readonly kind?: "LL" | "PRP";
 }
 
-/** Why a row was not imported. The first three mean that the row itself is wrong. */
+/** Why a row was not imported. isInvalid() tells which reasons indicate a faulty row. */
 export type SkipReason =
 	| "not understood"
 	| "false factor"
@@ -39,7 +39,7 @@ export function isInvalid(reason: SkipReason): boolean {
 
 type ParsedRow = Fact | SkipReason;
 
-/** The index of each column by its name, reduced to lower-case letters and digits. */
+/** Maps each column's name (in lower case, with only letters and digits) to its index. */
 type Columns = ReadonlyMap<string, number>;
 
 /** The columns assumed until a header row is seen. Most lists of factors have no header row. */
@@ -65,7 +65,7 @@ export class ListParser {
 		this.#to = to;
 	}
 
-	/** The first non-empty line, if no line so far was understood. Otherwise null. */
+	/** The first non-empty line of the list, as long as no line has had a recognized format. Otherwise null. */
 	get unknownFormat(): string | null {
 		return this.#hasUnderstoodALine ? null : this.#firstNotUnderstood;
 	}
@@ -248,7 +248,7 @@ function delimiterOf(line: string): string {
 	return ["\t", ";"].find((candidate) => line.includes(candidate)) ?? ",";
 }
 
-/** Splits a CSV line. Quoted cells may contain the delimiter, and write a quote as two. */
+/** Splits a CSV line into cells. A quoted cell may contain the delimiter, and "" in it stands for a quotation mark. */
 function splitCells(line: string, delimiter: string): readonly string[] {
 	if (!line.includes('"')) return line.split(delimiter).map((cell) => cell.trim());
 	const cells: string[] = [];
