@@ -54,7 +54,10 @@ const TRIPLING_CARRY = 2;
 const ITERATIONS_PER_CHECK = 256;
 let iterationsUntilCheck: i32 = 0;
 
-/** Counts an iteration of an OPERATION, and returns the kind of carry that it needs. */
+/**
+ * Chooses FAST_CARRY, CHECKED_CARRY or TRIPLING_CARRY for an iteration, and counts down to the next full round-off
+ * check.
+ */
 export function prepareCarry(operation: i32, iteration: i32): i32 {
 	let carryKind: i32 = FAST_CARRY;
 	if (iterationsUntilCheck == 0) {
@@ -80,7 +83,10 @@ export function columnPass(carryKind: i32): void {
 	for (let segment: i32 = 0; segment < g_segments; segment++) finishSegment(segment);
 }
 
-/** Phase 1 of the column pass: the work on a segment that does not depend on its incoming carries. */
+/**
+ * Phase 1 of the column pass for one segment (range of columns): all the work that does not need the carries from the
+ * previous segment.
+ */
 export function turnSegment(segment: i32, carryKind: i32): void {
 	const carries = g_carries + segment * g_rows * VECTOR_BYTES;
 	const firstGroup = firstGroupOf(segment);
@@ -119,7 +125,10 @@ export function turnSegment(segment: i32, carryKind: i32): void {
 	}
 }
 
-/** Phase 2 of the column pass: adds the carries out of the previous segment, and completes the first group. */
+/**
+ * Phase 2 of the column pass for one segment (range of columns): adds the carries from the previous segment to its
+ * first column, and completes the forward FFT of its first group of columns.
+ */
 export function finishSegment(segment: i32): void {
 	const bytesPerSegment: usize = g_rows * VECTOR_BYTES;
 	let carries: usize = g_carries + (segment - 1) * bytesPerSegment;
@@ -134,7 +143,7 @@ export function finishSegment(segment: i32): void {
 	columnForward(start);
 }
 
-/** Weights and transforms the columns of a group, into which the host has written plain words. */
+/** Prepares a group of columns for the first squaring: weights its integer words, and runs the column FFT. */
 export function loadGroup(group: i32): void {
 	const start = groupAddress(group);
 	const weights = columnWeightsOf(group);

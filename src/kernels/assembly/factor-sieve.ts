@@ -17,7 +17,7 @@
  */
 const MAX_SEGMENT_LENGTH: i32 = 262144;
 const MAX_PRIMES: i32 = 16384;
-/** This many of the smallest primes clear their flags by an AND with a precomputed pattern of bits. */
+/** How many of the smallest primes are sieved by ANDing the bit array with a precomputed pattern. */
 const PATTERN_COUNT: i32 = 25;
 /**
  * The small primes' bit patterns are applied this many bytes at a time. A pattern repeats after fewer than 128 bytes,
@@ -33,8 +33,9 @@ const FIRST_FREE_ADDRESS: usize = 2048;
 /** The address of the array of odd primes, as u32. */
 const PRIMES: usize = FIRST_FREE_ADDRESS;
 /**
- * Four arrays of doubles, for each prime r in use: r, 1 / r, root and slope. Solving q = 0 for j gives
- * j = root - slope * residue, with root = -1 / (2 p modulus) and slope = 1 / modulus, all modulo r.
+ * The addresses of four arrays of doubles, which hold r, 1 / r, `root` and `slope` for each sieving prime r. Modulo r,
+ * root = -1 / (2 p modulus) and slope = 1 / modulus, so r divides the candidates with the index
+ * j = root - slope * residue.
  */
 const DIVISORS: usize = PRIMES + 4 * MAX_PRIMES;
 const RECIPROCALS: usize = DIVISORS + 8 * MAX_PRIMES;
@@ -49,8 +50,8 @@ const PATTERN_TABLES: usize = STARTS + 8 * MAX_PRIMES;
 const FLAGS: usize = PATTERN_TABLES + PATTERN_COUNT * PATTERN_BYTES + MAX_PRIME_BY_EIGHTS;
 const BYTES_AFTER_FLAGS: i32 = 32768;
 /**
- * The remaining candidates as doubles 2^52 + j - first. The last one is repeated as padding, because the test takes up
- * to 64 at a time.
+ * The address of the sieve's output: each surviving candidate's index in the sieved range, plus 2^52, as a double. The
+ * last entry is repeated as padding, because the divisibility test reads up to 64 entries at a time.
  */
 export const LIST: usize = FLAGS + MAX_SEGMENT_LENGTH / 8 + BYTES_AFTER_FLAGS;
 const PADDING_COUNT: i32 = 64;
@@ -110,7 +111,7 @@ export function setExponent(p: u32, modulus: u32, count: i32): void {
  */
 export function sieve(residue: u32, first: u64, length: i32): i32 {
 	findStarts(residue, <f64>first);
-	// Small, medium and large primes each have their own way to clear their flags.
+	// Sieve with the small primes by bit patterns, the medium ones eight bits at a time, and the large ones bit by bit.
 	applyPatterns(length);
 	let i = min(PATTERN_COUNT, usedCount);
 	for (; i < usedCount && primeAt(i) < MAX_PRIME_BY_EIGHTS; i++) clearByEights(primeAt(i), startAt(i), length);
@@ -141,8 +142,8 @@ function startAt(i: i32): u32 {
 }
 
 /**
- * Computes, for each prime, the index of the first candidate that it divides, two primes at a time. A rounding error
- * can only leave an extra candidate.
+ * Computes, for each prime, the index of the first candidate that it divides, two primes at a time. At worst, a
+ * rounding error lets an extra candidate through the sieve.
  */
 function findStarts(residue: u32, first: f64): void {
 	for (let at: usize = 0; at < 8 * <usize>usedCount; at += 16) {
@@ -158,7 +159,7 @@ function findStarts(residue: u32, first: f64): void {
 	}
 }
 
-/** Sets the flags to 1 where no prime with a pattern divides the candidate. */
+/** Initializes the sieve's bit array, and clears the candidates that one of the smallest primes divides. */
 function applyPatterns(length: i32): void {
 	const bytes: usize = (length + 7) >> 3;
 	memory.fill(FLAGS, ALL_FLAGS_SET, bytes);
@@ -174,8 +175,8 @@ function applyPatterns(length: i32): void {
 }
 
 /**
- * The address in prime i's pattern for the flags from byte `done` on. The pattern has zeros at the multiples of r, and
- * repeats after r bytes.
+ * Returns the address in the i-th prime's bit pattern that lines up with byte `done` of the sieve. The pattern for a
+ * prime r has a zero in every r-th bit, so it repeats after r bytes.
  */
 function patternAt(i: i32, done: usize): usize {
 	const r = primeAt(i);
@@ -191,8 +192,8 @@ function patternAt(i: i32, done: usize): usize {
  * the flags 88, 99, 110 ... the same bits 11 bytes later.
  */
 function clearByEights(r: u32, start: u32, length: i32): void {
-	// Goes back in steps of r to a bit that is the lowest of its byte. This takes start * r modulo 8 steps, because
-	// r * r = 1 modulo 8.
+	// Move `start` back in steps of r until it is on a byte boundary. The number of steps is (start * r) mod 8, because
+	// r * r = 1 (mod 8).
 	const from = FLAGS + ((<i32>start - <i32>(r * ((start * r) & 7))) >> 3);
 	const end = FLAGS + (length >> 3) + 1;
 	switch (r & 7) {

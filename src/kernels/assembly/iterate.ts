@@ -2,7 +2,7 @@
 // matrix in memory, and an iteration, usually one squaring, goes through it twice:
 //
 //   row pass      for each pair of rows: the rest of the FFT, the squares, the start of the inverse FFT
-//   column pass   for each segment (range of columns): the rest of it, the carry, the start of the next FFT
+//   column pass   for each segment (range of columns): the rest of the inverse, the carry, the start of the next FFT
 //
 // The host calls the exported functions, after it has set the g_ variables (engine/kernel/kernel.ts).
 import { OPERATION, PASS } from "../../engine/kernel/kernel.ts";
@@ -18,7 +18,7 @@ import { endPhase, itemOfTicket, roundUpToThreads, takeTicket } from "./threads.
  */
 const BATCHES_PER_THREAD = 16;
 
-/** Does `count` iterations of an OPERATION in one thread. */
+/** Runs `count` squarings or multiplications, as `operation` selects, in a single thread. */
 export function iterate(count: i32, operation: i32): void {
 	for (let i: i32 = 0; i < count; i++) {
 		// For a Lucas-Lehmer step, finds the word from which the column pass must subtract 2.
@@ -28,7 +28,7 @@ export function iterate(count: i32, operation: i32): void {
 	}
 }
 
-/** Does one PASS of a squaring, for tests and measurements. */
+/** Runs only the row pass or only the column pass of a squaring, for tests and benchmarks. */
 export function runPass(pass: i32): void {
 	locateTwo(OPERATION.square);
 	if (pass == PASS.rows) rowPass(OPERATION.square);
@@ -36,10 +36,8 @@ export function runPass(pass: i32): void {
 }
 
 /**
- * Multithreaded iterate(), which every thread must call. The threads take "tickets" 0, 1,
- * 2 ... from a shared counter, each for one item of work, and wait for each other in endPhase(). itemOfTicket() keeps a
- * thread's items together: two threads take 8 in the order 0 4 1 5 2 6 3 7. That needs a multiple of the number of
- * threads, so the last items may be empty.
+ * The multithreaded version of iterate(), which every thread must call. threads.ts hands out the work items. It needs
+ * their number to be a multiple of the number of threads, so the last items may be empty.
  */
 export function iterateTogether(count: i32, operation: i32): void {
 	const batchSize: i32 = max(1, g_pairCount / (g_threads * BATCHES_PER_THREAD));

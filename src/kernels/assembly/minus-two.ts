@@ -40,7 +40,8 @@ export function locateTwo(operation: i32): void {
 		// Word j begins at bit ceil(j p / words).
 		const word = (bitOfTwo * words) / p;
 
-		// The bits of this index, from high to low: row, lane (LANE_BITS), column (2 * g_rowStages).
+		// The index of the complex point that holds the word. Its lowest 2 * g_rowStages bits give the column, the next
+		// LANE_BITS bits the lane, and the remaining bits the row.
 		const point = i32(word >> 1);
 		const column = point & (g_columns - 1);
 		// The table g_carryOrder says where the point's row is stored, as rowInBand * g_bands + band.

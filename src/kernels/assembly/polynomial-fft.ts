@@ -12,7 +12,7 @@ import { DOUBLE_BYTES, PROCESSOR, TWIDDLES_BYTES } from "./target.ts";
 const ROOT_BYTES = 2 * DOUBLE_BYTES;
 
 export function transformPolynomial(area: usize, count: i32, firstRadix: i32, lineBytes: usize, width: usize): void {
-	// After each stage, there are `nodes` nodes of `lines` lines each.
+	// After each stage, the data consists of `nodes` sub-FFTs, each of length `lines`.
 	let lines: i32 = count / firstRadix;
 	let nodes: i32 = firstRadix;
 	let twiddles: usize = g_polynomialRoots;
@@ -40,8 +40,8 @@ export function inverseTransformPolynomial(
 	lineBytes: usize,
 	width: usize,
 ): void {
-	// The next stage merges sub-FFTs of `lines` lines, four at a time, into `nodes` larger ones. The twiddle table is
-	// read backwards.
+	// Each inverse stage merges sub-FFTs of length `lines` in fours, which leaves `nodes` sub-FFTs. The stages read the
+	// table of twiddle factors backwards.
 	let lines: i32 = 1;
 	let nodes: i32 = count >> 2;
 	let twiddles: usize = g_polynomialRoots + (count - 1) * ROOT_BYTES;
@@ -61,7 +61,7 @@ export function inverseTransformPolynomial(
 	inversePolynomialStage(firstRadix, area, lines, lineBytes, width, g_polynomialRoots);
 }
 
-/** From ../generator/polynomials.ts. Splits the area into `radix` nodes; radix 1 does nothing. */
+/** Runs the first FFT stage, which yields `radix` sub-FFTs. Radix 1 does nothing. See ../generator/polynomials.ts. */
 declare function forwardPolynomialStage(
 	radix: i32,
 	area: usize,

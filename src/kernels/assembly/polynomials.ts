@@ -23,7 +23,10 @@ import { mirrorOfPair, rowOfPair, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { gatherMirror, specialMultiply } from "./special-rows.ts";
 import { COMPLEX_BYTES, ROW_TWIDDLES_BYTES } from "./target.ts";
 
-/** Offsets of the first entry's slot numbers in the g_polynomial record: both factors, then the result. */
+/**
+ * The offsets in g_polynomial of the slot numbers that say where coefficient 0 is stored: for the first factor, the
+ * second factor and the result.
+ */
 const FIRST_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.first;
 const SECOND_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.second;
 const RESULT_SLOTS = POLYNOMIAL.entries + POLYNOMIAL.result;
@@ -36,8 +39,8 @@ const MIRROR_LINES = POLYNOMIAL.entries + POLYNOMIAL.mirror;
 const PIECES_PER_COEFFICIENT = 4;
 
 /**
- * Multiplies polynomials of `count` coefficients, in one of CONVOLVE_PARTS parts of the rows. `count` is `firstRadix`
- * times a power of 4. The results still lack their carries (settle.ts).
+ * Runs one of the CONVOLVE_PARTS parts of a polynomial multiplication, each of which covers a range of matrix rows.
+ * `count`, the number of coefficients, is `firstRadix` times a power of 4. Carries are propagated later (settle.ts).
  */
 export function convolve(count: i32, firstRadix: i32, part: i32): void {
 	let pieceBytes: usize = g_columns * COMPLEX_BYTES;
@@ -77,8 +80,8 @@ function convolveRowPair(pair: i32, count: i32, firstRadix: i32, pieceBytes: usi
 }
 
 /**
- * Multiplies the polynomials in a special row, one that contains its own mirror points. Its two halves are the pieces.
- * The work area may then exceed the cache, so the FFTs go through it in narrow strips.
+ * Like convolveRowPair(), but for an unpaired ("special") row. The whole row is copied to the work area, which may then
+ * exceed the cache, so the FFTs process it in narrow strips.
  */
 export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
@@ -105,8 +108,8 @@ export function convolveSpecialRow(special: i32, count: i32, firstRadix: i32): v
 }
 
 /**
- * Multiplies the work areas of a special row point by point. After the second FFT, lines a and b hold each other's
- * mirror points, so the mirrors are copied to four spare rows before the products overwrite them.
+ * Multiplies the two transformed polynomials point by point, for an unpaired ("special") row. The lines for opposite
+ * frequencies, a and b, need each other's values, so these are copied to four spare rows before being overwritten.
  */
 function multiplySpecialAreas(special: i32, first: usize, second: usize, count: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
@@ -140,7 +143,10 @@ export function lastTwiddlesOf(row: i32): usize {
 
 // The vector code, from ../generator/polynomials.ts.
 
-/** Copies two pieces, given by their offsets, from each of `count` listed slots into a line of the area. */
+/**
+ * Copies two ranges of `pieceBytes` bytes, at the offsets `piece` and `mirrorPiece`, from each of `count` stored
+ * coefficients into the work area. `slots` points to the list that says where the coefficients are stored.
+ */
 declare function loadPoints(
 	slots: usize,
 	piece: usize,
@@ -156,9 +162,9 @@ declare function loadPoints(
  */
 declare const storePoints: typeof loadPoints;
 /**
- * Stores (1 + r) / 4 for the root of unity r of each point of a row, which the products need. `nodes` is the row's
- * length in units of four vectors. The roots come from the last two arguments.
+ * Fills `weights` with the constants for a row's pointwise products: (1 + r) / 4 for each point, where r is its root of
+ * unity. `nodes` is the row's length in units of four vectors.
  */
 declare function computeWeights(weights: usize, nodes: i32, nodeRoots: usize, twiddles: usize): void;
-/** Multiplies the area, point by point, by the one that is `toSecond` bytes further on. */
+/** Multiplies the work area at `area`, point by point, by the one at `area + toSecond`. */
 declare function multiplyAreas(area: usize, toSecond: usize, pieceBytes: usize, count: i32, weights: usize): void;

@@ -52,7 +52,7 @@ export declare function rowSquare(
 	data: usize,
 	/** The address of the end of the mirror row, which is read backwards. */
 	mirrorEnd: usize,
-	/** The start of the row and the end of its mirror in the multiplier. Squarings ignore them. */
+	/** The equivalents of `data` and `mirrorEnd` in the second factor's matrix. Ignored when squaring. */
 	factor: usize,
 	factorEnd: usize,
 	/** The length to process, in sub-FFTs of four vectors. */
@@ -60,7 +60,7 @@ export declare function rowSquare(
 	/** Each twiddle factor is the product of a per-sub-FFT part, at `nodeRoots`, and a per-row part, at `twiddles`. */
 	nodeRoots: usize,
 	twiddles: usize,
-	/** Machine code prefetches this many bytes after the data that it is working on. */
+	/** The distance in bytes from the data being processed to the data to prefetch. Only native kernels use it. */
 	prefetchOffset: usize,
 ): void;
 declare const rowMultiply: typeof rowSquare;

@@ -39,14 +39,14 @@ export function laneRootsOf(row: i32): usize {
 }
 
 /**
- * Returns the address of the row's part of the twiddle factors, stored stage by stage. To keep the tables small, each
- * radix-4 twiddle factor is the product of a row part and a node part.
+ * Returns the address of a row's per-row twiddle factors, stored stage by stage. To keep the tables small, each twiddle
+ * factor is computed as a per-row factor times a per-sub-FFT factor (nodeRootsOf()).
  */
 export function rowTwiddlesOf(row: i32): usize {
 	return g_rowTwiddles + row * g_rowStages * ROW_TWIDDLES_BYTES;
 }
 
-/** The address of the part of a twiddle factor that depends on the index of the node (sub-FFT) in its row. */
+/** Returns the address of the per-sub-FFT twiddle factors for the sub-FFT with the index `node` in its row. */
 export function nodeRootsOf(node: i32): usize {
 	return g_rowRoots + node * TWIDDLES_BYTES;
 }

@@ -44,7 +44,7 @@ function squareRowsOfSixteen(): void {
 		const data = rowAddress(row);
 		const laneRoots = laneRootsOf(row);
 		const twiddles = rowTwiddlesOf(row);
-		// The last argument is an address to prefetch; `data` means none.
+		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		mixLanes(data, COLUMNS, laneRoots, data);
 		forwardOuterStage(data, twiddles);
 		// Row 0 needs its own code, because its conjugate points are in an irregular order. In the other special row, the

@@ -34,8 +34,7 @@ export function processSpecialRows(operation: i32): void {
 		const twiddles = rowTwiddlesOf(row) + earlierStages * ROW_TWIDDLES_BYTES;
 		const data = rowAddress(row);
 		const factor = g_multiplier + row * g_pitch;
-		// A special row is never the second row of a pair, hence PLAIN_ROW. forwardRow()'s last argument is an address to
-		// prefetch, where `data` means none. g_rowRoots has the twiddle factors from the first sub-FFT on.
+		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		forwardRow(data, row, earlierStages, PLAIN_ROW, data);
 		if (special == 0) processOctaves(operation, data, factor, twiddles);
 		else rowProduct(operation, data, data + end, factor, factor + end, nodesInHalfRow(), g_rowRoots, twiddles, 0);
@@ -45,15 +44,16 @@ export function processSpecialRows(operation: i32): void {
 
 /** Processes row 0 in ranges of doubling length ("octaves"): node 0, node 1, nodes 2 to 3, nodes 4 to 7, and so on. */
 function processOctaves(operation: i32, data: usize, factor: usize, twiddles: usize): void {
-	// Node 0 has its own code, which cannot multiply by a difference of two numbers. For that operation, multiplierRow()
-	// computes the difference in g_scratch. Otherwise it returns `factor`.
+	// multiplyFirstNode() cannot multiply by a difference of two numbers, so for that operation multiplierRow() first
+	// computes the difference in g_scratch.
 	const firstFactor = multiplierRow(0, operation, g_scratch);
 	if (isSquaring(operation)) squareFirstNode(data, 0);
 	else multiplyFirstNode(data, firstFactor);
 	for (let node: i32 = 1; node < g_columns / 4; node *= 2) {
 		const start: usize = node * NODE_BYTES;
 		const end: usize = 2 * start;
-		// This range has `node` sub-FFTs, processed in pairs from both ends. A lone sub-FFT is paired with itself.
+		// rowProduct() pairs sub-FFTs from both ends of the range, so pass half their number. A range with a single sub-FFT
+		// pairs it with itself.
 		const half = max(1, node / 2);
 		rowProduct(operation, data + start, data + end, factor + start, factor + end, half, nodeRootsOf(node), twiddles, 0);
 	}

@@ -14,9 +14,9 @@ import { rowAddress, rowTwiddlesOf, specialRow } from "./rows.ts";
 import { COMPLEX_BYTES, PLAIN_ROW, PROCESSOR, ROW_TWIDDLES_BYTES } from "./target.ts";
 
 /**
- * Runs the row pass on the special rows. The points fill lane 0 of a row's vectors, then lane 1, and so on, so a mirror
- * point may be in another lane. The mirror points are therefore copied first. g_scratch has three spare rows: for the
- * mirrors of the data, for those of the other factor, and for that factor if it must be computed.
+ * Runs the row pass on the unpaired ("special") rows. Each point is multiplied together with its mirror point, which
+ * may be in another lane, so the mirror points are first copied to a spare row. g_scratch holds three such rows: the
+ * data's mirror points, the second factor's mirror points, and the second factor itself if it is a difference.
  */
 export function processSpecialRows(operation: i32): void {
 	const rowBytes: usize = g_columns * COMPLEX_BYTES;
@@ -28,7 +28,7 @@ export function processSpecialRows(operation: i32): void {
 		const row = specialRow(special);
 		const data = rowAddress(row);
 		const weights = g_specialWeights + special * rowBytes;
-		// The last argument is an address to prefetch; `data` stands for none.
+		// There is nothing to prefetch, so pass `data` itself as the prefetch address (the last argument).
 		forwardRow(data, row, g_rowStages, PLAIN_ROW, data);
 		gatherMirror(data, special, g_scratch);
 		if (isSquaring(operation)) specialSquare(data, g_scratch, 0, 0, weights);
@@ -48,7 +48,7 @@ function squareHalves(): void {
 	// rowSquareWithin() includes the last stage of the FFT, and its inverse.
 	const stages = g_rowStages - 1;
 	const lastTwiddles = rowTwiddlesOf(row) + stages * ROW_TWIDDLES_BYTES;
-	// Half a row, in nodes of four vectors.
+	// The number of four-vector sub-FFTs in half a row.
 	const nodes = g_columns / 8;
 	forwardRow(data, row, stages, PLAIN_ROW, data);
 	// rowSquareWithin() works inwards from both ends of the row. The zeros mean no second factor and no prefetch offset.
@@ -58,7 +58,7 @@ function squareHalves(): void {
 
 // The vector code, from ../generator/special-rows.ts.
 
-/** Copies the mirror point of each point of the row at `data` to that point's place in `target`. */
+/** Fills `target` so that its point k is the mirror point (see the file header) of point k in the row at `data`. */
 export declare function gatherMirror(data: usize, special: i32, target: usize): void;
 /** Multiplies a row by `factor`, point by point. `weights` has (1 + r) / 4 for each point's root r. */
 export declare function specialMultiply(

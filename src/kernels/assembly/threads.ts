@@ -37,7 +37,7 @@ export function roundUpToThreads(items: i32): i32 {
 
 /** The barrier: the last thread to arrive increments `generation`, and the others wait for that. */
 export function endPhase(items: i32): void {
-	// Each thread has also taken one ticket for which no item was left.
+	// The shared counter has advanced once per work item, and once more per thread when it found no work left.
 	ticketsBefore += items + g_threads;
 	const generation = g_counters + COUNTERS.generation;
 	const current = atomic.load<i32>(generation);

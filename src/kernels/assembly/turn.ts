@@ -15,7 +15,7 @@ declare type ColumnsFunction = (
 	pitch: usize,
 	/** The size in bytes of a band, one of the equal ranges of rows. A butterfly takes one input from each band. */
 	bandBytes: usize,
-	/** A vector for each row: the carries into the first column, replaced by those out of the last. */
+	/** The address of one carry vector per row. On entry these are the incoming carries, and on return the outgoing. */
 	carries: usize,
 	/** The address of the first column's weights, by which words are multiplied for the FFT. */
 	columnWeights: usize,
@@ -49,5 +49,5 @@ export declare const readColumns: ColumnsFunction;
 /** Does the work of turnColumns() for the whole matrix in one call. Only the shortest transforms use it. */
 export declare function turnShort(): void;
 
-/** Turns the `carries` out of the last column into those into the first, and stores them at `wrapped`. */
+/** Converts the last column's outgoing `carries` to the first column's incoming carries, stored at `wrapped`. */
 export declare function wrapCarries(carries: usize, wrapped: usize): void;

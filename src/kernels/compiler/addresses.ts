@@ -9,7 +9,10 @@ import type { Frame } from "./frame.ts";
 import { evictOldest } from "./storage.ts";
 import type { Expression } from "./syntax-tree.ts";
 
-/** Scratch registers are taken in this order, so the first address after forget() leaves rdx alone. */
+/**
+ * The registers for computing addresses, in order of use. rdx comes last because integer-code.ts uses it for the value
+ * of a store, whose address needs at most the other two.
+ */
 const SCRATCH_REGISTERS = [rax, rcx, rdx];
 const MAX_SCALE = 8;
 
@@ -26,7 +29,7 @@ export class Addresses {
 		this.#computeInRax = computeInRax;
 	}
 
-	/** Forgets which variables the scratch registers hold. Call it after any code that may change either. */
+	/** Forgets which variables the scratch registers hold. Call it whenever the registers or variables may change. */
 	forget(): void {
 		this.#loaded.clear();
 	}

@@ -161,7 +161,7 @@ export class Allocator {
 
 	#furthestValue(): string {
 		let furthest: { name: string; distance: number } | undefined;
-		// Distances count from the previous step, because the current one may still read the value.
+		// Measure the distance to each value's next use from the previous step, so that a use in this step counts too.
 		const previous = this.#step - 1;
 		for (const [name, register] of this.#inRegisters) {
 			if (this.#lockedRegisters.has(register)) continue;
@@ -180,7 +180,7 @@ export class Allocator {
 		return register;
 	}
 
-	/** Whether this step or a later one reads the value at a time when memory does not hold it. */
+	/** Whether the value must be stored before it is evicted, because it will be read when memory has no valid copy. */
 	#needsSpill(name: string): boolean {
 		const previous = this.#step - 1;
 		const inMemoryUntil = this.#inMemory.get(name)?.until ?? previous;

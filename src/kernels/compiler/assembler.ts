@@ -95,14 +95,13 @@ export class Assembler {
 		const instruction: Instruction = Reflect.get(Instruction, `create${kinds.join("")}`)(code, ...args);
 		if (mask !== ALL_LANES) instruction.opMask = MASK_REGISTERS[mask]!;
 		const to = operands.find((operand) => typeof operand === "object" && "label" in operand);
-		// The distance to a label is the last field of the instruction, unless a one-byte constant that selects lanes
-		// follows.
+		// A label's displacement normally ends the instruction, but a shuffle has a one-byte immediate after it.
 		this.#append(instruction, to, kinds.at(-1) === "I32" ? 1 : 0);
 	}
 
 	/**
-	 * Encodes an instruction. If the instruction refers to a label (`to`), the distance to it is a field of 4 bytes that
-	 * ends `bytesAfter` bytes before the instruction does.
+	 * Encodes an instruction. If it refers to a label (`to`), a fixup is recorded for its 4-byte displacement.
+	 * `bytesAfter` is the number of instruction bytes that follow the displacement.
 	 */
 	#append(instruction: Instruction, to?: LabelAddress, bytesAfter = 0): void {
 		this.length += this.#encoder.encode(instruction, 0n);
@@ -261,7 +260,7 @@ function kindOf(operand: Operand | Constant): "Reg" | "I32" | "Mem" {
 	return isConstant(operand) ? "I32" : "Mem";
 }
 
-/** How iced-x86 is told the size of an address's displacement. */
+/** iced-x86's codes for the size of an address's displacement. */
 const DISPLACEMENT_SIZE = { none: 0, shortest: 1, full: 8 } as const;
 
 function memoryOperand(memory: Memory, broadcast: boolean): MemoryOperand {

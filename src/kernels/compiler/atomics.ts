@@ -23,7 +23,7 @@ const LOCK_PREFIX = 0xf0;
 const OVERWRITTEN = [rsi, rdi, r8, r9, r10, r11];
 
 const FUTEX = { systemCall: 202, wait: 128, wake: 129, allThreads: 0x7fff_ffff, noTimeout: 0 } as const;
-/** A Windows function may use 32 bytes of the caller's stack. Another 8 keep it aligned to 16. */
+/** Constants for calling WaitOnAddress(). `stackBytes` is 32 bytes of shadow space, plus 8 for 16-byte alignment. */
 const WINDOWS = { stackBytes: 40, valueBytes: 4, noTimeout: -1 } as const;
 
 interface SystemCall {

@@ -23,7 +23,7 @@ export interface StringTable {
 	offsetOf(name: string): number;
 }
 
-/** Encodes an empty name and these names, each followed by a zero byte. */
+/** Builds a table of null-terminated names, which begins with an empty name. */
 export function stringTable(names: readonly string[]): StringTable {
 	const text = `\0${names.join("\0")}\0`;
 	return { bytes: Buffer.from(text, "latin1"), offsetOf: (name) => text.indexOf(`\0${name}\0`) + 1 };

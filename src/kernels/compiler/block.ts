@@ -28,7 +28,7 @@ export function basicBlocksOf(statements: Body): readonly BasicBlock[] {
 	const blocks: BasicBlock[] = [];
 	let steps: Step[] = [];
 	for (const statement of statements) {
-		// "set" assigns the expression parts[0] to an integer variable.
+		// Vector statements continue the block, and so do integer assignments ("set") that contain no call.
 		if (isVector(statement) || (statement.kind === "set" && !hasCall(statement.parts[0]))) {
 			steps.push(statement);
 			continue;
@@ -103,7 +103,8 @@ export class BlockUses {
 		const isMask = load.kind === "mask";
 		const names = pointer === undefined ? [] : namesIn(pointer);
 		const assignments = names.map((name) => firstAfter(step, this.#assignments.get(name) ?? []));
-		// Stores don't limit the delay for a mask or a broadcast double, which kernels never overwrite before its last use.
+		// The load of a mask or a broadcast double may move past stores, because kernels never overwrite such a value while
+		// they still need it.
 		const nextStore = broadcast === true || isMask ? Number.POSITIVE_INFINITY : firstAfter(step, this.#stores);
 		// The load is still possible at the store's own step, because a store reads its operand before it writes.
 		return Math.min(...assignments.map((assignment) => assignment - 1), nextStore);

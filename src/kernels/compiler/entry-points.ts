@@ -28,7 +28,7 @@ export function emitLinuxEntry(asm: Assembler, { name, parameters }: FunctionNod
 		throw new RangeError(`${name} has too many parameters to be exported`);
 	}
 	for (const register of linux.preserved) asm.push(register);
-	// The function expects a stack pointer aligned to the size of a vector. rbx keeps the old one.
+	// Save the stack pointer in rbx, and align it to the vector size, as compiled functions expect.
 	asm.mov(rbx, rsp);
 	asm.arithmetic("sub", rsp, { value: linux.arguments.length * WORD_BYTES });
 	asm.arithmetic("and", rsp, { value: -asm.vectors.bytes });

@@ -19,7 +19,7 @@ import type { FunctionUsage } from "./usage.ts";
 export const GLOBALS_REGISTER = r15;
 /** The registers for variables: all but GLOBALS_REGISTER, the stack pointer and the three for computing expressions. */
 const VARIABLE_REGISTERS = [rbx, rsi, rdi, rbp, r8, r9, r10, r11, r12, r13, r14];
-/** Each nesting level of an expression needs one temporary. */
+/** The number of stack slots for intermediate results. Each nesting level of an expression needs one. */
 const MAX_TEMPORARIES = 16;
 const STACK_PAGE_BYTES = 4096;
 

@@ -119,8 +119,8 @@ function argumentsByName({ parameters }: FunctionNode, { parts }: Call): Map<str
 }
 
 /**
- * To be inlined, a function must be short, and must neither contain a return nor call itself. It must not use vectors,
- * which the caller's other calls would destroy.
+ * Whether a function can be inlined: it must be short and non-recursive, with no `return` and no vector code. Vector
+ * code is excluded because other calls in the caller would overwrite its registers.
  */
 function canBeInlined({ name, body }: FunctionNode): boolean {
 	const all = flatten(body);

@@ -21,10 +21,11 @@ import type { VectorSet } from "./vector-sets.ts";
 /** The alignment of functions in bytes. It keeps a change to one function from affecting the speed of others. */
 const CODE_ALIGNMENT = 128;
 /**
- * The functions that a squaring of 512 words runs with AVX-512, followed by those that a few thousand words need in
- * addition. Placed next to each other, they stay in the processor's cache of decoded instructions; otherwise a squaring
- * takes a tenth longer. The first one, which only AVX-512 has, starts at a page boundary, because some other offsets
- * cost 3 %.
+ * The hot functions of short squarings, which are placed next to each other so that they stay in the processor's cache
+ * of decoded instructions. Otherwise a squaring takes 10 % longer. The list starts with the functions for 512 words on
+ * AVX-512, followed by the additional ones for a few thousand words.
+ *
+ * The first function exists only for AVX-512. It is page-aligned, because some other offsets cost 3 %.
  */
 const ADJACENT_FUNCTIONS = [
 	"squarePairsOfFour",
@@ -91,7 +92,10 @@ export function compileModule(
 	return { bytes: asm.finish(), functions: offsets };
 }
 
-/** Moves the ADJACENT_FUNCTIONS to the end. A kernel that has the first of them must have all. */
+/**
+ * Moves the ADJACENT_FUNCTIONS to the end. As a check for outdated names, it throws if the first of them exists but
+ * another is missing.
+ */
 function inLayoutOrder(functions: readonly FunctionNode[]): FunctionNode[] {
 	const byName = new Map(functions.map((node) => [node.name, node]));
 	const missing = ADJACENT_FUNCTIONS.find((name) => !byName.has(name));

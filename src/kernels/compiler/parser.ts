@@ -14,7 +14,7 @@ import { parseAst } from "rolldown/parseAst";
 import { CONSTANTS_NAME, type Description, type Item, type VectorStatement } from "../description.ts";
 import type { Body, Expression, FunctionNode, Module, Operator, Statement } from "./syntax-tree.ts";
 
-// The TypeScript parser's nodes. It does not export their types by name.
+// The node types of the TypeScript parser, derived from parseAst() because they are not exported.
 type AstStatement = ReturnType<typeof parseAst>["body"][number];
 type AstExpression = Extract<AstStatement, { type: "ExpressionStatement" }>["expression"];
 type AstAction = AstExpression | Extract<AstStatement, { type: "VariableDeclaration" }> | null;

@@ -31,14 +31,15 @@ function withoutCopyAt(copyAt: number, steps: readonly Step[], shared: ReadonlyS
 	const temporary = copy.operands[0]!;
 	const definedAt = steps.findIndex((step) => targetOf(step) === temporary);
 	const definition = steps[definedAt];
-	// A "where" is an operation on the lanes that a mask selects.
+	// The temporary must be the result of a plain or masked ("where") operation in this block.
 	const isComputedHere = definition?.kind === "operation" || definition?.kind === "where";
 	if (!isComputedHere || shared.has(temporary)) return undefined;
 
-	// Without the copy, the variable is assigned earlier, so no step in between may read or write it.
+	// Removing the copy moves the variable's assignment up to where the temporary is computed, so give up if a step in
+	// between reads or writes the variable.
 	const between = steps.slice(definedAt + 1, copyAt);
 	if (between.some((step) => readsOf(step).includes(variable) || targetOf(step) === variable)) return undefined;
-	// The variable can stand for the temporary only until it changes again.
+	// Give up if the temporary is still read after the variable's next assignment.
 	const after = steps.slice(copyAt + 1);
 	const changedAt = after.findIndex((step) => targetOf(step) === variable);
 	if (changedAt >= 0 && after.slice(changedAt + 1).some((step) => readsOf(step).includes(temporary))) return undefined;

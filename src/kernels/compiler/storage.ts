@@ -34,8 +34,8 @@ export interface ScalarCode {
 const MASK_REGISTERS = [1, 2, 3, 4, 5, 6, 7];
 
 /**
- * Assigns fixed locations to a function's long-lived values. Of the vectors that several blocks share, the `pinned`
- * most used get the highest registers, and the others get spill slots. Constant masks always get registers.
+ * Assigns fixed locations to the vectors that several basic blocks share, and to constant masks. The most used vectors,
+ * up to `pinned` of them, get the highest registers, and the rest get stack slots. Masks always get registers.
  */
 export function storageFor(usage: FunctionUsage, pinned: number, registerCount: number): Storage {
 	const registers = Array.from({ length: registerCount }, (_, i) => i);
@@ -46,7 +46,7 @@ export function storageFor(usage: FunctionUsage, pinned: number, registerCount: 
 	for (const [rank, vector] of usage.sharedVectors.entries()) {
 		homes.set(vector, rank < pinned ? registers.pop()! : { slot: slots.allocate() });
 	}
-	// The allocator takes registers from the end of the list, and should begin with the lowest.
+	// Reverse the free registers, so that the allocator, which pops them, uses the lowest first.
 	return { homes, registers: registers.toReversed(), masks, slots };
 }
 

@@ -70,7 +70,7 @@ export interface FunctionNode {
 	readonly name: string;
 	/** Whether the function gets entry points that Node can call (entry-points.ts). */
 	readonly exported: boolean;
-	/** is32Bit: the parameter has the type i32, so the host passes only 32 bits. */
+	/** The function's parameters. `is32Bit` marks those of type i32, for which Node passes only 32 bits. */
 	readonly parameters: readonly { readonly name: string; readonly is32Bit: boolean }[];
 	readonly body: Body;
 }

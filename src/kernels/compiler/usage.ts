@@ -46,7 +46,7 @@ export function analyzeFunction(functionBody: Body, globals: readonly string[]):
 
 	function visitStatement(statement: Statement, block: BasicBlock, executions: number): void {
 		if (statement.kind === "set") variables.add(statement.name, executions);
-		// A load without a pointer reads the constants.
+		// A mask load without a pointer (empty `parts`) reads from the kernel's table of constants.
 		if (statement.kind === "mask" && statement.parts.length === 0) constantMasks.add(statement.target);
 		for (const vector of [targetOf(statement), ...readsOf(statement)]) {
 			if (vector === undefined) continue;

@@ -42,7 +42,7 @@ export interface PowerSteps {
 	minusOne(state: State): Vector;
 }
 
-/** The steps for q < 2^49, which fits into one double. x0 and q0 are not used. */
+/** Returns the modular arithmetic for candidates q < 2^49, which fit in one double. It leaves x0 and q0 unused. */
 export function oneDoubleSteps(e: Emitter): PowerSteps {
 	const roundToInteger = e.constant(ROUNDING);
 	return {
@@ -75,8 +75,9 @@ export function oneDoubleSteps(e: Emitter): PowerSteps {
 type Rounding = Readonly<Record<"toInteger" | "toW" | "belowW", Vector>>;
 
 /**
- * The steps for a q that does not fit into one double. Each number has two parts. The large ones, q1, x1 and n1, are
- * multiples of a power of 2, W. The small ones, q0, x0 and n0, are at most a few W. `isLong`: x0^2 may exceed 53 bits.
+ * Returns the modular arithmetic for candidates q that need two doubles. Each number is the sum of a high part (q1, x1,
+ * n1), which is a multiple of a power of 2 called W, and a low part (q0, x0, n0) of at most a few W. Set `isLong` if
+ * x0^2 may exceed 53 bits.
  */
 export function twoDoublesSteps(e: Emitter, { isLong }: { readonly isLong: boolean }): PowerSteps {
 	const rounding: Rounding = {
@@ -112,9 +113,9 @@ function squareInTwoParts(
 	rounding: Rounding,
 	{ isDoubled, isLong }: { readonly isDoubled: boolean; readonly isLong: boolean },
 ): void {
-	// s := f x1^2 - n1 q1. n1 is a little too small, so that s is larger than the next two products. Only then are their
-	// rounding errors exact. In units of q W, s is 5 +- 0.63 and the products are below 2.04 and 0.26, so the sums stay
-	// above 2, and below 8, up to which 53 bits suffice.
+	// Compute the high terms, s := f x1^2 - n1 q1. The quotient n1 is deliberately too small, so that s exceeds the two
+	// products that are added next. Only then can their rounding errors be recovered exactly. The proof at the end of
+	// this file gives the bounds.
 	const x1 = state.load("x1");
 	const twiceX1 = e.add(x1, x1);
 	const fx1 = isDoubled ? twiceX1 : x1;
@@ -123,7 +124,8 @@ function squareInTwoParts(
 	const n1 = e.sub(e.addProduct(rounding.belowW, square, state.load("inverse")), rounding.toW);
 	const s = e.sub(e.subProduct(square, n1, state.load("q1")), excess);
 
-	// large := s + 2 f x1 x0 - n1 q0 - n0 q1, where n0 is chosen to leave about q / 2 at most.
+	// Add the middle terms: large := s + 2 f x1 x0 - n1 q0 - n0 q1. The quotient n0 reduces |large| to about q / 2 or
+	// less.
 	const x0 = state.load("x0");
 	const fx0 = isDoubled ? e.add(x0, x0) : x0;
 	const u1 = addWithError(e, s, twiceX1, fx0);
@@ -132,8 +134,8 @@ function squareInTwoParts(
 	const n0 = roundedProduct(e, u2.rounded, state.load("inverse"), rounding.toInteger);
 	const large = e.add(e.subProduct(u2.rounded, n0, state.load("q1")), errors);
 
-	// f x0^2 - n0 q0 is split: a multiple of W is carried into x1, and the rest is the new x0. Adding the products to
-	// `toW` rounds them to such a multiple.
+	// Compute the low terms, f x0^2 - n0 q0. Adding them to `toW` rounds them to a multiple of W, which is carried into
+	// x1. The remainder is the new x0.
 	const q0 = state.load("q0");
 	if (isLong) {
 		const first = addWithError(e, rounding.toW, x0, fx0);
@@ -142,7 +144,8 @@ function squareInTwoParts(
 		state.store("x1", e.add(large, carry));
 		state.store("x0", e.add(first.error, both.error));
 	} else {
-		// What remains after the first product is below 2 W^2 + W < 2^53 here, so `rest` is exact.
+		// Here one subtraction recovers the rounding errors of both products. `rest` is exact, because its intermediate sum
+		// is below 2 W^2 + W < 2^53.
 		const bothRounded = e.subProduct(e.addProduct(rounding.toW, x0, fx0), n0, q0);
 		const minusCarry = e.sub(rounding.toW, bothRounded);
 		const rest = e.addProduct(e.subProduct(minusCarry, n0, q0), x0, fx0);
@@ -152,8 +155,12 @@ function squareInTwoParts(
 }
 
 /**
- * Applies the steps of squareInTwoParts() to start - n q = (start - n1 q1) - (n1 q0 + n0 q1) - n0 q0. This quotient can
- * be longer, so n1 is rounded to a multiple of V, a power of 2 that is at least W.
+ * Emits x := start mod q for a two-double q, with the same reduction as squareInTwoParts():
+ *
+ *   start - n q = (start - n1 q1) - (n1 q0 + n0 q1) - n0 q0
+ *
+ * The quotient n can have more bits than in a squaring, so n1 is rounded to a multiple of V, a power of 2 that is at
+ * least W.
  */
 function startInTwoParts(e: Emitter, state: State, rounding: Rounding, j: Vector): void {
 	const { q1, q0 } = splitCandidate(e, rounding, j);

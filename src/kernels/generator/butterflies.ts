@@ -36,7 +36,7 @@ export function transformNode(
 	return direction === "forward" ? forward(e, twiddled(node, mul)) : twiddled(inverse(e, node), mulConjugate);
 }
 
-/** transformNode() in place, for `count` successive complex vectors at each of the addresses. */
+/** Emits `count` successive in-place butterflies, each with one input from each of the addresses. */
 export function transformAt(
 	e: Emitter,
 	direction: Direction,
@@ -53,9 +53,9 @@ export function transformAt(
 }
 
 /**
- * Two radix-4 stages for the 16 complex vectors at the addresses. These nearly fit the registers of AVX-512, which
- * saves half of the loads and stores. A butterfly of the inner stage works on a quarter of them, and one of the outer
- * stage across the quarters.
+ * Emits two radix-4 stages on 16 complex vectors, in place. The vectors nearly fit in the AVX-512 registers, so merging
+ * the stages halves the loads and stores. The outer stage combines vectors that are four apart, and the inner stage
+ * combines neighbours.
  */
 export function transformSixteen(
 	e: Emitter,
@@ -95,8 +95,8 @@ export function loadTwiddles(e: Emitter, pointer: string): Twiddles {
 }
 
 /**
- * Returns the twiddles of a node in the row pass. Each is the product of a factor for the node, at the pointer `roots`,
- * and one for the row (f1 to f3).
+ * Emits the twiddle factors for one sub-FFT of a row, by multiplying the per-sub-FFT factors at `roots` by the per-row
+ * factors f1 to f3.
  */
 export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles): Twiddles {
 	const root = (power: number): Complex => e.broadcastComplex(roots, 2 * (power - 1));
@@ -104,9 +104,9 @@ export function nodeTwiddles(e: Emitter, roots: string, [f1, f2, f3]: Twiddles):
 }
 
 /**
- * transformNode() for the mirror node, whose roots of unity are the complex conjugates of those of the node with these
- * twiddles, in reverse order. Swapping the real and imaginary parts before and after conjugates the transform, so the
- * two nodes can share their twiddles.
+ * Like transformNode(), but with the complex conjugate roots of unity, in reverse order, as the second ("mirror") row
+ * of a pair needs. The conjugation is done by swapping the real and imaginary parts of the inputs and outputs, so both
+ * rows can use the same `twiddles`.
  */
 export function transformMirrorNode(
 	e: Emitter,

@@ -46,13 +46,14 @@ export interface Words {
 	/** 2^-b, for a word of b bits. */
 	readonly inverseBase: () => Vector;
 	/**
-	 * The rounding constants of these words and of the next ones: 1.5 * 2^52, halved in the lanes whose weights overflow.
+	 * The constants that are added to round these words and the following ones: 1.5 * 2^52, or half of that in some lanes
+	 * (see "Overflow" in the file header).
 	 */
 	readonly magic: Vector;
 	readonly nextMagic: () => Vector;
 	/**
-	 * Loads the precomputed nextMagic - magic * inverseBase, if the kernel has that table. nextMagic() is then valid only
-	 * for even words.
+	 * Loads nextMagic - magic * inverseBase from a table, which saves a subtraction. Only some kernels have this table,
+	 * and in those, nextMagic() is valid only for even words.
 	 */
 	readonly splitter?: (() => Vector) | undefined;
 }
@@ -61,7 +62,7 @@ export interface CarryResult {
 	readonly fraction: Vector;
 	/** The outgoing carry c', stored as nextMagic - c'. */
 	readonly carry: Vector;
-	/** The rounding constant of the next words if it has been loaded, so that they need not load it again. */
+	/** The value of Words.nextMagic(), if this step has loaded it, for reuse by the next carry step. */
 	readonly nextMagic?: Vector;
 }
 
@@ -78,9 +79,9 @@ export class WordCarry {
 	}
 
 	/**
-	 * Emits the carry: unweights and rounds x, adds the incoming carry, and splits the sum into the outgoing carry and a
-	 * fraction. The variable `roundOff`, if any, collects the largest distance of x / weight from an integer. That
-	 * integer is multiplied by `factor`, if any.
+	 * Emits the carry: unweights and rounds x, multiplies it by `factor` if given, adds the incoming carry, and splits
+	 * the sum into the outgoing carry and a fraction. If given, the variable `roundOff` tracks the largest round-off
+	 * error.
 	 */
 	carry(x: Vector, magicMinusC: Vector, roundOff: Vector | undefined, factor?: Vector): CarryResult {
 		const e = this.#e;
@@ -94,7 +95,7 @@ export class WordCarry {
 				this.#recordError(roundOff, e.subProduct(rounded, x, inverseWeight));
 			}
 		} else {
-			// The number is rounded first, because the factor would also multiply its round-off error.
+			// Round before multiplying by `factor`, which would otherwise magnify the round-off error.
 			const minusRounded = e.sub(e.subProduct(magic, x, inverseWeight), magic);
 			if (roundOff !== undefined) this.#recordError(roundOff, e.addProduct(minusRounded, x, inverseWeight));
 			magicMinusV = e.addProduct(magicMinusC, minusRounded, factor);
@@ -155,9 +156,8 @@ export class WordCarry {
 }
 
 /**
- * Subtracts the bit pattern of `magic` from that of the full rounding constant. The difference is one exponent step in
- * the lanes whose weights overflow. Adding the result to a vector as integers doubles those lanes, and subtracting it
- * halves them.
+ * Returns an integer vector with a 1 in the floating-point exponent field of the lanes whose weights overflow, and 0 in
+ * the other lanes. Adding it to a vector's bit pattern doubles those lanes, and subtracting it halves them.
  */
 function exponentSteps(e: Emitter, constants: CarryConstants, magic: Vector): Vector {
 	return e.operation("subIntegers", constants.magic, magic);
@@ -185,8 +185,8 @@ export function carryForFirstColumn(e: Emitter, carry: Vector): Vector {
 }
 
 /**
- * Rescales a stored carry to the floating-point exponent of its word's rounding constant. Needed with lane weights
- * (engine/kernel/tables.ts), where even the first column can overflow.
+ * Rescales a stored carry by giving it the floating-point exponent of the rounding constant `magic`. Kernels with
+ * hasLaneWeights() (engine/kernel/tables.ts) need this, because `magic` can be halved even in their first column.
  */
 export function carryForMagic(e: Emitter, carry: Vector, magic: Vector): Vector {
 	const exponent = e.operation("and", magic, e.constant(Number.POSITIVE_INFINITY));

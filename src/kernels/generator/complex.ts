@@ -38,8 +38,8 @@ export function mul(e: Emitter, w: Complex, z: Complex): Complex {
 }
 
 /**
- * Emits the componentwise product (x.re * y.re, x.im * y.im). If butterfly() gets the result, it can use
- * `butterflyWith`, in which each multiplication is fused with an addition, and so costs nothing.
+ * Emits the componentwise product (x.re * y.re, x.im * y.im). The result also has a `butterflyWith` method, which lets
+ * butterfly() fuse these multiplications with its additions.
  */
 export function mulParts(e: Emitter, x: Complex, y: Complex): Complex {
 	const butterflyWith = (a: Complex): [Complex, Complex] => {

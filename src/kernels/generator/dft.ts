@@ -18,8 +18,8 @@ function inBinOrder(bins: readonly Complex[]): Complex[] {
 }
 
 /**
- * Emits the rest of a DFT of T points that has begun with butterflies(). Each pair is the sum and the difference of the
- * points k and k + T / 2. If T is odd, they are of k and T - k, and `unpaired` is point 0.
+ * Completes a DFT of T points, given the sums and differences from butterflies(). For even T, each pair combines the
+ * inputs k and k + T / 2. For odd T, it combines the inputs k and T - k, and `unpaired` is input 0.
  */
 export function forwardFromPairs(e: Emitter, pairs: readonly Pair[], unpaired?: Complex): Complex[] {
 	if (unpaired !== undefined) return inBinOrder(oddDft(e, unpaired, pairs));
@@ -54,16 +54,17 @@ function inverse4(e: Emitter, y: readonly Complex[]): Complex[] {
 }
 
 /**
- * The DFT of 8 points, with the bins in the order 0 4 2 6 1 5 3 7. The odd ones are the DFT of the differences dk, each
- * multiplied by exp(2 pi i k / 8).
+ * Completes an 8-point DFT, with the outputs in the order 0 4 2 6 1 5 3 7. The even outputs are the DFT of the pairs'
+ * sums. The odd outputs are the DFT of their differences, with difference k multiplied by exp(2 pi i k / 8).
  */
 function forward8(e: Emitter, pairs: readonly Pair[]): Complex[] {
 	const sums = pairs.map(([sum]) => sum);
 	const even = forward(e, sums);
 	const [d0, d1, d2, d3] = pairs.map(([, difference]) => difference) as [Complex, Complex, Complex, Complex];
 	const sqrtHalf = e.constant(Math.SQRT1_2);
-	// The rest is a DFT of 4 points. With u = d1 + i d3 and v = d1 - i d3, the sum of its points 1 and 3 is sqrtHalf
-	// (1 + i) u, and i times their difference is -sqrtHalf (1 - i) v.
+	// Compute the odd outputs as a 4-point DFT of d0 to d3, with the twiddle factors folded in. With u = d1 + i d3 and
+	// v = d1 - i d3, the twiddled inputs 1 and 3 have the sum sqrtHalf (1 + i) u, and i times their difference is
+	// -sqrtHalf (1 - i) v.
 	const [s02, d02] = butterflyTimesI(e, d0, d2);
 	const [u, v] = butterflyTimesI(e, d1, d3);
 	const s13 = scaled(e, sqrtHalf, { re: e.sub(u.re, u.im), im: e.add(u.re, u.im) });

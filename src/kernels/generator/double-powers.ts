@@ -28,7 +28,7 @@ const TESTS: Readonly<Record<string, (e: Emitter) => PowerSteps>> = {
 
 export function describeDoublePowers(variant: Variant): Description {
 	const e = new Emitter(variant);
-	// Four vectors at a time fill the 16 registers of AVX2, and eight the 32 of AVX-512.
+	// Unroll native loops enough to fill the registers: 4 times for AVX2 (16 registers), and 8 times for AVX-512 (32).
 	const unrolling = isNative(variant.name) ? e.lanes : 1;
 	for (const [name, createSteps] of Object.entries(TESTS)) {
 		e.block(`export function ${name}(parameters: usize, list: usize, count: i32): i32`, () => {
@@ -76,7 +76,10 @@ function emitResult(e: Emitter, steps: PowerSteps): void {
 	e.store("parameters", result, resultIndex);
 }
 
-/** Emits a loop whose body handles `unrolling` vectors of candidates, and gets their states. */
+/**
+ * Emits a loop over a batch of candidates, `unrolling` vectors per iteration. `emitBody` receives an accessor for the
+ * stored state of each vector.
+ */
 function loopOverBatch(e: Emitter, unrolling: number, emitBody: (states: readonly State[]) => void): void {
 	const states = range(unrolling).map((vector): State => {
 		const first = vector * STATE_FIELDS.length;

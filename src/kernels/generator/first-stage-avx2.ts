@@ -34,7 +34,8 @@ export function avx2FirstStage(e: Emitter): FirstStage {
 	};
 	const unmix = (z: Complex, quarter: number): Complex => {
 		if (quarter === 0) return plainMixer.unmix(z);
-		// Computes z (1 - i tangent), negated in the odd lanes, so that the sums of the butterflies land in the even ones.
+		// Multiply z by (1 - i tangent) and negate the odd lanes, so that neighbourButterflies() puts its sums in the even
+		// lanes.
 		const { re: tangent, im: minusTangent } = factorOf(quarter, QUARTER_ROOTS.evenTangent);
 		const firstRound = neighbourButterflies(e, {
 			re: e.operation("multiplyAddSub", tangent, z.im, z.re),

@@ -11,8 +11,8 @@ import type { Complex, Emitter } from "./emitter.ts";
 export const MIXING_FUNCTIONS = { forward: "mixLanes", inverse: "unmixLanes" } as const;
 
 /**
- * The mixing functions work on the `columns` complex vectors at `data`. `roots` points to the row's twiddle factors.
- * Machine code meanwhile prefetches half a row at `nextRow`.
+ * The parameters of the generated mixLanes() and unmixLanes(). `data` points to a row of `columns` complex vectors, and
+ * `roots` to its twiddle factors. Native kernels also prefetch half a row at `nextRow`.
  */
 export const MIXING_PARAMETERS = "data: usize, columns: i32, roots: usize, nextRow: usize";
 

@@ -27,8 +27,10 @@ export function avx2Mixer(e: Emitter): LaneMixer {
 		const loadFactor = (index: number): Complex => e.loadComplex(roots, index * e.complexDoubles);
 		const root = loadFactor(FOUR_LANE_ROOTS.root);
 		const rootSquared = loadFactor(FOUR_LANE_ROOTS.rootSquared);
-		// The second round of unmix(), between the vector's halves, is ownFactor (a b c d) + otherFactor (c d a b), lane by
-		// lane, with the factors (1, 1 / w, -1 / w^2, i / w^3) and (1, -i / w, 1 / w^2, 1 / w^3).
+		// The factors for the butterflies between a vector's halves in unmix(). The vector is multiplied by `ownFactor`,
+		// and added to `otherFactor` times a copy with swapped halves. For the row's root of unity w, they are:
+		//   ownFactor   = (1,  1 / w, -1 / w^2, i / w^3)
+		//   otherFactor = (1, -i / w,  1 / w^2, 1 / w^3)
 		const ownFactor = loadFactor(FOUR_LANE_ROOTS.ownHalf);
 		const otherFactor = loadFactor(FOUR_LANE_ROOTS.otherHalf);
 		return {

@@ -72,11 +72,8 @@ function pointAtTables(e: Emitter): void {
 }
 
 /**
- * Returns -2^bit times the word's weight. A word's weight, the factor with which it enters the FFT, is its row's times
- * its column's. A flag marks the products that reach 2 ("overflow"), and trueWeight() halves these.
- *
- * The tables are made for the carry. For a word of n bits, `weight` includes a factor 2^n, which `inverseBase` cancels.
- * `magic` is the carry's rounding constant, whose value shows the overflows.
+ * Returns the value to add to the word that holds the 2: -2^bit times the word's FFT weight. The weight tables are
+ * scaled for carry propagation (word-weights.ts), so trueWeight() is needed to recover the plain weight.
  */
 function computeChange(e: Emitter): Complex {
 	const weights = trueWeight(e, loadCarryConstants(e), {
@@ -84,7 +81,7 @@ function computeChange(e: Emitter): Complex {
 		inverseBase: () => loadColumnWeight(e, COLUMN_WEIGHTS.inverseBase),
 		magic: selectByFlag(e, "magic", FLAGS.overflows),
 	});
-	// The unit vector clears all lanes except the word's.
+	// Multiply by a unit vector to zero every lane except the one that holds the affected word.
 	const weight = e.mul(weights, e.load("unitVector"));
 	return mapParts(e.broadcastComplex("negatedBit"), (part) => e.mul(weight, part));
 }

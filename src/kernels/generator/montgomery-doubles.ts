@@ -26,8 +26,8 @@ import { type Montgomery, newtonSteps, parameter, type Power } from "./montgomer
 type Numbers = Readonly<Record<"q0" | "q1" | "inverse" | "x0" | "x1", Vector>>;
 
 /**
- * An exact product as low - minusHigh: with a word size of 100, 441 is 41 - (-400). The upper word is negated so that
- * adding the product to it gives the lower one.
+ * An exact two-word product, equal to low - minusHigh. In base 100, 441 is 41 - (-400). The high word is stored negated
+ * so that `low` can be computed as minusHigh + a * b.
  */
 interface SplitProduct {
 	readonly low: Vector;
@@ -59,7 +59,7 @@ export class DoubleMontgomery implements Montgomery {
 		const { q0, q1 } = this.#candidate(e.sub(entries, e.constant(LIST_OFFSET)));
 		const inverse = this.#inverseOf(q0);
 		const numbers = { q0, q1, inverse, x0: e.variable(parameter(e, "start")), x1: e.variable(this.#zero) };
-		// q and its inverse do not change, so they are prepared outside the loop of squarings.
+		// Split q and its inverse into halves once, outside the squaring loop, since they never change.
 		for (const factor of [q0, q1, inverse]) this.#exact.split(factor);
 		return { square: (scale) => this.#square(numbers, scale), score: () => this.#score(numbers) };
 	}
@@ -103,8 +103,8 @@ export class DoubleMontgomery implements Montgomery {
 
 	/**
 	 * Emits a Montgomery squaring with the word size W: x := (x^2 - m q - n q) * scale, where m clears word 0, and n
-	 * clears word 1 if there are two. `scale` is 1 or 2, divided by W for each word. The lower half of each product goes
-	 * into this word, and the upper half into the next:
+	 * clears word 1 if there are two. `scale` is 1 or 2, divided by W for each word. The table shows which word gets the
+	 * lower half of each product. The upper half goes into the next word:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0
@@ -143,7 +143,7 @@ export class DoubleMontgomery implements Montgomery {
 		return e.sub(this.#zero, e.mul(quotient, quotient));
 	}
 
-	/** Returns a * b. Its `low` belongs to the given word, and the rest to the next. */
+	/** Emits the exact product a * b, split into a low part at position `word` and a high part at `word + 1`. */
 	#multiply(a: Vector, b: Vector, { word } = { word: 0 }): SplitProduct {
 		const e = this.#e;
 		const minusHigh = e.sub(this.#roundingTo(word + 1), e.addProduct(this.#roundingTo(word + 1), a, b));

@@ -54,12 +54,12 @@ export class IntegerMontgomery implements Montgomery {
 		return { score, square: (doubling) => this.#squareTwoWords({ q0, q1, inverse, x0, x1 }, doubling) };
 	}
 
-	/** The mask has all lanes set if this step doubles its square, and otherwise none. */
+	/** Loads the mask that says whether a step doubles its square: all lanes are set if it does, and none otherwise. */
 	loadDoubling(pointer: string): Mask {
 		return this.#e.mask(pointer, 0);
 	}
 
-	/** Returns the score that is more likely to belong to a factor. */
+	/** Returns the smaller of two Power.score() values in each lane. A score near 0 indicates a factor. */
 	closerToZero(a: Vector, b: Vector): Vector {
 		return this.#operations.unsignedMin(a, b);
 	}
@@ -79,8 +79,8 @@ export class IntegerMontgomery implements Montgomery {
 
 	/**
 	 * Emits a two-word Montgomery squaring, with W = 2^52: x := (x^2 - m q - W n q) / W^2 + q. Here m clears word 0, n
-	 * clears word 1, and adding q keeps x positive. The lower half of each product goes into this word, and the upper
-	 * half into the next:
+	 * clears word 1, and adding q keeps x positive. The table shows which word gets the lower half of each product. The
+	 * upper half goes into the next word:
 	 *
 	 *     word 0:   x0 x0   - m q0
 	 *     word 1:   2 x0 x1 - m q1 - n q0

@@ -19,7 +19,7 @@ import { IntegerMontgomery } from "./montgomery-integers.ts";
 
 /** The number of vectors per group, whose operations are interleaved. Eight was the fastest. */
 const VECTORS = 8;
-/** Each vector starts this many operations after the previous one. */
+/** When the code for several vectors is interleaved, each starts this many operations after the previous one. */
 const INTERLEAVE_LAG = 6;
 
 /** The generated functions, and the number of words that each uses for a candidate. */
@@ -48,8 +48,8 @@ function emitGroup(e: Emitter, arithmetic: Montgomery): void {
 	e.block("for (let step: i32 = 0; step < steps; step++)", () => {
 		const doubling = arithmetic.loadDoubling("doublings");
 		const squarings = powers.map((power) => (): void => power.square(doubling));
-		// Interleave even in WebAssembly: a step is so long that the processor would not reach the next vector's operations
-		// early enough.
+		// Force interleaving even in WebAssembly: one squaring is too long for out-of-order execution to overlap it with
+		// the next vector's.
 		e.interleave(squarings, INTERLEAVE_LAG, true);
 		e.line(`doublings += ${BYTES_PER_DOUBLE};`);
 	});

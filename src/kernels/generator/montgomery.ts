@@ -22,7 +22,7 @@ export interface Montgomery {
 	 * the list of candidates.
 	 */
 	start(entries: Vector): Power;
-	/** Loads an element of MONTGOMERY_PARAMETERS.doublings. */
+	/** Loads the value that says whether a step doubles its square, from MONTGOMERY_PARAMETERS.doublings. */
 	loadDoubling(pointer: string): Doubling;
 	/** Returns, in each lane, the score that is closer to 0. */
 	closerToZero(a: Vector, b: Vector): Vector;
@@ -30,7 +30,7 @@ export interface Montgomery {
 
 /** The running power of 2, x, modulo each candidate in one vector. */
 export interface Power {
-	/** Squares x, divides it by the word size for each of its words, and doubles it if `doubling` says so. */
+	/** Emits a Montgomery squaring, x := x^2 / W^words mod q for the word size W, doubled if `doubling` says so. */
 	square(doubling: Doubling): void;
 	/** Returns a number that is close to 0 if the power is 1 modulo the candidate, and hardly ever otherwise. */
 	score(): Vector;

@@ -45,14 +45,14 @@ export function dftOf(e: Emitter, count: number, input: (k: number) => Complex):
 	return dft(e, range(count).map(input));
 }
 
-/** Returns f = 2 or 3 if points = f * g, where g > 1 is coprime to f, and otherwise undefined. */
+/** Returns 2 or 3 if `points` is that number times a coprime factor greater than 1, and otherwise undefined. */
 export function coprimeFactor(points: number): number | undefined {
 	return [2, 3].find((factor) => points % factor === 0 && points > factor && (points / factor) % factor !== 0);
 }
 
 /**
- * The prime-factor algorithm (I. J. Good 1958): writes a[(g i + f j) mod T] into row i and column j of a table, and
- * transforms rows, then columns.
+ * Emits a DFT of f * g points by the prime-factor algorithm (I. J. Good 1958). It puts input (g i + f j) mod (f g) in
+ * row i and column j of a table, and transforms the rows and then the columns.
  */
 function primeFactorDft(e: Emitter, a: readonly Complex[], f: number): Complex[] {
 	const points = a.length;
@@ -100,8 +100,8 @@ export function oddDft(e: Emitter, first: Complex, pairs: readonly Pair[]): Comp
 				even = add(e, even, at(sums, k - 1));
 				continue;
 			}
-			// Only angles below half a circle have constants. A larger one uses those of points - angle, with the sine
-			// negated.
+			// Sines and cosines are stored only for angles below 180 degrees. For a larger angle, use the entry for
+			// `points - angle`, and negate the sine.
 			const index = Math.min(angle, points - angle) - 1;
 			const sine = at(sines, index);
 			const d = at(differences, k - 1);
@@ -135,8 +135,8 @@ export function twistedDft3(e: Emitter, twist: number, input: (k: number) => Com
 		const pair = butterfly(e, b, c);
 		return [add(e, a, pair[0]), ...lastBinsOfThree(e, a, pair, 1)];
 	}
-	// A factor cos t + i sin t is cos t (1 + i tan t). The cosine of w is left out of both products, and merged with the
-	// constants that follow.
+	// To save multiplications, write each twiddle factor cos t + i sin t as cos t (1 + i tan t). The first factor's
+	// cosine is divided out of both products, and folded into the constants of the DFT.
 	const [cos, sin] = exactRoot(twist, 9);
 	const [cos2, sin2] = exactRoot(2 * twist, 9);
 	const second = timesOnePlusI(e, b, sin / cos);
@@ -157,7 +157,8 @@ function timesOnePlusI(e: Emitter, { re, im }: Complex, tangent: number): Comple
 function lastBinsOfThree(e: Emitter, a: Complex, [sum, difference]: Pair, scale: number): Complex[] {
 	const [, sine] = exactRoot(1, 3);
 	const even = addScaled(e, a, e.constant(-scale / 2), sum);
-	// i (x + i y) = -y + i x: with x and y swapped, bin 1 subtracts in the real part and adds in the other.
+	// Multiply `difference` by i without an instruction, using i (x + i y) = -y + i x. swapParts() exchanges x and y, and
+	// exchanging the real parts of the two results supplies the minus sign.
 	const [plus, minus] = butterfly(e, even, scaled(e, e.constant(scale * sine), swapParts(difference)));
 	return [
 		{ re: minus.re, im: plus.im },

@@ -25,7 +25,10 @@ export function storeNode(e: Emitter, pointer: string, values: readonly Complex[
 	values.forEach((z, leaf) => e.storeComplex(pointer, z, leaf * e.complexDoubles));
 }
 
-/** The four vectors of a last-stage sub-FFT, and in reverse order the four with the conjugate roots of unity. */
+/**
+ * The four output vectors of a last-stage butterfly (`points`), and the four at the conjugate roots of unity
+ * (`mirrors`). mirrors[3 - i] belongs to points[i].
+ */
 interface NodePair {
 	readonly points: Complex[];
 	readonly mirrors: Complex[];

@@ -56,13 +56,13 @@ export function emitPolynomials(e: Emitter): void {
 }
 
 /**
- * The parameters of loadPoints() and storePoints(). `entry` points to one of the three slots in the first entry, and so
- * selects the polynomial. It and `line` advance with each of the `count` coefficients. `piece` and `mirrorPiece` are
- * offsets in a slot.
+ * The parameters of the generated loadPoints() and storePoints(). `entry` points to the slot number of a polynomial's
+ * first coefficient, and `line` to that coefficient's place in the work area. `piece` and `mirrorPiece` are the offsets
+ * of the two ranges to copy within each slot.
  */
 const COPY_PARAMETERS =
 	"entry: usize, piece: usize, mirrorPiece: usize, pieceBytes: usize, line: usize, lineBytes: usize, count: i32";
-/** Copying prefetches the slot of the coefficient that is this many entries ahead. */
+/** How many coefficients ahead loadPoints() and storePoints() prefetch. */
 const PREFETCHED_ENTRIES = 4;
 
 /**
@@ -107,7 +107,7 @@ function forEachCoefficient(e: Emitter, emitBody: () => void): void {
 	e.repeat("i", "count", () => {
 		e.line("const slot = load<i32>(entry);");
 		e.pointers({ points: "slotAddress(slot) + piece", mirrors: "slotAddress(slot) + mirrorPiece" });
-		// NO_SLOT is negative, so slot 0 is prefetched in its place.
+		// Choose the slot to prefetch. max() replaces NO_SLOT, which is negative, with slot 0.
 		e.line(`const laterSlot = max(0, load<i32>(entry, ${PREFETCHED_ENTRIES * POLYNOMIAL.entryBytes}));`);
 		e.pointers({ laterPoints: "slotAddress(laterSlot) + piece", laterMirrors: "slotAddress(laterSlot) + mirrorPiece" });
 		e.pointers({ secondHalf: "line + pieceBytes" });
@@ -142,9 +142,9 @@ function emitComputeWeights(e: Emitter): void {
 }
 
 /**
- * Emits multiplyAreas(), which multiplies a work area by the one `toSecond` bytes further on, after the FFT over their
- * lines. The mirror points of frequency k are now at frequency -k. So `a` moves forward through the first half of a
- * line, and `aMirror` backward through the second half of the line for -k, whose index is in the entry.
+ * Emits multiplyAreas(), the pointwise product of the transformed polynomials at `area` and `area + toSecond`. Each
+ * point of frequency k needs its mirror point, at frequency -k. So `a` moves forward through the first half of the line
+ * for k, and `aMirror` backward through the second half of the line for -k.
  */
 function emitMultiplyAreas(e: Emitter): void {
 	const loadPair = (point: string, mirror: string) => ({ point: e.loadComplex(point), mirror: e.loadComplex(mirror) });
@@ -168,8 +168,8 @@ function emitMultiplyAreas(e: Emitter): void {
 }
 
 /**
- * Emits multiplyPoints(): to := a * b for one row of two slots and its mirror row, followed by the first stage of the
- * inverse FFT. A plain product of two numbers uses this instead of an area. The mirror pointers go backwards.
+ * Emits multiplyPoints(), which multiplies two stored numbers directly, without a work area. It computes to := a * b
+ * point by point for one pair of rows, and runs the first inverse FFT stage. The ...Mirror pointers move backwards.
  */
 function emitMultiplyPoints(e: Emitter): void {
 	const rows = "to: usize, toMirror: usize, a: usize, aMirror: usize, b: usize, bMirror: usize";

@@ -10,10 +10,10 @@
 // All files of a kernel share one scope, so imports and `declare` statements are removed.
 import { parseAst } from "rolldown/parseAst";
 
-/** Numbers, booleans, and objects that contain them, by name. */
+/** The compile-time constants by name. Each is a number, a boolean, or an object of such values. */
 export type Constants = Readonly<Record<string, unknown>>;
 
-// The parser does not export the types of its nodes by name.
+// The node types of the TypeScript parser, derived from parseAst() because they are not exported.
 type Statement = ReturnType<typeof parseAst>["body"][number];
 type Expression = Extract<Statement, { type: "ExpressionStatement" }>["expression"];
 type SyntaxNode = Statement | Expression | Extract<Expression, { type: "BinaryExpression" }>["left"];

@@ -13,12 +13,12 @@ import { exactRoot } from "./exact-root.ts";
 
 /** The radices for which primeDftAt() is used. Radix 3 fits the registers without it. */
 export const PRIME_RADICES: readonly number[] = [5, 7, 11, 13];
-/** Beyond this radix, it is cheaper to load the imaginary parts twice than to keep their sums. */
+/** Up to this radix, the sums of the imaginary inputs are kept for later use. Above it, recomputing them is cheaper. */
 const MAX_RADIX_WITH_ONE_LOAD = 7;
 /** How many DFT outputs are computed interleaved, to hide the latency of each one's chain of additions. */
 const INTERLEAVED_OUTPUTS = 3;
 
-/** Like forward() and inverse() in dft.ts, with the bins in the order of binOrder(). */
+/** Emits an in-place DFT or inverse DFT of a prime number of vectors. The frequencies are ordered by binOrder(). */
 export function primeDftAt(e: Emitter, direction: Direction, addresses: readonly string[]): void {
 	const points = addresses.length;
 	const bins = range(points).map((bin) => at(addresses, binOrder(points).indexOf(bin)));

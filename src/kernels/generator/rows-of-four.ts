@@ -14,7 +14,10 @@ import { avx512Mixer } from "./lane-mixing-avx512.ts";
 import { multiplyNodes, pointProduct, storeNode } from "./point-product.ts";
 import { type FirstLaneReplacer, firstLaneReplacer, mirrorLanes } from "./shuffles.ts";
 
-/** For each vector of row 0, the index of the vector that mirrors its lane 0 (the roots are 1, -1, i and -i). */
+/**
+ * In row 0, lane 0 of the four vectors holds the points at the roots of unity 1, -1, i and -i. This maps each vector to
+ * the one with the conjugate root.
+ */
 const FIRST_LANE_MIRRORS = [0, 1, 3, 2];
 
 export function emitRowsOfFour(e: Emitter): void {
@@ -42,8 +45,7 @@ function emitPairs(e: Emitter): void {
 				() => transformNode(e, "forward", loadAndMix(e, rowMixer(), "data"), twiddles),
 				() => transformMirrorNode(e, "forward", loadAndMix(e, mirrorMixer(), "mirror"), twiddles),
 			]);
-			// Without a second factor, this squares both arrays in place. Its formula needs (1 + root) / 4 for each point,
-			// and derives the roots of unity from the first twiddle factor.
+			// Square `points` and `mirrors` in place. `undefined` means that there is no second factor.
 			multiplyNodes(e, { points, mirrors }, undefined, oneQuarter, twiddles[0]);
 			e.interleave([
 				() => unmixAndStore(e, rowMixer(), "data", transformNode(e, "inverse", points, twiddles)),
@@ -71,8 +73,7 @@ function squareSpecialRow(e: Emitter, special: number, mixer: LaneMixer, replace
 	e.line(`const ${row}: i32 = ${special === 0 ? "0" : "g_secondSpecialRow"};`);
 	const data = e.pointer(`rowAddress(${row})`);
 	const laneRoots = e.pointer(`laneRootsOf(${row})`);
-	// The table of weights: (1 + root) / 4 for each point. pointProduct() needs it, and squares if it gets no second
-	// factor.
+	// The table of the constants that pointProduct() needs: (1 + r) / 4 for each point's root of unity r.
 	const weights = e.pointer(`g_specialWeights + ${special * e.nodeBytes}`);
 	const toMirrorLanes = mirrorLanes(e, special);
 	const twiddles = loadTwiddles(e, e.pointer(`rowTwiddlesOf(${row})`));

@@ -52,7 +52,8 @@ function emitFirstRow(e: Emitter): void {
 			e.advance({ source: e.nodeBytes, node: e.nodeBytes });
 		});
 
-		// The second loop reads the points from both ends, and squares them. `node` is now at the end of the row.
+		// The second loop squares the points. `node` restarts at the beginning of the spare row, while `mirrorNode` moves
+		// backwards from its end.
 		e.pointers({ mirrorNode: "node", offsets: "g_specialMirrors", weights: "g_specialWeights" });
 		e.line("node = spareRow;");
 		forEachNode(e, (twiddles) => {
@@ -75,8 +76,7 @@ function emitFirstRow(e: Emitter): void {
 }
 
 /**
- * Emits a loop over the four nodes. `emitNode` receives a node's twiddle factors for the inner stage. Each is the
- * product of one for the row and one for the node.
+ * Emits a loop over a row's four sub-FFTs. `emitNode` receives each one's twiddle factors for the second radix-4 stage.
  */
 function forEachNode(e: Emitter, emitNode: (twiddles: Twiddles) => void): void {
 	const innerTwiddles = e.pointer(`rowTwiddles + ${e.rowTwiddlesBytes}`);

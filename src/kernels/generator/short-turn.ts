@@ -16,9 +16,8 @@ import { shiftLanes } from "./shuffles.ts";
 import { emitColumn, type Mode } from "./turn-column.ts";
 
 /**
- * Emits the turn for a matrix of `rows` rows. The code from emitColumn() uses these pointers by name: `flags` and
- * `wordWeights` for the sizes and weights of the current column's words, and `flagTable` for the constants that a flag
- * selects.
+ * Emits the function that runs the inverse DFT, the carry and the forward DFT on every column of a matrix with `rows`
+ * rows. It maintains the table pointers `flags`, `wordWeights` and `flagTable`, which emitColumn() uses by name.
  */
 export function emitShortTurn(e: Emitter, rows: number): void {
 	e.function(`turnShort${rows}()`, () => {
@@ -29,7 +28,7 @@ export function emitShortTurn(e: Emitter, rows: number): void {
 		e.pointers({ pitch: "g_pitch", flagTable: "g_flagTable" });
 		const inEachRow = e.stridedAddresses("pitch", rows);
 		const emitStep = (mode: Mode, carries: readonly Vector[]): void => {
-			// Each row is one input ("band") of the DFT. Unchecked turns only sample the round-off error.
+			// The DFT takes one input from every row, so `bands` equals `rows`. The round-off error is only sampled.
 			const turn = { bands: rows, mode, isChecked: false, hasWeightTable: true };
 			emitColumn(e, turn, { constants, roundOff, carries }, inEachRow("data"));
 		};
@@ -45,8 +44,8 @@ export function emitShortTurn(e: Emitter, rows: number): void {
 			emitStep("turn", outgoing);
 		});
 		e.line("data = g_main; flags = g_flags; wordWeights = g_wordWeights;");
-		// The words continue in the next lane, and after the last lane in the next row. So with two rows, the carries
-		// (a b c d) (e f g h) enter the first column as (h a b c) (d e f g).
+		// Wrap the last column's carries around to the first column. Each moves up one lane, or from the last lane to the
+		// next row. With two rows, (a b c d) (e f g h) becomes (h a b c) (d e f g).
 		const carryOfRowBefore = (row: number): Vector => at(outgoing, (row + rows - 1) % rows);
 		const incoming = outgoing.map((carry, row) => shiftLanes(e, carry, carryOfRowBefore(row)));
 		emitStep("resume", incoming);

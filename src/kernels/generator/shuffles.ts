@@ -15,12 +15,12 @@ export function shiftLanes(e: Emitter, vector: Vector, before: Vector): Vector {
 }
 
 /**
- * A point of the FFT is squared together with its mirror point, at the conjugate root of unity. In the two "special"
- * rows (../assembly/special-rows.ts), that may be in another lane. Returns a function that moves the mirror points into
- * the lanes of their points. With 4 or 8 lanes, the order is:
+ * Returns a function that permutes a vector's lanes to line up each FFT point with its mirror point, the one at the
+ * conjugate root of unity. Only the two unpaired ("special") rows need this (../assembly/special-rows.ts).
  *
- *   special row 0:   0 1 3 2   or   0 1 3 2 7 6 5 4
- *   special row 1:   3 2 1 0   or   7 6 5 4 3 2 1 0
+ *                   4 lanes    8 lanes
+ *   special row 0   0 1 3 2    0 1 3 2 7 6 5 4
+ *   special row 1   3 2 1 0    7 6 5 4 3 2 1 0
  */
 export function mirrorLanes(e: Emitter, special: number): (z: Complex) => Complex {
 	if (e.processor.name === "avx512") {

@@ -42,8 +42,8 @@ function emitGatheringByTable(e: Emitter): void {
 }
 
 /**
- * Reads the row backwards and permutes the lanes of each vector. That finds all mirror points except those of lane 0 in
- * special row 0, which come from the table. With 4 columns of 4 lanes:
+ * Emits a gatherMirror() that reads the row backwards and permutes the lanes of each vector. That finds all mirror
+ * points except those of lane 0 in special row 0, which come from g_specialMirrors. With 4 columns of 4 lanes:
  *
  *              points         mirrors in special row 0    in special row 1
  *   lane 0     0  1  2  3     0  1  3  2                  15 14 13 12
@@ -95,8 +95,8 @@ function emitProducts(e: Emitter, name: string, { hasFactor }: { hasFactor: bool
 }
 
 /**
- * The first four points of row 0, its first "node", have the roots 1, -1, i and -i. So two are their own mirrors, and
- * the other two form a pair. A weight is (1 + root) / 4.
+ * How the first four points of row 0 are paired for pointProduct(). Their roots of unity r are 1, -1, i and -i. Each is
+ * paired with the point at the conjugate root, and has the weight (1 + r) / 4.
  */
 const FIRST_POINTS = [
 	{ point: 0, mirror: 0, weight: { re: 0.5, im: 0 } },
@@ -105,9 +105,9 @@ const FIRST_POINTS = [
 ];
 
 /**
- * Replaces emitSpecialRows() if each lane holds a separate number. A mirror point is then always in the same lane, so
- * nothing is gathered, and only FIRST_POINTS need code of their own. It does the last radix-4 stage of the FFT, the
- * products, and the inverse stage. `factor` is already transformed.
+ * Emits squareFirstNode() and multiplyFirstNode(), which run the last FFT stage, the products and the inverse stage on
+ * the first four points of row 0. `factor` must already be transformed. Kernels with a separate number in each lane use
+ * this instead of emitSpecialRows(), because the general code can handle all their other points.
  */
 export function emitFirstNode(e: Emitter): void {
 	for (const operation of ["square", "multiply"]) {

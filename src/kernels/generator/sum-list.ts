@@ -13,10 +13,13 @@ import type { Emitter } from "./emitter.ts";
 const ENTRY_BYTES = Int32Array.BYTES_PER_ELEMENT;
 /** Each sum has three lists: its products, the slots to add and the slots to subtract. */
 const LISTS_PER_SUM = 3;
-/** A condition for the generated code: whether the current product a (b + c) has a c. */
+/** A condition for the generated code: true if the current product is a * (b + c), and false if it is a * b. */
 export const HAS_THIRD_SLOT: string = `load<i32>(entry, ${2 * ENTRY_BYTES}) >= 0`;
 
-/** Emits a loop in which `entry` moves through the list. `to` is the offset of the result's slot. */
+/**
+ * Emits a loop over the sums listed at g_sums. In its body, `entry` points to the sum's first term, and `to` is the
+ * byte offset of the slot that receives the result.
+ */
 export function forEachSum(e: Emitter, emit: () => void): void {
 	e.pointers({ entry: "g_sums" });
 	e.block(`while (load<i32>(entry) != ${END_OF_LIST})`, () => {
@@ -26,7 +29,10 @@ export function forEachSum(e: Emitter, emit: () => void): void {
 	});
 }
 
-/** Emits a loop up to the next END_OF_LIST. The named variables get the offsets of a term's slots. */
+/**
+ * Emits a loop over a sum's terms, up to the next END_OF_LIST. `slots` names the variables that receive the byte
+ * offsets of each term's operands.
+ */
 export function forEachTerm(e: Emitter, slots: readonly string[], emit: () => void): void {
 	e.block(`for (; load<i32>(entry) != ${END_OF_LIST}; entry += ${slots.length * ENTRY_BYTES})`, () => {
 		slots.forEach((slot, i) => e.pointers({ [slot]: `load<i32>(entry, ${i * ENTRY_BYTES}) * g_slotBytes` }));
@@ -36,15 +42,15 @@ export function forEachTerm(e: Emitter, slots: readonly string[], emit: () => vo
 }
 
 /**
- * Each call of the generated function reads two pieces of every operand. Meanwhile it prefetches those of the next
- * call, which its parameters `next`, `toMirror` and `bytes` describe:
+ * Returns the emitters with which sumPieces() (sums.ts) prefetches the operands of its next call. In terms of its
+ * parameters `next`, `toMirror` and `bytes`, the generated code does this:
  *
  *   for each slot that the first sum reads:
- *       for each vector `cursor` in the `bytes` bytes at next + slot * g_slotBytes:
- *           prefetch cursor and cursor + toMirror
+ *     for each vector `cursor` in the `bytes` bytes at next + slot * g_slotBytes:
+ *       prefetch cursor and cursor + toMirror
  *
- * To spread these loops over the arithmetic, they are a state machine. The code of step() advances it by one vector or
- * one entry of the list, and that of finish() runs it to the end.
+ * The loops are written as a state machine, so that they can be interleaved with the arithmetic. step() emits code that
+ * advances by one vector or one slot, and finish() emits code that runs the loops to the end.
  */
 export function prefetcher(e: Emitter): { step: () => void; finish: () => void } {
 	e.pointers({ nextEntry: `g_sums + ${ENTRY_BYTES}` });

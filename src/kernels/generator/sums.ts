@@ -45,8 +45,7 @@ function emitPieceSums(e: Emitter): void {
 					e.block("else", () => sums.forEach((sum) => sum.addProduct("a", "b")));
 				});
 				for (const sum of sums) sum.finishProducts();
-				// Then come the slots to add and the slots to subtract. Each loop continues in the list where the last one
-				// ended.
+				// After its products, a sum lists the operands to add, and then the operands to subtract.
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(add, "a")));
 				forEachTerm(e, ["a"], () => sums.forEach((sum) => sum.combine(sub, "a")));
 				for (const sum of sums) sum.store("to");
@@ -146,8 +145,8 @@ function accumulate(e: Emitter, { re, im }: Complex, w: Complex, z: Complex): vo
 }
 
 /**
- * Emits sumSpecialRow(), for a row that contains its own mirror points. It works on whole rows, and gatherMirror()
- * (special-rows.ts) copies each point's mirror point to its place in a spare row.
+ * Emits sumSpecialRow(), which computes all sums for an unpaired ("special") row. It works on whole rows, and uses
+ * gatherMirror() (special-rows.ts) to line up the points with their mirror points.
  */
 function emitSpecialSums(e: Emitter): void {
 	const load = (row: string): Complex => e.loadComplex(e.pointer(`${row} + offset`));

@@ -19,9 +19,8 @@ import { inverseAndForward } from "./fused-dft.ts";
 import { EVEN, factoredWeights, ODD, packedWeights, tabledWeights, type WordsLoader } from "./word-weights.ts";
 
 /**
- * The variants of the "turn" (inverse DFT, carry, forward DFT), each of which does some or all of these steps. The
- * carries into the first of a range of columns are known only at the end. So that column is suspended, the others are
- * turned, and then it is resumed.
+ * The modes in which a column can be processed. Most columns use "turn". The first column of a range gets its incoming
+ * carries last, so it is processed in two halves, "suspend" and "resume".
  */
 export const MODES = {
 	/** The inverse DFT, the carry and the forward DFT. */
@@ -50,12 +49,12 @@ export interface Turn {
 	readonly hasWeightTable: boolean;
 }
 
-/** The vectors that live from one column to the next. */
+/** The vectors that the generated loop keeps across iterations, as it moves from column to column. */
 export interface TurnVectors {
 	readonly constants: CarryConstants;
 	/** A variable with the largest round-off error so far, in the modes that measure it. */
 	readonly roundOff: Vector | undefined;
-	/** The number by which the words are multiplied, 1 or 3. It is set only if Turn.isChecked is. */
+	/** The number by which the words are multiplied, 1 or 3. Present only if Turn.isChecked is true. */
 	readonly factor?: Vector | undefined;
 	/** The running carry of each band (range of rows). Empty in modes that don't propagate carries. */
 	readonly carries: readonly Vector[];
@@ -100,7 +99,7 @@ function wordsLoader(e: Emitter, turn: Turn, constants: CarryConstants): WordsLo
 	return hasPackedWeights(e, turn) ? packedWeights(e, turn.bands) : factoredWeights(e);
 }
 
-/** What each mode does to the vector of one band, apart from the DFTs. */
+/** For each mode, the function that converts a vector of words after the inverse DFT or before the forward DFT. */
 const CONVERSIONS = {
 	turn: carryWords,
 	suspend: carryWords,
@@ -154,8 +153,8 @@ function addWeights({ e, propertiesOf, constants }: Context, z: Complex, band: n
 }
 
 /**
- * Converts weighted words to plain integers. The inverse weights expect the scaling by the row pass, which is skipped
- * here, so `readScale` makes up for it.
+ * Converts weighted words to plain integers. The inverse weights also divide out the scale factor that the row pass
+ * introduces. No row pass runs when the number is read, so the words are multiplied by `readScale` instead.
  */
 function removeWeights({ e, propertiesOf, constants }: Context, z: Complex, band: number): Complex {
 	const convert = (x: Vector, words: Words): Vector =>

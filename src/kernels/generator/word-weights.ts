@@ -36,7 +36,10 @@ import { at, BYTES_PER_DOUBLE, type Emitter, range, type Vector } from "./emitte
 export const EVEN = 0;
 export const ODD = 1;
 
-/** Describes the EVEN or the ODD words of a band. Passing their `magic` saves loading it again. */
+/**
+ * Looks up the weights and sizes of the EVEN or ODD words in one band's vector. Pass their rounding constant, `magic`,
+ * if it is already loaded.
+ */
 export type WordsLoader = (band: number, parity: number, magic?: Vector) => Words;
 
 /**
@@ -64,7 +67,7 @@ export function factoredWeights(e: Emitter): WordsLoader {
 	const columnEntries = [EVEN, ODD].map((parity) =>
 		range(COLUMN_WEIGHTS.length).map((index) => loadColumnWeight(e, parity * COLUMN_WEIGHTS.length + index)),
 	);
-	// The even and the odd words share the loads of a row's weights.
+	// Cache the loaded row weights, since the even and the odd words use the same ones.
 	const loaded = new Map<number, Vector>();
 	const rowEntry = (band: number, entry: number): Vector => {
 		const index = band * WEIGHT_PAIR.length + entry;
@@ -116,9 +119,9 @@ export function loadColumnWeight(e: Emitter, index: number): Vector {
 }
 
 /**
- * Loads a vector with the usual value x in some lanes and x / 2 in the flagged ones, such as (x, x/2, x, x). The table
- * at the pointer `flagTable` has a section for each of FLAGGED_VALUES, with all such patterns. The flag, at
- * `flags + offset`, is the index of the double at which its pattern begins.
+ * Loads a vector that holds the constant `value` in some lanes and half of it in the others, such as (x, x/2, x, x).
+ * `flagTable` has a section with all such patterns for each of FLAGGED_VALUES. The byte at `flags + offset` selects the
+ * pattern: it is the index of the pattern's first double.
  */
 export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): Vector {
 	const flag = `usize(load<u8>(flags, ${offset}))`;
@@ -127,7 +130,10 @@ export function selectByFlag(e: Emitter, value: FlaggedValue, offset: number): V
 	return e.load(pattern, FLAGGED_VALUES.indexOf(value) * doublesPerSection);
 }
 
-/** Loads the splitter (carry.ts) that the flag at `flags + offset` selects from the end of `flagTable`. */
+/**
+ * Loads the constant that splits a word's carry off (see "Splitter" in carry.ts). These constants are at the end of
+ * `flagTable`, indexed by the byte at `flags + offset`.
+ */
 function loadSplitter(e: Emitter, offset: number): Vector {
 	const flag = `usize(load<u8>(flags, ${offset}))`;
 	return e.load(e.address(`flagTable + (${flag} << ${Math.log2(e.vectorBytes)})`), firstSplitter(e.lanes));

@@ -15,7 +15,7 @@ export function fft(node: readonly Complex[], angle: number): Complex[] {
 	if (node.length === 1) return [...node];
 	const radix = smallestFactor(node.length);
 	const outputs = split(node, angle, radix).map((child, j) => fft(child, (angle + j) / radix));
-	// Child j has yielded the outputs j, j + radix, j + 2 radix ...
+	// Interleave the results: sub-FFT j has computed the outputs j, j + radix, j + 2 radix ...
 	return transpose(outputs).flat();
 }
 

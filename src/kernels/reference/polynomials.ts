@@ -13,7 +13,7 @@ import { fft, inverseFft, transpose } from "./fft.ts";
 
 /** A number, cut into words of a few bits. */
 type Words = readonly number[];
-/** One line for each coefficient, and one column for each point of a number's FFT. */
+/** A polynomial whose coefficients are large numbers in FFT form, indexed as [coefficient][FFT point]. */
 type Table = readonly Complex[][];
 
 export function multiplyPolynomials(first: readonly Words[], second: readonly Words[], exponent: number): Words[] {
@@ -59,8 +59,8 @@ function opposite<T>(list: readonly T[], index: number): T {
 }
 
 /**
- * Splits a point E + i O into E and O. Words are real, so the "mirror point", with both indices negated, is the
- * conjugate of E - i O.
+ * Separates an FFT point E + i O into E and O, the transforms of the even and the odd words. The words are real, so the
+ * point at [-line][-column] is the conjugate of E - i O.
  */
 function evenAndOdd(table: Table, line: number, column: number): { even: Complex; odd: Complex } {
 	const point = table[line]![column]!;
