@@ -65,7 +65,7 @@ export type Action =
 	/** Marks the received message as seen, so that `state.hasSeen` recognises its duplicates. */
 	| { readonly do: "remember" }
 	/**
-	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that the function has
+	 * Sends a message to peers by their ids. Peers without a connection are skipped. A message that your function has
 	 * created gets the next msg_id.
 	 */
 	| { readonly do: "send"; readonly to: readonly number[]; readonly message: Message }

@@ -26,8 +26,8 @@ export function replaceable(first: UserRespond): Replaceable {
 	const routines: { [Name in RoutineName]?: Routine } = {};
 	let latest = first;
 	let memories = new WeakMap<State["memory"], State["memory"]>();
-	// Key the user's memory by the node's own `memory` object. A reset replaces that object, and so empties the user's
-	// memory too.
+	// Give each version of the user's code its own `state.memory`, looked up by the node's original memory object.
+	// Resetting the node replaces that object, which clears the user's memory too.
 	const withMemory = (state: State): State => {
 		if (!memories.has(state.memory)) memories.set(state.memory, {});
 		return { ...state, memory: memories.get(state.memory)! };

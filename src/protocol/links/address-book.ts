@@ -1,11 +1,14 @@
-// Where other nodes can be reached, and which of them to dial. links.ts reports what happens to links (connections),
-// and calls takeDueAddresses() at nextDueAt. This class works out addresses from links and messages. The two lists that
-// schedule the dials are tcp-addresses.ts, and dht-addresses.ts for nodes that were found in the distributed hash table
-// (DHT).
+// Tracks where other nodes can be reached, and chooses which to dial. links.ts reports what happens to links
+// (connections), and calls takeDueAddresses() at nextDueAt. This class extracts addresses from links and messages, and
+// keeps them in two lists that schedule the dials: tcp-addresses.ts, and dht-addresses.ts for nodes found in the
+// distributed hash table (DHT).
 //
-// After a partition each part of a network may have enough links of its own. So, as in serf
-// (https://github.com/hashicorp/serf), a node probes one of the peers that it has lost at a steady rate, however many
-// links it has. links.ts keeps the new link only if it may join two parts.
+// An address is "configured" if it comes from --peers, and "learned" otherwise. A peer is "lost" if its link ended or a
+// dial to it failed.
+//
+// After a network partition, the nodes on each side may have enough links and so no reason to reconnect. Therefore, as
+// in serf (https://github.com/hashicorp/serf), a node regularly dials one lost peer (a "probe"), however many links it
+// has. links.ts keeps the new link only if it may reconnect the two sides.
 import {
 	formatAddress,
 	keyOfAddress,
@@ -75,8 +78,8 @@ export class AddressBook {
 
 	#takeNeeded(now: number, isLinked: IsLinked, linkedPeers: number): string[] {
 		if (now < this.nextDueAt) return [];
-		// Addresses that are passed over are all reconsidered at the next full second, instead of at hundreds of different
-		// times.
+		// Addresses that are due but not dialled now are all reconsidered at the next full second, so that they need one
+		// timer event instead of hundreds.
 		const retryAt = (Math.floor(now / 1_000) + 1) * 1_000;
 		const hasEnoughPeers = linkedPeers >= Math.min(ENOUGH_PEERS, Math.max(1, this.#targetTcpLinks));
 		const tcp = this.tcp.takeDue(now, retryAt, this.#wantedTcpLinks(isLinked), isLinked, hasEnoughPeers);
@@ -84,8 +87,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * Chooses a lost peer to dial, if such a probe is due: the one that was dialled longest ago. Anybody can supply
-	 * addresses, so every second probe prefers addresses at which a node has answered before.
+	 * If it is time to retry a disconnected peer, returns the address that was dialled longest ago. Every other retry
+	 * prefers addresses at which a node has answered before, since anybody can supply false ones.
 	 */
 	#takeLost(now: number, isLinked: IsLinked): string[] {
 		if (this.#lastProbe !== null && now < this.#lastProbe.at + TRY_INTERVAL_MS) return [];
@@ -102,7 +105,7 @@ export class AddressBook {
 		return [];
 	}
 
-	/** The addresses whose links must be closed, because the configured peers have returned. */
+	/** Returns the addresses of links that are no longer needed now that all configured peers are connected. */
 	surplus(now: number): string[] {
 		return this.tcp.surplus(now, this.#targetTcpLinks);
 	}
@@ -111,7 +114,10 @@ export class AddressBook {
 		return keyOfAddress(address) === undefined ? this.tcp : this.dht;
 	}
 
-	/** Whether the dial in progress probes a lost peer although this node has enough links. */
+	/**
+	 * Whether this address is being dialled only to check on a disconnected peer, while this node already has enough
+	 * links.
+	 */
 	isExtraDial(address: string): boolean {
 		return this.#listOf(address).isExtraDial(address);
 	}
@@ -133,8 +139,8 @@ export class AddressBook {
 	}
 
 	/**
-	 * Records that a node answered at the address. Lost peers tend to return together, so an answered probe is followed
-	 * by the next without a pause.
+	 * Records that a node answered at the address. If it was the disconnected peer that was retried last, the next one is
+	 * retried immediately, since such peers tend to return together.
 	 */
 	#onReached(now: number, address: string): void {
 		this.#listOf(address)
@@ -197,8 +203,8 @@ export class AddressBook {
 				? this.tcp.onAnswered(address, id)
 				: this.onDhtLinkOpened(now, address, link.udpAddress);
 		}
-		// The peer dialled this node over TCP. Guess where it listens, so that this node can dial it if it restarts without
-		// its data.
+		// The peer dialled this node over TCP. Guess the peer's listening address, so that this node can reconnect if the
+		// peer restarts and has forgotten it.
 		this.#addGuesses(now, link, { id, wasLinked: true });
 		return null;
 	}
@@ -231,14 +237,17 @@ export class AddressBook {
 		}
 	}
 
-	/** Records when the peer of a closing link was last seen. Earlier failures at its addresses are outdated. */
+	/** Records when the peer of a closing link was last seen, and clears earlier failures of its addresses. */
 	onSeen({ peer, lastMessageAt, openedAt, diagnosis }: PeerLink): void {
 		if (diagnosis !== null) return;
 		const unixMs = Math.max(lastMessageAt, openedAt) + this.#clockLagMs();
 		for (const { id, history } of this.#entries) if (id === peer) history.onSeen(unixMs);
 	}
 
-	/** Records a failed dial or a closed link. Returns true if a configured peer fails for a new cause. */
+	/**
+	 * Records a failed dial or a closed link. Returns true if the address is configured and this cause of failure has not
+	 * been logged yet.
+	 */
 	onLost(now: number, address: string, failure: Diagnosis | null = null): boolean {
 		const list = this.#listOf(address);
 		const history = list.entries.get(address)?.history;
@@ -266,8 +275,8 @@ export class AddressBook {
 			const isTcp = "kind" in entry;
 			const source =
 				isTcp && entry.kind === "configured" ? "configured" : history.isRemembered ? "remembered" : "learned";
-			// After a "duplicate-id" failure the address is not connected: the open link with this id leads to a different
-			// node.
+			// Don't report the address as connected after a "duplicate-id" failure: the open link with the same id leads to a
+			// different node.
 			if (isLinked(id, address) && history.failure?.cause !== "duplicate-id") {
 				return { address, id, source, state: "connected", lastSeenAt: now + this.#clockLagMs(), failure: null };
 			}

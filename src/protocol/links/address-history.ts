@@ -9,7 +9,8 @@ export class AddressHistory {
 	/** Whether an earlier run stored the address. */
 	isRemembered = false;
 	/**
-	 * When the node was last connected, in Unix milliseconds. If it never was, this is when the address was first stored.
+	 * When the node at this address was last connected, in Unix milliseconds. If it never was, this is when the address
+	 * was first stored.
 	 */
 	lastSeenAt: number | null = null;
 	/** Why the last attempt failed; null if it succeeded, or if there was none. */

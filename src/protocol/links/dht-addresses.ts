@@ -1,10 +1,10 @@
-// The nodes that searches of the distributed hash table (DHT) have found, by their addresses dht:KEY, and when to dial
-// each. address-book.ts reports the searches, dials and links (connections), and asks takeDue() what to dial next. As
-// in HyParView, a node stays connected to a few random nodes (the active view), and remembers more as candidates (the
+// Keeps the addresses (dht:KEY) of the nodes found in the distributed hash table (DHT), and decides when to dial each.
+// address-book.ts reports the searches, dials and links (connections), and asks takeDue() what to dial next. As in
+// HyParView, a node stays connected to a few random nodes (the active view), and remembers more as candidates (the
 // passive view). Once it has enough links, it still replaces one with a candidate every ten minutes or so ("rotation"),
-// which keeps the network well mixed.
-// It also stores the nodes that it was linked to, and where each was last seen, so that it finds them again while the
-// DHT does not answer.
+// which keeps the network well mixed. It also stores the nodes that it was linked to, and where each was last seen, so
+// that it can reconnect even if the DHT does not answer. A peer is "lost" if its link ended although it was still
+// wanted.
 import { keyOfAddress, parseAddress, reachOf } from "../../common/address.ts";
 import type { NodeOptions, StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
@@ -22,8 +22,8 @@ export const MAX_PARALLEL_DHT_DIALS = 3;
  */
 export const DHT_ROTATION_INTERVAL_MS = 600_000;
 /**
- * The delay before a redial is random, from half of a cap up to the cap. The cap is the time that the node has been
- * absent, within these bounds.
+ * The bounds of the redial backoff. The backoff is the time that the peer has been absent, clamped to these bounds. The
+ * actual delay is a random 50 to 100 % of it.
  */
 const REDIAL_CAP = { minMs: 5_000, maxMs: 600_000 };
 
@@ -72,8 +72,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * Adds the result of a search, and drops the oldest candidates. wasOffline: this node itself was offline, so all
-	 * candidates become due immediately.
+	 * Adds the addresses that a DHT search found, and drops the oldest unconnected ones. If this node was offline before
+	 * the search, all unconnected addresses may be dialled immediately.
 	 */
 	onFound(now: number, addresses: readonly string[], wasOffline: boolean): void {
 		if (this.#rotationAt === Infinity) this.#scheduleRotation(now);
@@ -88,8 +88,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * Drops the oldest candidates. Lost LAN peers have a separate quota, because a search cannot find them across a
-	 * partition.
+	 * Drops the oldest unconnected nodes beyond MAX_DHT_CANDIDATES. Disconnected LAN peers are counted separately,
+	 * because a DHT search could not find them again across a network partition.
 	 */
 	#dropOldest(): void {
 		for (const candidates of Map.groupBy(this.#inState("idle"), isLostInLan).values()) {
@@ -109,7 +109,10 @@ export class DhtAddresses {
 		this.#updateNextDue();
 	}
 
-	/** The nodes that were ever linked and can be dialled. join: the name of the network. */
+	/**
+	 * Returns the peers to remember across a restart: those that have had a link and can be dialled. `join` is the
+	 * network's name.
+	 */
 	toStore(join: string): StoredPeer[] {
 		return [...this.entries.values()]
 			.filter((entry) => entry.lastLink !== "none" && canBeDialled(entry))
@@ -122,8 +125,8 @@ export class DhtAddresses {
 	}
 
 	/**
-	 * The lost LAN peers that address-book.ts may dial now. Lost internet peers are left to the periodic replacement of
-	 * links, since each such dial needs a DHT search, and many of them never return.
+	 * Returns the disconnected LAN peers that may be redialled now. Internet peers are excluded, since each dial needs a
+	 * DHT search and many never return; the periodic link rotation may still pick them.
 	 */
 	lost(now: number): Entry[] {
 		return this.#inState("idle").filter((entry) => isLostInLan(entry) && now >= entry.dialledAt + MAX_REDIAL_DELAY_MS);

@@ -21,8 +21,8 @@ export class IdConflicts {
 	}
 
 	/**
-	 * Diagnoses a link whose first message carries this node's id. `sentOn` is the link on which this node sent that very
-	 * message, if it did: then the node has dialled itself.
+	 * Diagnoses a link whose first message carries this node's own id. If the node has dialled itself, `sentOn` is the
+	 * outbound end of that same connection.
 	 */
 	onOwnId(link: PeerLink, sentOn: PeerLink | undefined): void {
 		// This node has dialled itself. Only mark the outbound end, `sentOn`: it knows the dialled address, and logs the
@@ -48,7 +48,8 @@ export class IdConflicts {
 		if (isSameNode(link, holder)) return false;
 		const id = holder.peer!;
 		const hasOtherKey = link.provedKey !== null && holder.provedKey !== null;
-		// Without keys, a second node reveals itself only by reconnecting soon after it was rejected.
+		// If the peers have no keys, the only sign of a second node with this id is that it reconnects soon after being
+		// rejected.
 		const isRetry = link.openedAt >= holder.lastConflictAt && link.openedAt - holder.lastConflictAt <= MAX_RETRY_MS;
 		holder.lastConflictAt = now;
 		const doubt = !hasOtherKey && link.opened.direction === "dialled" ? " (harmless if it is the same node)" : "";

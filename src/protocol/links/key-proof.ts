@@ -26,10 +26,7 @@ export interface Signature {
 export class KeyProof {
 	readonly #prover: Prover;
 	readonly #binding: string;
-	/**
-	 * The id that the peer must use on a DHT link, derived from the key that the connection proves (`swarmKey`); null for
-	 * other links.
-	 */
+	/** On a DHT link, the id that the peer must use, derived from its authenticated public key. Null for other links. */
 	readonly requiredId: number | null;
 	provedKey: string | null;
 	/** The id and key that the peer claims in its KEY. */
@@ -65,8 +62,8 @@ export class KeyProof {
 	onKey({ data, msg_forwarder: id }: MessageOf<"KEY">, isIdTaken: boolean): IdentityPayload[] {
 		const { self } = this.#prover;
 		if (self === null || this.claimed !== null) return [];
-		// A peer that names this node's key gets a signature only in a private network, where it may be a clone. It cannot
-		// pass that signature off as its own, because the text has the signer's id.
+		// If the peer claims this node's own key, answer only in a private network, where it may be a clone of this
+		// machine. The peer cannot reuse our signature as its own proof, because the signed text includes the signer's id.
 		if (data.key === self.key && (this.#binding === "" || isIdTaken)) return [];
 		this.claimed = { key: data.key, id };
 		this.#textToSign = linkText(self, this.claimed, data.challenge, this.#binding);
@@ -102,7 +99,8 @@ export const MIN_KEY_DERIVED_ID = 2 ** 52;
 const BASE64URL_ALPHABET = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
 
 /**
- * The id of a key that is given in base64url: 2^52 plus its first 52 bits, plus 1 if its bits 1, 53 and 54 are all set.
+ * Derives a node id from a base64url public key: 2^52 plus the key's first 52 bits. Rounding adds 1 if bits 1, 53 and
+ * 54 of the key are all set.
  */
 export function idOfKey(key: string): number {
 	// Nine characters are 54 bits, which a double rounds to 53, so some ids come out 1 too high. Don't fix the rounding:

@@ -1,15 +1,19 @@
-// The TCP addresses of other nodes, the state of each, and which to dial. address-book.ts adds addresses and reports
-// how each dial and link (connection) went. This is the whole schedule:
-// - A configured address (--peers) is dialled whenever it has no link.
-// - While links are missing, the node dials spare addresses, recently lost peers, and each remembered peer once.
+// Keeps the TCP addresses of other nodes, and decides when to dial each. address-book.ts adds addresses and reports how
+// each dial and link (connection) went.
+//
+// An address is "configured" if it comes from --peers, and "learned" if it came from a peer, a guess or an earlier run.
+// It is "spare" while it is not needed, and "lost" after its link ended or a dial failed. The rules are:
+// - A configured address is dialled whenever it has no link.
+// - While the node has too few links, it dials spare and recently lost addresses, and tries each peer from an earlier
+//   run once.
 // - A redial waits for a random time that grows with the peer's absence, from 1 s to 30 s. It grows faster after a
 //   duplicate id, or an answer from something other than a node.
-// - address-book.ts slowly probes all lost addresses until they expire, even with enough links.
-// - A node that is full is left alone for 10 to 20 minutes, unless this node has too few peers.
-// - A new node dials a few spare addresses too many, because the first nodes that it learns of are its neighbours'
-//   neighbours, among which messages do not spread far. This is called "rotation".
-// - When a new link is one too many, the oldest is dropped.
-// - While all configured peers are connected, learned links beyond the target are dropped.
+// - Even with enough links, address-book.ts slowly retries ("probes") all lost addresses until they expire.
+// - A peer that has no room for another link is left alone for 10 to 20 minutes, unless this node has too few peers.
+// - A new node replaces a few of its links with random ones ("rotation"). The first nodes that it learns of are its
+//   neighbours' neighbours, among which messages would not spread far.
+// - When a new link exceeds the target number, the oldest link to a learned address is dropped.
+// - While all configured peers are connected, links to learned addresses beyond the target are dropped.
 import { isName, nearer, parseAddress, type Reach } from "../../common/address.ts";
 import type { StoredPeer } from "../events.ts";
 import { MAX_REDIAL_DELAY_MS } from "../limits.ts";
@@ -22,8 +26,8 @@ export const MAX_LEARNED_ADDRESSES = 256;
  */
 export const MAX_UNPROVEN_DIALS_PER_MINUTE = 20;
 /**
- * The delay before a redial is random, up to a cap. The cap is this fraction of the time that the peer has been absent,
- * within the two bounds.
+ * Sets the upper limit of the random delay before a redial: `fractionOfAbsence` of the time that the peer has been
+ * absent, clamped between `minMs` and `maxMs`.
  */
 export const REDIAL_CAP = { fractionOfAbsence: 1 / 8, minMs: 1_000, maxMs: MAX_REDIAL_DELAY_MS };
 /**
@@ -34,7 +38,8 @@ export const STABLE_LINK_MS = 15_000;
 /** A peer counts as recently lost for this long, which is enough to restart a computer. */
 export const RECENT_MS = 600_000;
 /**
- * A node that has enough peers redials a peer that had no free slot after a random pause of one to two times this long.
+ * The minimum wait before redialling a peer that had no room for this node. The actual wait is random, up to twice as
+ * long, and applies only while this node has enough peers.
  */
 export const FULL_PAUSE_MS = 600_000;
 /** A learned address at which another program has answered is left alone for this long. */
@@ -52,15 +57,15 @@ const OWN_ID_PAUSE_MS = 20_000;
  */
 const PROBATION_MS = 3_000;
 /**
- * The pause before each rotation, in which a new node replaces its oldest learned link with a random one. There are
- * only five, so that the topology settles.
+ * A new node replaces its oldest link to a learned address with a random one ("rotation") after each of these pauses.
+ * It stops after five, so that the topology settles.
  */
 const ROTATION_PAUSES_MS = [0, 2_000, 4_000, 8_000, 16_000];
 /** How long after its first link rotation (see ROTATION_PAUSES_MS) a node may still perform the remaining ones. */
 const ROTATION_PERIOD_MS = 45_000;
 /**
- * A node with fewer links to learned peers than this closes none of them when a lost peer reconnects, as that could
- * partition the network.
+ * When a lost peer reconnects, another link is closed to make room only if the node has at least this many links to
+ * learned addresses. With fewer, closing one could partition the network.
  */
 const MIN_LINKS_TO_DROP_ONE = 4;
 
@@ -113,8 +118,8 @@ class Entry {
 	/** The id of the node that has answered here, or is said to be here. */
 	id: number | null = null;
 	/**
-	 * Where the nearest peer that supplied the address is: this machine, a private network or the internet. A host name
-	 * must not resolve to anything nearer.
+	 * The most local origin among the peers that supplied this address: loopback, private network or internet. If the
+	 * address is a host name, it must not resolve to anything more local than that.
 	 */
 	learnedFrom: Reach = "public";
 	contact: Contact = "none";
@@ -188,8 +193,8 @@ export class TcpAddresses {
 		const entry = this.entries.get(address)!;
 		entry.learnedFrom = nearer(entry.learnedFrom, learnedFrom);
 		if (wasLinked && entry.contact === "none") entry.contact = "indirect";
-		// A wrong id could keep a configured address from being dialled. So an id from gossip is believed only if it equals
-		// the port, which is the default.
+		// For a configured address, accept an id from gossip only if it equals the port (a node's default id). A wrong id
+		// could make the address look connected, so that it would not be dialled.
 		const isCredible =
 			entry.kind === "learned" || (address.endsWith(`:${id}`) && entry.history.failure?.cause !== "duplicate-id");
 		if (isCredible && entry.contact !== "answered") entry.id = id;
@@ -237,8 +242,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Returns the addresses with a known id, most recently seen first. It includes nodes known only from gossip, in case
-	 * the sole peer disappears. It omits host names from internet peers, which may soon point elsewhere.
+	 * Returns the addresses to remember across a restart, sorted by CONTACT_RANK and then most recently seen first. Nodes
+	 * known only from gossip are included, in case this node's only peer disappears. Addresses without a known id are
+	 * omitted, as are host names from internet peers, which may soon point elsewhere.
 	 */
 	toStore(): StoredPeer[] {
 		const isDoubtfulName = ({ kind, learnedFrom, address }: Entry): boolean =>
@@ -278,8 +284,8 @@ export class TcpAddresses {
 			}
 			if (entry.isInUse || now < entry.dueAt) continue;
 			if (entry.state === "full") entry.state = "spare";
-			// Let the id at a configured address expire unless its node has answered there. An id learned from other peers
-			// may be false.
+			// After a while, forget the id recorded for a configured address unless the node there confirmed it. An id
+			// learned from other peers may be false.
 			const isIdDoubtful = entry.kind === "configured" && entry.contact !== "answered";
 			if (isIdDoubtful && now - entry.dialledAt >= RECENT_MS) entry.id = null;
 			if (isLinked(entry.id, entry.address)) {
@@ -339,8 +345,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Marks an address as being dialled, or returns false if it has to wait. A known id is dialled at only one address at
-	 * a time, but a learned address never holds up a configured one.
+	 * Marks an address as being dialled, or returns false if it has to wait. A node is dialled at only one of its
+	 * addresses at a time, except that a configured address never waits for a learned one.
 	 */
 	take(now: number, address: string): boolean {
 		const entry = this.entries.get(address)!;
@@ -357,7 +363,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Enforces MAX_UNPROVEN_DIALS_PER_MINUTE with a sliding window. A token bucket would allow twice as many at first.
+	 * Enforces MAX_UNPROVEN_DIALS_PER_MINUTE with a sliding window. A token bucket would allow twice as many dials in the
+	 * first minute.
 	 */
 	#mayDialUnproven(now: number): boolean {
 		return this.#unprovenDials.length < MAX_UNPROVEN_DIALS_PER_MINUTE || now - this.#unprovenDials[0]! >= 60_000;
@@ -380,8 +387,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The addresses of the oldest links to learned peers in excess of `target`. Returns none while a configured peer is
-	 * missing, because any of these links may be holding the network together.
+	 * Returns the learned addresses whose links should be closed to get down to `target` links, oldest first. Returns
+	 * none while a configured peer is disconnected, because any of these links may be holding the network together.
 	 */
 	surplus(now: number, target: number): string[] {
 		const count = this.#where(({ state }) => state === "linked").length - target;
@@ -397,7 +404,10 @@ export class TcpAddresses {
 		return [...this.entries.values()].some(({ state }) => state === "lost" || state === "redialling");
 	}
 
-	/** Whether the dial in progress probes a lost address although this node has enough links. */
+	/**
+	 * Whether this address is being dialled only to check on a disconnected peer, while this node already has enough
+	 * links.
+	 */
 	isExtraDial(address: string): boolean {
 		const entry = this.entries.get(address);
 		return entry?.kind === "learned" && entry.state === "redialling" && this.#missingLinks <= 0;
@@ -437,9 +447,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Records which node answered at an address. If it is a lost node known only from gossip, the other such nodes are no
-	 * longer probed. They are only a fallback for reaching their part of the network, and one answer shows that it is
-	 * reachable.
+	 * Records which node answered at an address. Addresses known only from gossip are retried just as a fallback for
+	 * reaching their part of the network, so once one of them answers a retry, the others are no longer retried.
 	 */
 	#onReached(entry: Entry, id: number): void {
 		this.#setId(entry, id);
@@ -457,8 +466,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Records the id found at an address. Other configured addresses with that id may lead to a different node by now, as
-	 * when two machines swap addresses.
+	 * Records the id that answered at an address. Unconnected configured addresses with the same id are marked as
+	 * outdated, since they may lead to a different node by now, as when two machines swap addresses.
 	 */
 	#setId(entry: Entry, id: number): void {
 		for (const other of this.#where((each) => each.id === id && each.kind === "configured")) {
@@ -498,7 +507,8 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * The backoff before a redial (REDIAL_CAP). A peer that was lost long ago must also wait its turn among the probes.
+	 * Returns the delay before an address may be redialled (see REDIAL_CAP). A long-absent peer may wait longer, because
+	 * address-book.ts retries such peers one at a time.
 	 */
 	#redialDelayMs(now: number, entry: Entry): number {
 		const { fractionOfAbsence, minMs, maxMs } = REDIAL_CAP;
@@ -517,9 +527,9 @@ export class TcpAddresses {
 	}
 
 	/**
-	 * Handles an address that leads to this node's own id. A learned one is removed. A configured one that is this node
-	 * itself is retried much later. A name may resolve differently next time, as a load balancer's does, so its pause
-	 * starts short and doubles.
+	 * Handles an address that answered with this node's own id. A learned address is removed, and a configured one is
+	 * retried later: much later if it leads to this node itself. For a host name that delay starts short and doubles,
+	 * since the name may resolve differently next time, as with a load balancer.
 	 */
 	onOwnIdMet(now: number, address: string): void {
 		const entry = this.entries.get(address);

@@ -37,20 +37,23 @@ export const KINDS: Readonly<Record<MessageType, Kind>> = {
 	HAVE: { rate: HAVE_RATE, waitsForRecords: true },
 	WANT: { rate: WANT_RATE, waitsForRecords: true },
 	PIECE: { rate: PIECE_RATE, waitsForRecords: false },
-	// A RESULT need not wait for pending writes: it carries batches of signed results from the database, or two batches
-	// that prove a fork.
+	// A RESULT need not wait for pending writes: it carries only results that are already stored, or the proof that a
+	// node signed two conflicting batches of results.
 	RESULT: { rate: null, waitsForRecords: false },
 };
 
 // Optional fields of PING and PONG, with which two nodes decide whether to keep a new link.
 
 export interface PingMessage extends Enveloped<"PING", null> {
-	/** The ids of the sender's peers, if it has enough links and is only probing a lost peer. */
+	/**
+	 * The ids of the sender's peers. Sent only if the sender already has enough links, so that the receiver can decline
+	 * the link if they have a peer in common.
+	 */
 	readonly msg_peers?: readonly number[];
 }
 
 export interface PongMessage extends Enveloped<"PONG", null> {
-	/** Set if the sender is closing the link because the two nodes are already in the same network. */
+	/** Set if the sender is closing the link as unnecessary, for example because the two nodes have a peer in common. */
 	readonly msg_redundant?: true;
 	/** Set if the sender is closing the link because it is connected to another node with the recipient's id. */
 	readonly msg_id_taken?: true;
@@ -134,8 +137,8 @@ export function splitForVersion1(message: AnyMessage): AnyMessage[] {
 		case "WANT":
 			return message.data.map((want) => ({ ...message, data: [want], version: 1 }));
 		case "RESULT": {
-			// Two batches with the same key and number stay together, because the pair proves that the key signed conflicting
-			// batches.
+			// Don't split two batches with the same signer and sequence number: together they prove that the signer published
+			// conflicting results.
 			const [a, b] = message.data;
 			if (a?.key === b?.key && a?.seq === b?.seq) return [message];
 			return message.data.map((batch) => ({ ...message, data: [batch] }));

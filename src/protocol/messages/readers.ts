@@ -31,7 +31,9 @@ const READER_OF: { readonly [Type in MessageType]: Reader<MessageOf<Type>> } = {
 
 export const READERS: ReadonlyMap<string, Reader<AnyMessage>> = new Map(Object.entries(READER_OF));
 
-/** Makes a reader for a type that is never forwarded, so the sender must also be the originator. */
+/**
+ * Creates a parser for a message type that is never forwarded. It rejects a message whose sender is not its originator.
+ */
 function readerOf<Type extends string, Data>(
 	msg_type: Type,
 	read: (data: unknown) => Data | undefined,
@@ -86,8 +88,8 @@ function readProof(data: unknown) {
 }
 
 function readLeaseMessage(wire: Wire): MessageOf<"LEASE"> | BadField {
-	// In version 1 of the shared search, a LEASE holds one lease and may be forwarded. Since then it holds a list, and is
-	// never forwarded as it is.
+	// Reject a forwarded LEASE that holds a list. Only the version 1 format, which holds a single lease, may be
+	// forwarded.
 	if (Array.isArray(wire["data"]) && wire.msg_originator !== wire.msg_forwarder) return "msg_originator";
 	const data = readLeases(wire["data"]);
 	return data === undefined ? "data" : { msg_type: "LEASE", ...envelopeOf(wire), data };

@@ -1,8 +1,9 @@
 // The wire format of the messages by which nodes share the search (docs/protocol/extensions.md). The protocol only
 // validates them and passes them on; src/search gives them their meaning. Each node publishes its results in a journal,
-// a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. LEASE reserves blocks of exponents,
-// and PIECE transfers proof files. Each read function takes untrusted JSON, copies the fields that it knows, and
-// returns undefined if it is malformed.
+// a signed log of numbered batches: HAVE, WANT and RESULT replicate the journals. A journal is identified by its
+// owner's public key, and a "fork" is a pair of different batches that the owner signed with the same number. LEASE
+// reserves blocks of exponents, and PIECE transfers proof files. Each read function takes untrusted JSON, copies the
+// fields that it knows, and returns undefined if it is malformed.
 import { isCount, isHash, isKey, isSignature } from "../../common/json-values.ts";
 import { fieldsOf } from "../../common/loose-json.ts";
 import * as limits from "../limits.ts";
@@ -35,11 +36,13 @@ export type Head = readonly [key: string, seq: number, hashPrefix: string];
 
 export interface Have {
 	readonly heads: readonly Head[];
-	/** Keys for which the sender has the proof of a fork. */
+	/**
+	 * The public keys of nodes that signed two conflicting batches of results (a "fork"), where the sender has the proof.
+	 */
 	readonly forks: readonly string[];
 	/**
-	 * A checksum of the last batches of all keys that the sender trusts. Equal checksums are taken to mean equal batches
-	 * of these keys.
+	 * A checksum over the latest batch of results from each node that the sender trusts. If two peers' checksums match,
+	 * they assume that they have the same batches from those nodes.
 	 */
 	readonly sum?: number | undefined;
 	/**
@@ -52,7 +55,8 @@ export interface Have {
 }
 
 /**
- * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests the proof of a fork.
+ * Requests `count` batches of a journal, starting with number `from`. If `from` is 0, it requests the proof that the
+ * journal's owner signed two conflicting batches.
  */
 export type Want = readonly [key: string, from: number, count: number];
 
@@ -175,7 +179,7 @@ function isResidue(value: unknown): boolean {
 export interface SignedLease {
 	/** The owner's Ed25519 public key, 43 characters of base64url. */
 	readonly key: string;
-	/** The lease's sequence number. A lease replaces all leases of its key that have lower numbers. */
+	/** The lease's sequence number. A lease replaces the same owner's leases with lower numbers. */
 	readonly number: number;
 	/** The first exponent of each block, ascending. The protocol calls a block a "cell". */
 	readonly cells: readonly number[];
