@@ -34,7 +34,8 @@ export type ConditionerMessage =
 	 */
 	| { readonly type: "step"; readonly before: number }
 	/**
-	 * Sent instead of a step if no node holds a message: the node runs its timers that are due, such as the next PING.
+	 * Sent instead of "step" when the paused cluster has no messages to release. The node then runs its overdue timers,
+	 * such as the one for the next PING.
 	 */
 	| { readonly type: "turn" };
 
@@ -62,7 +63,7 @@ interface Dependencies<Sent> {
 /** The shortest interval between two reports of the number of held messages to the cluster. */
 const REPORT_DELAY_MS = 50;
 
-/** One copy of a message, to one peer. */
+/** A delayed or paused message to one peer. */
 interface Held<Sent> {
 	readonly sentAt: number;
 	readonly to: Recipient;
