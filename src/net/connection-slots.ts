@@ -40,8 +40,8 @@ type Client = Pick<ConnectionInfo, "host" | "isVisitor" | "isInRoom">;
 type Grouping = "source" | "network";
 
 /**
- * The fraction of all links that each criterion protects from eviction: being useful, being fast, and being the oldest
- * link of a network or IP address.
+ * The fraction of links that is protected from eviction by each of three criteria: most recently useful, fastest, and
+ * oldest in its network or IP address.
  */
 const PROTECTED_FRACTION = 1 / 8;
 /**
@@ -86,7 +86,8 @@ export class ConnectionSlots {
 		// A LAN may exceed `linksPerNetwork` while slots are free. Once they are full, a newcomer from that LAN can only
 		// displace another link from the same LAN.
 		const rivals = hasItsShare ? sameNetwork : all;
-		// The only peer from its network skips the greylist, or a flood could lock it out by getting it evicted once.
+		// Exempt a peer from the greylist if no other link comes from its network. Otherwise an attacker could lock it out
+		// by getting it evicted once.
 		const isLone = !isOnLan && sameNetwork.length === 0;
 		const mustYield = isVisitor === true || (isLimited && !isLone && this.#greylist.defers(newcomer.source, nowMs));
 		const grouping = hasItsShare ? "source" : "network";
@@ -139,8 +140,8 @@ export class ConnectionSlots {
 }
 
 /**
- * Returns the links that may be evicted for the newcomer, all from the largest groups that have unprotected links.
- * Keeps the order of the slots.
+ * Returns the links that may be evicted to make room for the newcomer, in their original order. They are unprotected
+ * links from the networks or IP addresses (see `grouping`) that have the most links.
  */
 function evictable(slots: readonly Slot[], newcomer: Pick<Slot, Grouping>, grouping: Grouping, nowMs: number): Slot[] {
 	const groups = Map.groupBy(slots, (slot) => slot[grouping]);
@@ -182,7 +183,10 @@ function isOverdue({ isSilent, openedAtMs }: Slot, nowMs: number): boolean {
 	return isSilent && nowMs - openedAtMs >= FIRST_MESSAGE_GRACE_MS;
 }
 
-/** Filters out the protected links. A silent link is never protected. The slots must be sorted oldest first. */
+/**
+ * Returns the links that are not protected from eviction. A link that has not sent a valid message is never protected.
+ * `slots` must be sorted oldest first.
+ */
 function unprotected(slots: readonly Slot[], grouping: Grouping): Slot[] {
 	const quota = Math.floor(slots.length * PROTECTED_FRACTION);
 	const remaining = new Set(slots.filter(({ isSilent }) => !isSilent));

@@ -22,7 +22,10 @@ export class Greylist {
 		dropOldest(this.#attempts, MAX_SOURCES);
 	}
 
-	/** Counts an attempt to connect. Returns true if the source may not evict a link yet. */
+	/**
+	 * Records a connection attempt from an IP address. Returns true if the address is still greylisted, and so may not
+	 * displace another link.
+	 */
 	defers(source: string, nowMs: number): boolean {
 		const attempts = this.#attempts.get(source);
 		if (attempts === undefined) return false;

@@ -10,9 +10,9 @@
 //    CPU. A leaky bucket detects sustained floods: it fills while reading takes more than 1/8 of a CPU. Once it is
 //    full, reading is limited to 1/8 until the bucket is half empty.
 
-/** A turn: how long reading may occupy the event loop before timers and other sockets are served. */
+/** The longest that reading may occupy the event loop (one "turn") before timers and other sockets are served. */
 export const READ_TURN_MS = 8;
-/** A slice: the part of a turn that one link gets while others wait. */
+/** How long one link is read at a time while other links are waiting. */
 export const READ_SLICE_MS = 1;
 /**
  * How many lines are processed between two looks at the clock. Reading the clock costs a thirtieth as much as
@@ -25,7 +25,7 @@ export const LINES_BETWEEN_CLOCK_READS = 16;
  * reading in every 2.5 ms, or 2/5 of a CPU.
  */
 export const PAUSE_FACTOR = 1.5;
-/** Replaces PAUSE_FACTOR during a sustained flood: 1 ms of reading in 8 ms. */
+/** Replaces PAUSE_FACTOR during a sustained flood, so that reading takes only 1 ms in every 8 ms. */
 export const FLOOD_PAUSE_FACTOR = 7;
 /**
  * The size of the leaky bucket that detects floods: this much uninterrupted reading would fill it. The initial sync of
@@ -50,8 +50,8 @@ interface Cost {
 	readonly bytes: number;
 }
 /**
- * Added to the cost of a read, for the system call and the runtime. Otherwise a hundred links that send tiny chunks
- * would keep their high priority and use 2/5 of a CPU.
+ * A fixed cost added to every read, for the system call and Node's own overhead. Without it, a hundred links that send
+ * tiny chunks would count as low-traffic links and could use 2/5 of a CPU.
  */
 const READ_OVERHEAD: Cost = { ms: 0.05, bytes: 32 };
 /**
@@ -89,7 +89,7 @@ export class ReadScheduler {
 	 * resumes from this value, so it cannot save up reading time.
 	 */
 	#virtualTimeMs = 0;
-	/** The current turn of reading; undefined between turns. */
+	/** The current stretch of reading, which lasts up to READ_TURN_MS; undefined while none is in progress. */
 	#turn: { readonly startMs: number; readonly end: NodeJS.Immediate } | undefined;
 	#pausedUntilMs = 0;
 	#pauseTimer: NodeJS.Timeout | undefined;
@@ -187,7 +187,10 @@ export class ReadScheduler {
 		return isDrained;
 	}
 
-	/** Charges a read that started at `nowMs` to the link's priority, its fair share, and the throttle for all links. */
+	/**
+	 * Accounts for a read that started at `nowMs`: updates the link's priority and virtual time, and extends the pause
+	 * for all high-traffic links.
+	 */
 	#charge(reader: Reader, nowMs: number, cost: Cost): void {
 		reader.heavyUntilMs = Math.max(reader.heavyUntilMs, nowMs - LIGHT_WINDOW_MS) + cost.bytes / LIGHT_BYTES_PER_MS;
 		reader.virtualTimeMs += cost.ms;

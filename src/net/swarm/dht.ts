@@ -17,7 +17,7 @@ export class MissingPackageError extends Error {
 	override readonly name = "MissingPackageError";
 }
 
-/** Loads the package. Opens no sockets. */
+/** Loads the optional package hyperdht, without opening any sockets. */
 export async function loadDht(): Promise<DhtPackage> {
 	try {
 		const { default: Dht } = await import("hyperdht");
@@ -59,7 +59,7 @@ interface DhtOptions {
 	readonly package: DhtPackage;
 	/** The IPv4 address at which others reach this machine. */
 	readonly host: string;
-	/** The port of the first node. The others use the next ones. */
+	/** The UDP port of the first DHT node. The other DHT nodes use the following ports. */
 	readonly port: number;
 }
 

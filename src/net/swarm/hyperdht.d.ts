@@ -49,9 +49,8 @@ declare module "hyperdht" {
 
 	interface ServerOptions {
 		/**
-		 * Returns true to refuse a connection. clientAddress is where the other node seems to be. The
-		 * same Buffer object later is the stream's remotePublicKey. relayThrough: null if the other
-		 * node does not use a relay.
+		 * Returns true to refuse a connection. `remotePublicKey` is the same Buffer object that the stream will have.
+		 * `relayThrough` is null unless the remote node uses a relay, and `clientAddress` is its apparent address.
 		 */
 		readonly firewall: (
 			remotePublicKey: Buffer,

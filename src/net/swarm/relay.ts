@@ -15,8 +15,8 @@ const LIMITS = {
 	clients: 128,
 	clientsPerSource: 32,
 	/**
-	 * A token bucket for all pairs together. The burst allows an initial sync; the rate is about 5 GiB a day, and 64 idle
-	 * pairs need 12 KB a second.
+	 * The rate limit (a token bucket) for all relayed traffic. The burst is enough for a new node's initial sync. The
+	 * rate is about 5 GiB a day; for comparison, 64 idle connections need 12 KB a second.
 	 */
 	burstBytes: 256 * 2 ** 20,
 	bytesPerSecond: 64 * 2 ** 10,

@@ -60,7 +60,7 @@ export class Rendezvous {
 	readonly #options: RendezvousOptions;
 	#dht: HyperDHT | undefined;
 	#server: DhtServer | undefined;
-	/** Keys of relays. Looked up if this node may need one. */
+	/** The public keys of available relays. They are looked up only if this node may need a relay. */
 	#relays: readonly Buffer[] = [];
 	readonly #duplicateKeyDetector = new DuplicateKeyDetector();
 	readonly #closing = new AbortController();
@@ -146,7 +146,8 @@ export class Rendezvous {
 		// hyperdht calls `holepunch` just before it punches. If it aborts without having called it, the usual cause is a
 		// symmetric NAT at both ends.
 		let isPunching = false;
-		// Also try FIRST_PORT, which is the only one that survives a restart of the peer.
+		// Besides the port at which the peer was last seen, try FIRST_PORT, the only port that stays the same when the peer
+		// restarts.
 		const relayAddresses = lastSeen === undefined ? [] : [{ host: lastSeen.host, port: FIRST_PORT }, lastSeen];
 		const direct = { holepunch: () => (isPunching = true), relayAddresses };
 		const relayed = { holepunch: () => false, localConnection: false, relayThrough: this.#relays };
@@ -172,7 +173,10 @@ export class Rendezvous {
 	}
 }
 
-/** Destroys a DHT node. One that got no UDP port throws that error again, and leaves its interface watcher open. */
+/**
+ * Destroys a DHT node. If the node had failed to bind a UDP port, hyperdht rethrows that error and leaves its network
+ * interface watcher open, so this closes the watcher itself.
+ */
 async function destroy(dht: HyperDHT): Promise<void> {
 	try {
 		await dht.destroy({ force: true });

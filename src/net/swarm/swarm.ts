@@ -25,14 +25,14 @@ const DIAL_TIMEOUT_MS = 15_000;
  */
 const MAX_SEARCH_JITTER_MS = 2_000;
 /**
- * The user is warned after this many searches without a result, about 20 s: nodes that start together have found each
- * other by then.
+ * Warn the user after this many DHT searches (about 20 s) have found no other node. Nodes that start together have
+ * found each other by then.
  */
 const SEARCHES_BEFORE_WARNING = 3;
 const MAX_UNPUNCHABLE_KEYS = 256;
 /**
- * A node with its maximum of links accepts another only this often. The new link displaces an old one, and a flood must
- * not displace them all.
+ * The minimum interval between accepted connections once the node has its maximum number of links. Each displaces an
+ * old link, so this keeps a flood from displacing them all.
  */
 const REPLACE_INTERVAL_MS = 2_000;
 
@@ -40,8 +40,8 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	/** The name of the network. */
 	readonly name: string;
 	/**
-	 * The target range for the number of links. With fewer links than `min` the node searches often, and uses relays.
-	 * With `max` it accepts few new ones.
+	 * The target range for the number of DHT links. Below `min`, the node searches often and may use relays. At `max`, it
+	 * accepts new links only at a limited rate.
 	 */
 	readonly links: { readonly min: number; readonly max: number };
 	/** Whether this node is hidden from discovery, to save traffic on a metered connection. */
@@ -52,8 +52,8 @@ export interface SwarmOptions extends Pick<RendezvousOptions, "package" | "seed"
 	 */
 	readonly onRelaying: (() => void) | null;
 	/**
-	 * Called after each answered search with the addresses of other nodes, which dial() accepts. isBack: the node was
-	 * offline before this search.
+	 * Called with the dialable addresses of other nodes after each successful DHT search. `isBack` is true if this node
+	 * was offline before the search.
 	 */
 	readonly onFound: (addresses: readonly string[], isBack: boolean) => void;
 	/** Called after the first search, and whenever the DHT starts or stops answering. */
@@ -76,7 +76,7 @@ export class Swarm {
 	#linkCount = 0;
 	/** When an accepted link last replaced another one. */
 	#replacedAtMs = -Infinity;
-	/** Searches that the DHT has answered since the start, or since the node lost links that it needs. */
+	/** The number of searches that the DHT has answered. It is reset when a closed link leaves the node with too few. */
 	#searches = 0;
 	#timer: NodeJS.Timeout | undefined;
 	#searching: Promise<void> | undefined;
@@ -161,14 +161,14 @@ export class Swarm {
 	}
 
 	/**
-	 * Connects to an address that was found. Ends in a link or in dialFailed(). udpAddress: where the node was last seen,
-	 * which is used unless the DHT is known to answer.
+	 * Connects to a dht:KEY address, and either opens a link or calls dialFailed(). `udpAddress`, where the peer was last
+	 * seen, is also tried unless the DHT is known to be reachable.
 	 */
 	dial(address: string, udpAddress?: string): void {
 		const key = keyOfAddress(address)!;
 		// Relays serve many nodes, so they are used only if a direct connection is impossible and links are missing.
 		const isRelayed = this.#unpunchable.has(key) && this.#needsLinks && this.#rendezvous.canRelay;
-		// Forget the key now; the outcome of this dial adds it again if a relay is still the only way.
+		// Clear the peer's relay-only mark. This dial sets it again if a relay is still the only way to connect.
 		this.#unpunchable.delete(key);
 		const rememberUnpunchable = (): void => {
 			this.#unpunchable.add(key);
@@ -247,7 +247,8 @@ export class Swarm {
 		if (this.#linkCount === 0) this.#isOffline = true;
 		if (!this.#needsLinks || this.#isStopped) return;
 		this.#searches = 0;
-		// Bring the next search forward, unless one is running, which will schedule the next itself.
+		// Schedule the next DHT search sooner. Skip this while a search is running, since it schedules the next one when it
+		// ends.
 		const delayMs = Math.random() * MAX_SEARCH_JITTER_MS;
 		if (this.#searchAtMs < Infinity && performance.now() + delayMs < this.#searchAtMs) this.#scheduleSearch(delayMs);
 	}
