@@ -24,7 +24,10 @@ import { ensureFolder, rmSync, writeFileSync } from "../platform/retrying-files.
 import { isRequeuedJob } from "../platform/slurm.ts";
 import { readTextSync } from "../platform/locked-files.ts";
 
-/** How long to wait for the lock. isLocked() holds it for an instant, which must not make a start fail. */
+/**
+ * How long to wait for the folder's lock. Another process's isLocked() takes the lock briefly, and that must not keep a
+ * node from starting.
+ */
 const LOCK_WAIT_MS = 250;
 /** How long isLocked() waits for the lock, which another call of isLocked() may hold for an instant. */
 const PROBE_WAIT_MS = 10;
@@ -56,7 +59,8 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 			if (remoteHolder(folder) !== undefined) await removeLockOfHungHost(folder, signal);
 			return await lockOnce(folder, options);
 		} catch (error) {
-			// A requeued Slurm job waits: its earlier run may still be exiting, and Slurm never restarts a failed job.
+			// If the folder is in use, a requeued Slurm job waits instead of failing. Its previous run may still be exiting,
+			// and Slurm would not restart a failed job.
 			const isInUse = error instanceof StorageError && error.code === "in-use";
 			if (!isInUse || onBusy === undefined || !isRequeuedJob()) throw error;
 			if (isFirstTry) onBusy(error.message);
@@ -67,8 +71,8 @@ export async function lockFolder(folder: string, options: LeaseOptions = {}): Pr
 }
 
 /**
- * Deletes the lock file of a hung host, whose lock a file server may keep until that host reboots. The lease file
- * (folder-lease.ts) alone then decides who gets the folder, as on disks whose locks do not reach other hosts.
+ * Deletes the lock file if the host that holds it has hung, since a file server may keep the lock until that host
+ * reboots. The lease file (folder-lease.ts) still ensures that only one host gets the folder.
  */
 async function removeLockOfHungHost(folder: string, signal: AbortSignal | undefined): Promise<void> {
 	const isHung = isLocked(folder) === true && (await isSilent(folder, signal));
@@ -84,8 +88,8 @@ async function lockOnce(folder: string, options: LeaseOptions): Promise<FolderLo
 		database = openSqlite(join(folder, "lock.sqlite"));
 		takeLock(database, LOCK_WAIT_MS);
 		lease = await takeLease(folder, options);
-		// The pid file is only for the error message of a second process. After a crash this file remains, but the lock
-		// does not.
+		// The pid file only tells other processes who holds the lock. It is not the lock itself, and it remains after a
+		// crash.
 		writeFileSync(pidFile, `${process.pid} ${hostname()}\n`);
 	} catch (error) {
 		lease?.release();

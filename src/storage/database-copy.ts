@@ -54,7 +54,7 @@ export function detachDatabase(path: string): void {
 		copyDatabase(path, copy);
 		const suffixes = ["", "-wal"].filter((suffix) => existsSync(copy + suffix));
 		for (const suffix of suffixes) syncFileSync(copy + suffix);
-		// Replace the main file first: once the old holder's SQLite sees that file replaced, it leaves the write-ahead log
+		// Replace the main file first: once SQLite on the other host sees that file replaced, it leaves the write-ahead log
 		// alone.
 		for (const suffix of suffixes) renameSync(copy + suffix, path + suffix);
 		rmSync(`${path}-shm`, { force: true });

@@ -63,8 +63,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 		} catch (error) {
 			reply = handleError(folder, error);
 		}
-		// "gap": one change has a batch of results whose predecessor is not stored. The others must not fail with it, so we
-		// retry them one by one.
+		// A "gap" error means that one change has a batch of results whose predecessor is not stored. Retry the changes one
+		// by one, so that only that change fails.
 		if (reply.type === "error" && reply.code === "gap" && changes.length > 1) {
 			return changes.forEach((change) => write([change]));
 		}
@@ -112,7 +112,8 @@ function answerRequests(folder: string, port: MessagePort, store: Store): void {
 function assertSameFile(path: string, opened: Stats): void {
 	const current = statSync(path, { throwIfNoEntry: false });
 	if (current?.ino === opened.ino) return;
-	// A remounted disk does not count as lost, because the node then reopens its files.
+	// If the device number has changed, the disk was remounted. Don't report the database as "lost" then, because the
+	// node reopens its files.
 	const code = current === undefined || current.dev === opened.dev ? "lost" : "unusable";
 	throw new StorageError(code, `${path} was deleted or replaced while the node ran: start it again`);
 }

@@ -110,7 +110,8 @@ function assertHealthy(path: string): void {
 		throw new StorageError("damaged", readFileSync(`${path}.is-damaged`, "utf8").trim());
 	}
 	using database = openForReading(path);
-	// The file lost its content in a power cut, or was never written. SQLite would silently start a new database in it.
+	// Treat an empty file as damaged: it lost its content in a power cut, or was never written. SQLite would silently
+	// start a new database in it.
 	if (isEmpty(database)) throw new StorageError("damaged", `${path} is damaged: it is empty`);
 	if (statSync(path).size > MAX_CHECKED_BYTES) return;
 	const [verdict] = query<[string]>(database, "PRAGMA integrity_check(1)")[0]!;
@@ -124,8 +125,8 @@ function ownKeyIn(folder: string): string {
 /** Opens and migrates the database, creating it if it is missing. */
 function openForWriting(path: string): OpenedDatabase {
 	const folder = dirname(path);
-	// The key is generated after the first database. So if a key exists when migrate() creates the tables, an earlier
-	// database was lost.
+	// A new node creates its database before its key. So if a key already exists when migrate() creates the tables,
+	// record that an earlier database was lost.
 	const key = ownKeyIn(folder);
 	const noteLossSql =
 		key === "" ? "" : `INSERT OR IGNORE INTO notes (name, text) VALUES ('${NOTES.lostKey}', '${key}');`;

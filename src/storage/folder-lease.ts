@@ -36,23 +36,24 @@ export const HEARTBEAT_MS = 5_000;
  */
 const SILENCE_MS = 2.5 * HEARTBEAT_MS;
 /**
- * A silent holder loses its lease after this time: long enough for a busy host, but less than a scheduler takes to
- * requeue a job.
+ * A process loses the folder's lease after this long without a heartbeat. That is long enough for a busy host, but
+ * shorter than a scheduler takes to requeue a job.
  */
 const LEASE_MS = 30_000;
 /**
- * After replacing a lease, a host waits this long and reads it again. If several replaced it concurrently, only the
- * last one wins (Fischer's algorithm), and a write of the old holder can finish meanwhile.
+ * How long a host waits after replacing the lease file before it checks that the file is still its own. If several
+ * hosts replaced it concurrently, only the last one wins (Fischer's algorithm). The wait also lets the previous holder
+ * finish a write.
  */
 const SETTLE_MS = 2_000;
 /**
- * How long the process that holds a folder's lease waits for the folder when it becomes unreachable: long enough for a
- * file server to restart.
+ * How long to wait for an unreachable folder to come back before giving up its lease: long enough for a file server to
+ * restart.
  */
 const OUTAGE_MS = 600_000;
 /**
- * How long the process that holds a folder's lease waits before giving up if the disk is reachable, but the folder or
- * its lease file has been deleted.
+ * How long to wait before giving up the lease if the disk is reachable, but the folder or its lease file has been
+ * deleted.
  */
 const DELETION_MS = 20_000;
 const STAYED_AWAY = `has been out of reach for ${OUTAGE_MS / 60_000} minutes: mount its disk, and start again`;
@@ -227,8 +228,8 @@ async function watchLease(folder: string, text: string, forMs: number, signal?: 
 }
 
 /**
- * Starts the lease's heartbeat, and the write fence that blocks writes once it is lost. Returns the function that
- * releases the lease.
+ * Starts the lease's heartbeat, and installs a guard (write fence) that blocks writes to the folder if the lease is
+ * lost. Returns a function that releases the lease.
  */
 function hold(folder: string, self: Holder, { protects = folder, onAway, onBack, onLost }: LeaseOptions): () => void {
 	const fence: Fence = { folder: resolve(protects), leaseFile: leaseFileIn(folder), token: self.token };
@@ -282,7 +283,8 @@ function hold(folder: string, self: Holder, { protects = folder, onAway, onBack,
 		const isHeld = look() === "held";
 		attempt(() => rmSync(fence.leaseFile, { force: true }), undefined);
 		opened.close();
-		// Pending work may still try to write, so writes to a lost or unreachable folder stay blocked.
+		// Unblock writes only if this process still held the lease. If the folder was lost or is unreachable, pending work
+		// must not write to it.
 		tenure = "taken";
 		if (isHeld) removeFence(fence.leaseFile);
 	};

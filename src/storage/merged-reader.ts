@@ -10,7 +10,7 @@ import { StorageError } from "./types.ts";
 
 interface Source {
 	readonly reader: DatabaseReader;
-	/** By key: this database supplies the batches with `after` < seq <= `last`. */
+	/** Which batches to read from this database: for each signer's public key, those with `after` < seq <= `last`. */
 	readonly parts: ReadonlyMap<string, { readonly after: number; readonly last: number }>;
 }
 
@@ -22,7 +22,10 @@ export function largestFirst(folders: readonly string[]): string[] {
 }
 
 export class MergedReader {
-	/** The keys of the nodes whose databases are read. `mistakenKeys` are their keys that have signed a wrong result. */
+	/**
+	 * The public keys of the nodes whose databases are read. `mistakenKeys` holds the keys with which those nodes signed
+	 * a wrong result.
+	 */
 	readonly ownKeys = new Set<string>();
 	readonly mistakenKeys = new Set<string>();
 	/** The keys that any of the nodes trusts. `rejectedKeys` and `forkedKeys` likewise combine the lists of all nodes. */

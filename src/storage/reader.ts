@@ -72,8 +72,8 @@ export class DatabaseReader {
 	}
 
 	/**
-	 * The node's own results that wait for its signature (search/journals/head-check.ts), as batches with the number 0
-	 * and the times that they will be signed with. None if the folder has no key. Throws StorageError.
+	 * Returns the results that this node has not signed yet (see search/journals/head-check.ts), grouped by timestamp
+	 * into batches with `seq` 0. Empty if the folder has no key. Throws StorageError.
 	 */
 	unsignedBatches(): Batch[] {
 		const { unwritten, unwrittenTimes = [] } = withUnwrittenTimes(this.values(), (sql) => this.#query<unknown[]>(sql));
@@ -88,7 +88,7 @@ export class DatabaseReader {
 		return readSmallTables((table) => this.#query(`SELECT * FROM ${table}`));
 	}
 
-	/** The number of the last batch of each key. Throws StorageError. */
+	/** Returns each signer's public key with the sequence number of its last stored batch. Throws StorageError. */
 	journalEnds(): [key: string, seq: number][] {
 		return this.#query("SELECT key, seq FROM journals");
 	}

@@ -22,7 +22,7 @@ export function salvage(
 	ownKey: string,
 ): { readonly batchCount: number; readonly isComplete: boolean } {
 	using database = openSqlite(damagedPath, { readOnly: true, defensive: false });
-	// With a writable schema SQLite also reads a truncated file, as far as it goes.
+	// This pragma makes SQLite read the remaining part of a truncated file instead of rejecting it.
 	unlessDamaged(() => database.exec("PRAGMA writable_schema = ON"));
 	/** The last batch copied for each key. */
 	const heads = new Map<string, typeof EMPTY_JOURNAL>();
@@ -36,8 +36,8 @@ export function salvage(
 		if (batch.seq !== head.seq + 1 || batch.prev !== head.hash) continue;
 		const hash = hashText(text);
 		heads.set(batch.key, { seq: batch.seq, hash });
-		// Stored factors are normally not verified again, because the table "notes" lists the keys that lied. If that table
-		// is damaged, check the factors here.
+		// The table "notes" lists the nodes that published false factors, so stored factors normally need no new check. If
+		// that table is damaged, verify the factors again to identify those nodes.
 		const rejection = !areNotesIntact && hasFalseFactor(batch) && { rejectedKey: batch.key };
 		target.write([{ durable: false, batches: [toRow({ batch, hash })], ...rejection }]);
 		batchCount++;
@@ -53,7 +53,8 @@ export function salvage(
 	};
 	// `lostKey` equals this node's key if the node was still recovering its journal after an earlier loss.
 	const hadNoEarlierLoss = lostKey !== ownKey && areNotesIntact;
-	// If no row has this node's key, the key itself may be damaged, so require every journal to be complete.
+	// If no row has this node's public key, the key may be corrupted in its row. Any journal could then be this node's,
+	// so require all of them to be complete.
 	const own = journals.rows.filter(([_id, key]) => key === ownKey);
 	const isWhole = (own.length > 0 ? own : journals.rows).every(isCopiedToItsEnd);
 	return { batchCount, isComplete: hadNoEarlierLoss && journals.isIntact && isWhole };
@@ -85,8 +86,8 @@ function* readableBatchRows(database: DatabaseSync): Generator<Row> {
 		if (rows === undefined) return "damaged";
 		const [row] = rows;
 		if (row === undefined) return "end";
-		// SQLite assumes that the rows are in order, so it may return one with a smaller, damaged id. Continuing from there
-		// would never end.
+		// Treat a row with a smaller id than requested as damaged. SQLite can return one if the id is corrupt, and
+		// continuing from that id would loop forever.
 		return Number(row[0]) >= id ? row : "damaged";
 	};
 	let id = 1;

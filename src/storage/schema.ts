@@ -1,6 +1,8 @@
-// The tables of the node's database: their definition, their migrations, and how the small ones are read.
-// docs/reference/files.md describes them for users. Each key publishes its results in a journal, an append-only chain
-// of signed batches. The table of batches is called "pages".
+// Defines and migrates the tables of the node's database. docs/reference/files.md describes them for users.
+//
+// Each node publishes its results in a journal: an append-only chain of signed batches, identified by the node's public
+// key. These are stored in the tables "journals" and "pages" (one row per batch). This file also reads the remaining
+// "small tables", including "notes", which maps names to miscellaneous values.
 import type { DatabaseSync, SQLOutputValue } from "node:sqlite";
 import { keyOfAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -64,8 +66,8 @@ export const NOTES = {
 } as const;
 
 /**
- * The prefix of a row name in the table "notes" that marks a key as rejected, whether or not the row "standing" lists
- * it. The key follows the prefix.
+ * A row named "rejected KEY" in the table "notes" marks that public key as rejected, even if the row "standing" does
+ * not list it.
  */
 export const REJECTED_PREFIX = "rejected ";
 
@@ -136,8 +138,8 @@ function isStoredPeer(value: unknown): boolean {
 }
 
 /**
- * Validators for the JSON in the small tables, which have no checksums, although a flipped bit often leaves valid JSON.
- * They cover the fields without which the node would crash at every start, or sign a malformed batch.
+ * Validators for stored JSON values that have no checksum, since a flipped bit often leaves valid JSON. They check the
+ * fields whose corruption would make the node crash at every start, or sign a malformed batch.
  */
 const SHAPES = {
 	standing: withFields({ known: listOf(isText), wrong: listOf(isText) }),

@@ -1,12 +1,12 @@
 // The types of the node's database: what can be written to it, what a node reads from it at its next start, and the
-// errors of this folder. Its main content is journals. A journal is the append-only log in which one key publishes its
-// results, as a chain of signed batches.
+// errors of this folder. Its main content is journals. A journal is the append-only log in which one node (identified
+// by its public key) publishes its results, as a chain of signed batches.
 import type { StoredPeer } from "../protocol/events.ts";
 import type { RestoredSearch, SearchChange } from "../search/shared/events.ts";
 
 /**
- * One atomic write. Fields that are left out stay as they are. Batches that are already stored are ignored, and so is a
- * second fork of a key.
+ * The data for one atomic write. Omitted fields are left unchanged. Batches that are already stored are ignored, and
+ * only the first fork (a pair of conflicting batches) is kept for each signer.
  */
 export interface Change extends SearchChange {
 	/** The primes to store. Each replaces any stored prime with the same exponent. */
@@ -33,8 +33,8 @@ export interface StoredState extends Pick<
 	 */
 	readonly lostKey: string;
 	/**
-	 * A public key that the node must not use any more, because no peer could tell it where that key's journal ends.
-	 * Otherwise empty.
+	 * A public key that the node must stop using, because its database was lost and no peer could say which batch of
+	 * results it had signed last. Empty if there is no such key.
 	 */
 	readonly givenUpKey: string;
 }
