@@ -51,7 +51,8 @@ export async function writeAtomically(
 /** Removes a folder with its files, all or none. Anything that a killed process leaves behind has a temporary name. */
 export async function removeAtomically(folder: string): Promise<void> {
 	const temporary = `${folder}.${process.pid}.tmp`;
-	// If the rename fails, remove the folder under its own name. It may be missing or, on Windows, contain an open file.
+	// Rename the folder before removing it. If that fails, because it is missing or (on Windows) contains an open file,
+	// remove it in place.
 	const path = await rename(folder, temporary).then(
 		() => temporary,
 		() => folder,

@@ -54,8 +54,8 @@ export async function resolveName(name: string, signal?: AbortSignal): Promise<L
 const lastFound = new Map<string, LookupAddress[]>();
 
 /**
- * Returns a function for Node's `lookup` option, for repeated requests to configured hosts. It answers with the name's
- * previous addresses while it refreshes them, so a slow lookup uses up only the first request's timeout.
+ * Returns a function for Node's `lookup` option, for repeated requests to configured hosts. It returns cached addresses
+ * and refreshes them in the background, so a slow resolver delays only the first request.
  */
 export function cachedLookup(signal: AbortSignal): LookupFunction {
 	return (name, { all }, reply) => {
@@ -102,7 +102,7 @@ class Helper {
 	readonly #idleTimer: NodeJS.Timeout;
 
 	constructor() {
-		// libuv uses at most half of its threads for lookups.
+		// Request two threads per lookup, because libuv uses at most half of its threads for lookups.
 		const env = { ...process.env, NODE_OPTIONS: "", UV_THREADPOOL_SIZE: String(2 * LOOKUPS_PER_HELPER) };
 		this.#child = spawn(process.execPath, ["--eval", HELPER_SOURCE], {
 			env,

@@ -106,7 +106,7 @@ function ownerAdvice(path: string): string {
 	if (stats.uid === user) {
 		const [bits, letters] = stats.isDirectory() ? [0o700, "rwx"] : [0o600, "rw"];
 		if ((stats.mode & bits) !== bits) return `: run "chmod u+${letters} ${shellWord(path)}"`;
-		// Renaming or deleting a file needs permission for its folder.
+		// The file's own permissions are fine, so check its folder's, which renaming and deleting depend on.
 		return stats.isDirectory() ? "" : ownerAdvice(dirname(path));
 	}
 	const facts = `: ${path} belongs to user ${stats.uid}, but this process runs as user ${user}`;

@@ -35,7 +35,7 @@ export function withRetriesSync<Args extends unknown[], Result>(action: (...args
 				return action(...args);
 			} catch (error) {
 				if (!isLocked(error) || performance.now() > deadline) throw error;
-				// Sleeps synchronously, by waiting for a change that never comes.
+				// Sleep synchronously: nothing ever notifies this buffer, so the wait always times out.
 				Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_INTERVAL_MS);
 			}
 		}

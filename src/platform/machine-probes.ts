@@ -129,7 +129,7 @@ function isLinuxOnBattery(folder: string): boolean {
 	const supplies = attempt(() => readdirSync(folder), []).map((name) => {
 		const read = (attribute: string): string =>
 			attempt(() => readFileSync(join(folder, name, attribute), "utf8").trim(), "");
-		// USB-C chargers report 2 if their voltage is programmable.
+		// The attribute `online` is 1 for a connected charger, or 2 for a USB-C charger with programmable voltage.
 		const isOnline = ["1", "2"].includes(read("online"));
 		return { type: read("type"), status: read("status"), isOnline, isPeripheral: read("scope") === "Device" };
 	});

@@ -9,7 +9,7 @@ const MAX_LINE_LENGTH = 65_536;
  * on immediately.
  */
 export function readOutputLines(stream: Readable, onLine: (line: string) => void): void {
-	/** The unfinished line; null if it was cut off. */
+	/** The incomplete line so far; null while the rest of an overlong line is being skipped. */
 	let line: string | null = "";
 	let isAfterCr = false;
 	stream.setEncoding("utf8").on("data", (text: string) => {

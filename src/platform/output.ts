@@ -174,7 +174,7 @@ class WriteQueue {
 	#flushAtExit(): void {
 		const deadline = performance.now() + FINAL_FLUSH_MS;
 		while (!this.isEmpty && performance.now() < deadline) {
-			// Sleeps synchronously, by waiting for a change that never comes.
+			// Sleep synchronously: nothing ever notifies this buffer, so the wait always times out.
 			Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, RETRY_DELAY_MS.min);
 			this.#writeWhatFits();
 		}

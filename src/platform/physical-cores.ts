@@ -32,13 +32,13 @@ function countCores(): number {
 
 /** Counts the usable physical cores on Linux, where the logical cores of one physical core share a list of siblings. */
 export function countLinuxCores(read: (path: string) => string): number {
-	// A list such as "0-3,8-11".
+	// The logical cores that this process may run on, as a list such as "0-3,8-11".
 	const [, allowed = ""] = /^Cpus_allowed_list:\s*(\S+)/m.exec(read("/proc/self/status")) ?? [];
 	const logical = allowed.split(",").flatMap((range) => {
 		const [first = 0, last = first] = range.split("-").map(Number);
 		return Array.from({ length: last - first + 1 }, (_, i) => first + i);
 	});
-	// The list may include cores that are offline, which have no such file.
+	// Skip cores that are offline, which have no topology file.
 	const siblingsOf = (core: number) =>
 		attempt(() => [read(`/sys/devices/system/cpu/cpu${core}/topology/thread_siblings_list`)], []);
 	return new Set(logical.flatMap(siblingsOf)).size;

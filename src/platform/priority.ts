@@ -36,8 +36,8 @@ export function trySetPriority(nice: number, pid: number = process.pid): void {
 }
 
 /**
- * Makes a process in its own session pause whenever its parent is suspended, since Ctrl-Z reaches only the terminal's
- * session.
+ * Pauses this process whenever its parent is suspended. This is needed only if it runs in a separate Unix session,
+ * which the terminal's Ctrl-Z does not reach.
  */
 export function suspendWithParent(): void {
 	if (!hasOwnSession(process.pid)) return;

@@ -2,7 +2,7 @@
 
 export function processExists(pid: number): boolean {
 	try {
-		// Signal 0 is not sent. The system only checks whether it could be.
+		// Signal 0 sends nothing: it only checks that the process exists and may be signalled.
 		return pid > 0 && process.kill(pid, 0);
 	} catch (error) {
 		// EPERM means that the process belongs to another user.

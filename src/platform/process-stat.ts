@@ -1,5 +1,5 @@
-// Reads /proc/PID/stat on Linux (see proc(5)). The command line uses it to find out whether it runs in the foreground,
-// and whether SIGHUP is ignored.
+// Reads /proc/PID/stat on Linux (see proc(5)) for job-control details that Node has no API for: any process's parent,
+// group and session, its terminal's foreground group, and whether it is suspended or ignores SIGHUP.
 import { readFileSync } from "node:fs";
 import { attempt } from "../common/attempt.ts";
 

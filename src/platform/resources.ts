@@ -49,7 +49,7 @@ function lowestLimit(limits: readonly number[]): number {
 
 /** The folders of this process's cgroup and its ancestors. In a container, some of them do not exist. */
 function cgroupFolders(controller: string, read: ReadFile): string[] {
-	// Version 2 has the line "0::/path", and version 1 lines such as "4:cpu,cpuacct:/path".
+	// cgroups v2 has the single line "0::/path". cgroups v1 has lines such as "4:cpu,cpuacct:/path".
 	const groups = [...read("/proc/self/cgroup").matchAll(/^\d+:([^:]*):(.*)$/gm)];
 	return groups.flatMap(([, controllers = "", path = ""]) => {
 		if (controllers !== "" && !controllers.split(",").includes(controller)) return [];

@@ -43,8 +43,8 @@ export function ensureFolder(path: string): void {
 	const exists = fs.statSync(path, { throwIfNoEntry: false })?.isDirectory() === true;
 	checkFences(path);
 	if (exists) return;
-	// Create one level at a time. If the disk disappeared just now, a recursive mkdir would recreate the whole path
-	// without it.
+	// Create one level at a time. If the disk has just been unmounted, a recursive mkdir would recreate the whole path on
+	// the wrong disk.
 	ensureFolder(dirname(path));
 	try {
 		fs.mkdirSync(path);

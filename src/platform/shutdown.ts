@@ -29,8 +29,8 @@ export function installProcessHandlers(): void {
 	// If this process has an IPC channel to its parent (such as the launcher or a cluster), it exits with the parent,
 	// even if that was killed.
 	if (process.channel !== undefined) {
-		// If the command handles SIGTERM, its handler is called directly: on Windows a real signal would end the process
-		// before it has saved its work.
+		// Treat the parent's exit as SIGTERM. Call the command's handler directly if it has one, because on Windows a real
+		// signal would end the process before it has saved its work.
 		process.on("disconnect", () => {
 			if (!process.emit("SIGTERM", "SIGTERM")) process.kill(process.pid, "SIGTERM");
 		});
@@ -38,15 +38,15 @@ export function installProcessHandlers(): void {
 	}
 	protectOutput();
 	if (survivesHangUp) process.on("SIGHUP", () => {});
-	// Ignore SIGUSR1. By default Node opens its debugger on that signal, and anyone who can connect to that can run code.
-	// The command `work` has its own handler.
+	// Ignore SIGUSR1, on which Node would open a debugger port that lets anyone who connects run code. `gimps-node work`
+	// installs its own handler for this signal.
 	if (process.platform !== "win32") process.on("SIGUSR1", () => {});
 }
 
 /**
- * Makes sure that a failed command ends, so that a script or a service manager notices. Not everything can be closed: a
- * hyperdht node that failed to get a port keeps the process alive forever. Output that waits for its reader is not cut
- * off.
+ * Forces a failed command to exit after CLEAN_UP_MS, once its output has been written, so that a script or service
+ * manager sees the failure. Otherwise it could hang: a hyperdht node that failed to get a port keeps the process alive
+ * forever.
  */
 export function exitAfterCleanUp(code: number): void {
 	process.exitCode = code;

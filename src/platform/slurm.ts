@@ -5,7 +5,7 @@ export interface SlurmJob {
 	readonly cores: number;
 	/** The job's memory limit; infinity if it has none. */
 	readonly memoryBytes: number;
-	/** The size of the job's array; 1 without one. */
+	/** The number of jobs in this job's Slurm array; 1 if it is not part of an array. */
 	readonly jobsInArray: number;
 }
 

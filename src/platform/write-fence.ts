@@ -1,11 +1,12 @@
-// A write fence keeps a process from writing to a folder unless it can see that the folder is still its own. The
-// folder's lease (storage/folder-lease.ts) is a file with a random token that identifies its holder. Before each write,
-// the functions of retrying-files.ts read that file, and fail unless they find the token. No clock is used, because
-// none can be trusted to show that the process or its machine was suspended. A write that was under way at the
-// suspension cannot be stopped, nor can one to a file that is open.
+// A write fence blocks writes to a shared folder once this process no longer owns it. Ownership is recorded in the
+// folder's lease file (storage/folder-lease.ts), which contains its holder's random token. Before each write, the
+// functions of retrying-files.ts read that file, and fail unless it has this process's token.
 //
-// Another token means that another host has taken the folder, for good. A lease that cannot be read means only that the
-// folder is out of reach: its disk may come back.
+// A different token means that another host has taken the folder over permanently. An unreadable lease file means only
+// that the folder is "out of reach": its disk may come back.
+//
+// The check uses no clock, because none reliably shows that the process or its machine was suspended. It cannot stop a
+// write that was in progress when the process was suspended, or a write to a file that is already open.
 import { resolve, sep } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { attempt } from "../common/attempt.ts";
@@ -124,8 +125,8 @@ function refusalAt(path: string): FenceError | undefined {
 }
 
 /**
- * Wraps a function whose first argument is a path. The fences around that path are checked before a write, and after
- * any failure.
+ * Wraps a file function whose first argument is a path. Before a write and after any failure, the wrapper checks that
+ * this process still owns any leased folder that contains the path.
  */
 export function fencedSync<Args extends unknown[], Result>(
 	action: (...args: Args) => Result,
