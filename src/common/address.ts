@@ -39,8 +39,8 @@ export function addressOfKey(key: string): string {
 }
 
 /**
- * The key in an address of the DHT; undefined for any other address. The length check excludes a host named "dht" with
- * a port, which is far shorter.
+ * Returns the KEY of a "dht:KEY" address, or undefined for any other address. The length check rules out HOST:PORT with
+ * a host named "dht".
  */
 export function keyOfAddress(address: string): string | undefined {
 	return address.startsWith("dht:") && address.length > 40 ? address.slice(4) : undefined;

@@ -10,8 +10,8 @@ export function didYouMean(word: string, candidates: readonly string[]): string 
 const MAX_EDITS = 6;
 
 /**
- * Returns the candidate that needs the fewest edits, allowing one for every three letters. Failing that, returns one
- * that starts with the word.
+ * Returns the candidate with the smallest edit distance from `word`, allowing one edit per three letters. Failing that,
+ * returns a candidate that starts with `word`.
  */
 export function closestMatch(word: string, candidates: readonly string[]): string | undefined {
 	for (let edits = 0; edits <= Math.min(word.length / 3, MAX_EDITS); edits++) {

@@ -10,8 +10,8 @@ interface Member {
 }
 
 /**
- * The largest node id that is shown as a label, such as a port or a chosen --id. Larger ids are taken to be derived
- * from a key.
+ * The largest node id that is shown in labels. Ids up to this are ports or were chosen with --id; larger ones are
+ * assumed to be derived from a key.
  */
 export const MAX_READABLE_ID = 999_999;
 
@@ -71,8 +71,9 @@ export function nodeLabel(id: number | null, name: string): string {
 }
 
 /**
- * The label of a node with a key. `name` comes from memberNames(). A member that has signed no name goes by its `alias`
- * (a host name or an address), else by the default name of a short id, else by the start of its key.
+ * Returns the display label of the node with this key. `name` comes from memberNames(). For a node that has published
+ * no name, the label uses the first available of: `alias` (a host name or address), the default name for its id if the
+ * id is short, and the start of its key.
  */
 export function memberLabel(key: string, id: number | null, name: string, alias?: string): string {
 	const hasDefaultName = id !== null && id <= MAX_READABLE_ID && name === `key ${key.slice(0, 8)}`;
@@ -88,5 +89,5 @@ export function skeleton(name: string): string {
 	return Array.from(letters, (letter) => LATIN.get(letter) ?? letter).join("");
 }
 
-/** What `join --job` calls a node by default. */
+/** Matches the default node names of `join --job`, such as "job-12". */
 export const JOB_NAME = /^job-\d+$/;
