@@ -50,7 +50,7 @@ export class End {
 }
 
 const MIN_DELAY_MS = 0.1;
-/** A message takes the mean delay of its connection, plus or minus up to this share of it. */
+/** A message's delay varies randomly around its connection's mean delay, by up to this fraction. */
 const JITTER = 0.5;
 const RETRANSMIT_MS = 300;
 const FIRST_EPHEMERAL_PORT = 40_000;
@@ -196,7 +196,7 @@ export class Connections {
 				to.host.closed(to.link, "ended by peer");
 			} else to.host.received(to.link, received);
 		} else if (from.open && to.host.isUp) {
-			// The host is up but no longer knows the connection, so it resets it.
+			// The receiving host is up but no longer knows the connection, so the sender gets a TCP reset.
 			this.shut(from);
 			this.#reportClosed(from, to.delayMs, "reset");
 		}

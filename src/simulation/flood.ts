@@ -29,7 +29,9 @@ interface Flood {
 
 export class FloodCounter {
 	#flood: Flood | undefined;
-	/** The earlier floods, as "ORIGINATOR/ID". Their copies can still arrive if a cut path is restored in time. */
+	/**
+	 * The earlier broadcasts, as "ORIGINATOR/ID". Late copies of them can still arrive when a cut connection is restored.
+	 */
 	readonly #earlier = new Set<string>();
 
 	run(simulation: Simulation, from: SimulatedNode, ttl: number): Broadcast {
