@@ -38,7 +38,7 @@ export type TestRequest = Omit<TestOptions, "kind"> & {
 	readonly kind?: Inner.TestKind | Lowercase<Inner.TestKind>;
 };
 
-/** A FactorSearch whose method may be in lower case, or follow from its other fields. */
+/** Like FactorSearch, but `method` may be in lower case, or omitted if the other fields imply it. */
 export type FactorRequest =
 	| Inner.FactorSearch
 	| (Omit<Inner.TrialSearch, "method"> & { readonly method?: "tf" })

@@ -56,8 +56,8 @@ type CheckLiterals<Given> = {
 type Choice = { [Name in keyof TableOptions]-?: string extends TableOptions[Name] ? never : Name }[keyof TableOptions];
 
 /**
- * Accepts options from a variable of type NodeOptions, in which a Choice option can be any string. Using NodeOptions
- * directly would also admit the misspelt literals that CheckLiterals rejects.
+ * Lets startNode() accept a variable declared as NodeOptions, whose enumerated options (Choice) are typed as plain
+ * strings. A parameter of type NodeOptions would also accept misspelt literals, which should be compile errors.
  */
 type DeclaredOptions<Word> = NodeOptions & {
 	readonly [Name in Choice]?: Word | TableOptions[Name];

@@ -57,7 +57,7 @@ export function createCore(options: CoreOptions): Core {
 	const settings = { id, firstMessageId, searches, primeTtl: PRIME_TTL, timing: TIMING, assumedAlive: [] };
 	const node = new BaseNode(settings, { random, refutes: failsQuickCheck, rules: BASE_RULES });
 	return {
-		// Return a copy that the caller may modify: an empty list of outputs is one array shared by all nodes.
+		// Copy the outputs so that the caller may modify them. When there are none, the node returns a shared empty array.
 		handle: (now, input) => [...node.handle(readTime("now", now), readInput(input))],
 		timerAt: () => node.timerAt(),
 		status: () => {
