@@ -89,8 +89,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 		const member: Member = {
 			...this.#slots[index]!,
 			peers,
-			// --listeners N and --ours N (run gimps-node, not the user's program) each apply to the last
-			// N initial nodes. Nodes added later are listeners.
+			// --listeners N makes the last N initial nodes, and all nodes added later, listeners that do not search.
+			// --ours N makes the last N initial nodes run gimps-node instead of the user's program.
 			isListener: index >= nodes - listeners,
 			isOurs: index >= nodes - ours && index < nodes,
 			process: null,
@@ -184,7 +184,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			return void ended.then((exit) => this.#onExit(member, exit));
 		}
 		const exit = await ended;
-		// A student who disconnects from the class is not a failure to start.
+		// If the node's student has disconnected from the class, handle that as an exit rather than a failed start.
 		if (exit.hasLeftClass === true) this.#onExit(member, exit);
 		else if (this.#isRunning && !member.isKilled) {
 			const reason = exit.stderrTail.replace(/^gimps-node: /, "").trim() || `it ${exit.description}`;
@@ -254,7 +254,8 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 	 */
 	addStopped(): number | null {
 		const port = this.#slots[this.members.length]?.port;
-		// In a class a node's "port" is only an id that nothing has to listen on, so it cannot clash with the dashboard.
+		// With `gimps-node class`, a node's "port" is only an id that nothing has to listen on, so it cannot clash with the
+		// dashboard.
 		if (port === undefined || (port === this.#config.http && this.lesson === null)) return null;
 		const member = this.#createMember(this.#choosePeers());
 		// Nodes that are added before run() need no notification: the dashboard gets the whole list when it opens.
@@ -292,7 +293,7 @@ export class Cluster extends ClusterConditions implements ClusterControl {
 			this.#output.report(`node ${port} is running without a log: ${(error as Error).message}`, "warn");
 			file = openSync(devNull, "a");
 		}
-		// When writing works again after a failure, the file gets the same warning that a standalone node would log.
+		// Once the log file is writable again, record how many lines were lost, with the same warning as a standalone node.
 		const reportLostLines = (lines: number): void =>
 			write(`${JSON.stringify({ level: "warn", time: new Date(), node: port, lines, msg: "lines lost" })}\n`);
 		const write = lineWriter(file, { onRecovered: reportLostLines });

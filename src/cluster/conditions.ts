@@ -73,8 +73,8 @@ export abstract class ClusterConditions {
 	}
 
 	/**
-	 * During a pause: delivers the messages that are held back. If there are none, it sends "turn", which makes nodes run
-	 * their suspended timers that are due.
+	 * Advances a paused cluster by one step: the nodes send the messages that they are holding back or, if there are
+	 * none, run their overdue timers.
 	 */
 	step(): void {
 		if (!this.#conditions.is_paused) return;

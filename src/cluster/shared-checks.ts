@@ -1,6 +1,6 @@
-// Every node verifies the primes that other nodes announce, so the nodes of a cluster would all run the same tests on
-// the same machine. Instead they send short tests to the cluster (see daemon/compute/shared-checks.ts), which runs them
-// here and caches the results.
+// Runs and caches primality tests on behalf of a cluster's nodes. Every node verifies the primes that others announce,
+// so they would otherwise all repeat the same tests on one machine. The nodes send their short tests here through
+// daemon/compute/shared-checks.ts.
 import type { Engine, TestResult } from "../engine/engine.ts";
 
 const MAX_CACHED_RESULTS = 1_000;

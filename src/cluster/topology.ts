@@ -10,7 +10,8 @@ export function initialPeers(index: number, nodeCount: number, linksPerNode: num
 	if (index === 0) return [];
 	if (linksPerNode === null) return [index - 1];
 	const peers = new Set([index - 1]);
-	// The last node closes the ring, which accounts for two links of each node. The remaining links are chords.
+	// The last node connects to the first, closing the ring. The ring gives each node two links; the rest are chords
+	// (shortcuts across the ring).
 	if (index === nodeCount - 1 && linksPerNode > 1) peers.add(0);
 	const chordCount = Math.min(linksPerNode - 2, Math.floor(nodeCount / 2) - 1);
 	// A chord's span is the distance of its ends along the ring. Even nodes count it forwards and odd nodes backwards.
