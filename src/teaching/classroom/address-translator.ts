@@ -47,7 +47,10 @@ interface Connection {
 	 * connection, this is null until its first message shows which program it is.
 	 */
 	ends: LinkEnds | null;
-	/** How many more lines the program may send outside the rate limit: one for each message that was delivered to it. */
+	/**
+	 * How many more lines the program may send without counting towards its rate limit. Each message that it receives
+	 * earns it one.
+	 */
 	freeReplies: number;
 }
 
@@ -150,7 +153,7 @@ export class AddressTranslator {
 		};
 		readLines(connection.socket, MAX_LINE_BYTES, onLine, {
 			rate: PROGRAM_RATE,
-			// A node that merely answers a flood must not count as flooding.
+			// Exempt one reply per received message, so that a program is not throttled for answering someone else's flood.
 			isExempt: () => {
 				if (connection.freeReplies === 0) return false;
 				connection.freeReplies--;

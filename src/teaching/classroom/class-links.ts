@@ -18,7 +18,7 @@ export interface ClassSnapshot {
 	readonly links: readonly (readonly [number, number])[];
 }
 
-/** Returns the peers to dial, by student. */
+/** Plans the class's topology: maps each student's node id to the ids of the peers that it should dial. */
 export function planLinks({ students, builtIn, informed, links }: ClassSnapshot): Map<number, number[]> {
 	const tree = students.filter(({ rules }) => abilitiesOf(rules).relays).map(({ id }) => id);
 	const anchors = tree.length > 0 ? tree : builtIn;

@@ -38,7 +38,7 @@ export function readLines(
 	});
 	const bucket = limit && new TokenBucket(Date.now(), limit.rate);
 	const deliverLines = (): void => {
-		// Each take() passes at most one line to onLine.
+		// Deliver the buffered lines one at a time (splitter.take() calls onLine), and pause if the rate limit is exceeded.
 		while (!socket.destroyed && splitter.take()) {
 			if (bucket === undefined || limit?.isExempt?.() === true || bucket.take(Date.now())) continue;
 			limit?.onExceeded();

@@ -99,7 +99,7 @@ export type TeacherMessage =
 export interface Welcome {
 	readonly type: "welcome";
 	readonly id: number;
-	/** The id from which the relay injects test broadcasts. No real node has it. */
+	/** The sender id of the test broadcasts that the teacher's relay injects. No real node has this id. */
 	readonly caller: number;
 	readonly peers: readonly number[];
 	readonly others: readonly number[];
@@ -109,7 +109,7 @@ export interface Welcome {
 export interface ClassNetwork {
 	/** The nodes that are currently present. `largest` is the exponent of the largest prime that a node has accepted. */
 	readonly nodes: readonly { readonly id: number; readonly name: string; readonly largest: number }[];
-	/** Pairs of node ids. */
+	/** The links between the nodes, as pairs of node ids. */
 	readonly links: readonly (readonly [number, number])[];
 	/** The largest prime that a node has announced; null before the first. */
 	readonly record: { readonly exponent: number; readonly finder: string } | null;

@@ -1,6 +1,7 @@
-// A user's program has no HTTP API, so the dashboard cannot ask it for its state. This class infers the state (peers,
-// largest prime, message log) from the messages that the relay sees it send and receive, and presents it as a NodeView,
-// the same interface through which the dashboard reads our own nodes.
+// Tracks the state of a user's node program for the dashboard. Such a program has no HTTP API to query, so this class
+// infers the state (peers, largest prime, message log) from the messages that the relay (relay.ts, which carries all
+// its traffic) sees it send and receive, and presents it as a NodeView, the same interface through which the dashboard
+// reads our own nodes.
 import { increment, MessageLog } from "../../daemon/logging/message-log.ts";
 import { mersenneDigits } from "../../daemon/state/collect/create-view.ts";
 import type { MessageEntry } from "../../daemon/logging/observations.ts";

@@ -17,8 +17,8 @@ import type { Password } from "../../common/password.ts";
 /** The program of node N listens on port N + PORT_OFFSET, because port N itself belongs to the address translator. */
 export const PORT_OFFSET = 100;
 /**
- * Ports are assigned in blocks, and this is the number of node ids per block. They are followed by one id for the
- * relay, and then by PORT_OFFSET ports on which the programs listen.
+ * The number of node ids in each block of 2 * PORT_OFFSET ports. A block holds the node ids, one id for the relay, and
+ * then the ports on which the programs listen.
  */
 const IDS_PER_BLOCK = PORT_OFFSET - 1;
 /** How long a user's program may take to start listening before a warning is printed. */
@@ -101,8 +101,8 @@ export class Programs {
 }
 
 /**
- * Adapts a program to the interface that a cluster supervises. The relay applies the network conditions for it, and
- * this process serves its HTTP API.
+ * Wraps a user's program as a NodeProcess, so that a cluster can supervise it like a built-in node. The relay applies
+ * the simulated network conditions, and this process serves the HTTP API on the program's behalf.
  */
 export function asNodeProcess(
 	{ port: id, http }: Member,

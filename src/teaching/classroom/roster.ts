@@ -63,8 +63,8 @@ export class Roster {
 		const requested = this.#all.find(
 			({ record }) => record.id === requestedId && [key, ...formerKeys].includes(record.key),
 		);
-		// An open connection proves that the node is in use only if it supports heartbeats, because such connections have
-		// just been probed.
+		// The requested node counts as in use only if its connection is open and supports heartbeats. Such connections have
+		// just been probed, whereas others may be dead and still look open.
 		const isInUse = requested?.connection?.isOpen === true && requested.connection.answersHeartbeats;
 		if (requested !== undefined && !isInUse) return requested;
 		return this.studentsWith(identity).find(({ connection }) => connection?.isOpen !== true);
@@ -86,7 +86,7 @@ export type Identity = ReturnType<typeof identityOf>;
 export function identityOf(request: Partial<JoinRequest>) {
 	const name = printableName(textOf(request.name), MAX_NAME_CHARACTERS);
 	const key = typeof request.key === "string" ? request.key.slice(0, MAX_KEY_CHARACTERS) : name;
-	// The name counts as a former key too, because the first release identified students by name alone.
+	// Also look the student up by name, which was the only identifier in the first release.
 	const formerKeys = typeof request.formerKey === "string" ? [request.formerKey, name] : [];
 	return { name, key, formerKeys, requestedId: request.id, isManaged: request.isManaged === true };
 }

@@ -36,7 +36,7 @@ export function recordScore(record: StudentRecord, { messages }: Report<"scores"
 	if (score > 0) record.score = Math.min(score, record.score || Infinity);
 }
 
-/** Whether the student's node is assumed to accept primes, which it is unless the latest result shows otherwise. */
+/** Whether the student's node may be able to accept primes: true unless its latest test result shows that it cannot. */
 export function mayAccept({ rules, level, next }: StudentRecord): boolean {
 	return rules.length > 0 ? abilitiesOf(rules).accepts : next === "" || level >= GOSSIP_LEVEL;
 }

@@ -32,8 +32,7 @@ import { PORT_OFFSET } from "./programs.ts";
 import { studentKeys } from "./student-key.ts";
 
 /**
- * The highest level of each successive run of the judge. Level 1 is quick and gives the class an early result; the
- * second run follows only if it passes.
+ * The student's program is judged twice: up to level 1 for a quick first result and then, if it passes, up to level 7.
  */
 const JUDGED_LEVELS = [1, 7] as const;
 const RECONNECT_INTERVAL_MS = 1_000;
@@ -55,7 +54,7 @@ const CLASS_ENDED = "the class has ended, or cannot be reached";
 interface StudentOptions {
 	readonly teacher: Address;
 	readonly name: string;
-	/** The folder that keeps the student's key. */
+	/** The folder that stores the random token by which the teacher recognises a returning student. */
 	readonly dataFolder: string;
 	/** The command that starts the student's program. May contain {port}, {peers} and {folder}. */
 	readonly command: readonly string[];
@@ -124,7 +123,8 @@ class Student {
 		clearInterval(heartbeat);
 		clearTimeout(silence);
 		this.#translator?.disconnect();
-		// If the other side never answered, it is not a class. A node's port, for example, closes the connection silently.
+		// Exit if the server never answered, since it cannot be a class. The student may have given an ordinary node's
+		// port, which closes the connection silently.
 		if (this.#id === 0 && !hasHeartbeats) await this.#exitNotAClass();
 		// If exit() is in progress, this never resolves, so that the caller does not try to reconnect.
 		if (this.#exiting.signal.aborted) await new Promise(() => {});

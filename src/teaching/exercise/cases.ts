@@ -1,6 +1,6 @@
-// The checker's test cases: the situations in which the student's file is called, the simplest first. Each starts with
-// a new node, and every rule is checked in every one (expectations.ts). Most differ from a simpler case in a single
-// respect: if only the simpler one passes, that difference is what the code gets wrong.
+// The test cases against which check-rules.ts checks a student's `respond` function, simplest first. A case is a node's
+// state plus one input. Every rule of the exercise is checked in every case (expectations.ts). Most cases differ from a
+// simpler one in a single respect, so if only the simpler one passes, that difference pinpoints the mistake.
 import type { Message, Prime } from "../../protocol/respond.ts";
 import type { Routine, RuleId } from "./rules.ts";
 import { FIRST_ID } from "./trace.ts";
@@ -8,13 +8,13 @@ import { nameOf, namesOf } from "./words.ts";
 
 export interface Case {
 	/**
-	 * The rule that this case is designed to test. If the student's code throws here and no other rule's failure accounts
-	 * for it, this rule fails.
+	 * The rule that this case is designed to test. An exception in the student's code counts against this rule, unless
+	 * another failing rule explains it.
 	 */
 	readonly rule: RuleId;
 	/** The message for `respond`, or the routine to run. */
 	readonly input: Message | Routine;
-	/** What the node has received before. */
+	/** The messages that the node receives before `input`. */
 	readonly earlier: readonly Message[];
 	readonly id: number;
 	readonly peers: readonly number[];
@@ -22,8 +22,8 @@ export interface Case {
 	readonly silences: readonly number[];
 	readonly largest: { readonly exponent: number; readonly finder: number };
 	/**
-	 * How this case differs from a simpler one. `text` is shown after the words "The rule passes", and only if the
-	 * simpler case does pass.
+	 * A similar but simpler test case. If only the simpler case passes, the student sees "The rule passes", followed by
+	 * `text`.
 	 */
 	readonly contrast?: { readonly simpler: Case; readonly text: string };
 }
@@ -69,7 +69,7 @@ const LONG_CONVERSATION = Array.from({ length: 24 }, (_, index) =>
 
 /**
  * Returns two test cases for the message `input`: one where it arrives alone, and one where it follows the `earlier`
- * messages. `what` describes those messages for the student, after the words "but not after".
+ * messages. `what` describes the earlier messages in the student's feedback.
  */
 function newAfterAll(earlier: readonly Message[], input: Message, what: string): Case[] {
 	const alone = simplest(input.msg_type === "PING" ? "pong" : "forward", input);

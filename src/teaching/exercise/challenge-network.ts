@@ -1,8 +1,9 @@
-// Simulates the network of the challenge (challenge.ts) in virtual time, and scores the run.
+// Simulates and scores the challenge (challenge.ts), in which a student's code must spread primes over lossy links in
+// few messages. evaluate.ts runs it, in virtual time.
 //
 // Equivalent solutions get the same score, regardless of their language or the order in which they send messages. To
-// that end, each direction of a link has a random generator of its own for its losses, and each node has one for the
-// student's draws.
+// that end, each direction of a link decides its losses with its own random generator, and each node has a separate
+// generator for the student's code.
 import type { Action, Message, RoutineAction } from "../../protocol/respond.ts";
 import { Clock } from "../../simulation/clock.ts";
 import { SeededRandom } from "../../simulation/random.ts";

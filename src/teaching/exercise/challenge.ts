@@ -29,12 +29,12 @@ export interface Score {
 	readonly fanOut: number;
 	/** Whether `respond` drew random numbers. */
 	readonly isRandom: boolean;
-	/** The share of the calls of `tick` that sent something. */
+	/** The fraction of `tick` calls that sent at least one message. */
 	readonly busyTicks: number;
 	/** The average number of messages per call of `tick`, among the calls that sent something. */
 	readonly tickFanOut: number;
 	readonly isTickRandom: boolean;
-	/** Whether `respond` sent its largest prime back to a peer that was behind. */
+	/** Whether `respond` answered an outdated prime by sending back the node's largest one. */
 	readonly answersOutdated: boolean;
 	/** Whether the student's `respond` sent any message on receiving a prime that the node already had. */
 	readonly repeatsKnown: boolean;

@@ -15,7 +15,7 @@ interface Trial {
 	readonly testCase: Case;
 	readonly call: CallRecord;
 	readonly violations: readonly Violation[];
-	/** The fields of `state` that the call changed, which has no effect on the node. */
+	/** The fields of `state` that the student's code assigned to. That has no effect, because `state` is a copy. */
 	readonly assigned: readonly string[];
 }
 
@@ -28,7 +28,7 @@ export interface Evidence extends Trial {
 
 export interface Verdict {
 	readonly statuses: Statuses;
-	/** The call to show: one that threw an error, or else one that breaks the rule to work on next. */
+	/** The call to show to the student: one that threw an error, or else one that breaks the first failing rule. */
 	readonly evidence: Evidence | null;
 }
 
@@ -70,9 +70,9 @@ export function passes(trial: Trial, rule: RuleId): boolean {
 }
 
 /**
- * Finds the first test case in which the student's code breaks a rule. A call that throws performs no actions, and so
- * appears to break every rule. It is therefore ignored for a rule that another call has actively satisfied: a typo in
- * the forwarding code must not fail rule 1.
+ * Finds the first test case in which the student's code breaks a rule. Calls that threw are skipped if another call has
+ * performed the action that the rule requires. Otherwise a typo in the forwarding code would also fail unrelated rules,
+ * because a call that throws performs no actions at all.
  */
 function firstFailure(rule: RuleId, trials: readonly Trial[]): Trial | undefined {
 	const isCarriedOut = trials.some((trial) => passes(trial, rule) && breaks(violationsOf(trial.testCase, []), rule));
@@ -86,7 +86,7 @@ export function runCase(testCase: Case, program: Program, language: Language): T
 	for (const [index, peer] of peers.entries()) node.lastHeard[peer] = NOW - (silences[index] ?? 0);
 	for (const message of earlier) node.perform(program.respond(node.state(NOW), message), message, NOW);
 	let state = node.state(NOW);
-	// Python code must recognize its own messages by itself, so disable hasSeen(), which would do that for it.
+	// Disable hasSeen() for Python, where it is the student's job to recognize messages that the node itself originated.
 	if (language === "py" && earlier.length === 0) state = { ...state, hasSeen: () => false };
 	const before = snapshotOf(state);
 	if (typeof input === "string") program.respond.routines![input]!(state);

@@ -16,9 +16,9 @@ import { emptyTrace, type Trace } from "./trace.ts";
 
 interface Run {
 	readonly trace: Trace;
-	/** The first call that threw an error. */
+	/** The first call of the student's code that threw an error, if any. */
 	readonly failed: CallRecord | null;
-	/** What the file printed while it was loaded. */
+	/** What the student's file printed while it was loading. */
 	readonly printedAtLoad: readonly string[];
 }
 
@@ -43,14 +43,14 @@ export type Failure =
 			readonly line: number | null;
 			readonly printed: readonly string[];
 	  }
-	/** The page has failed, not the student's code. */
+	/** The exercise page itself failed; the student's code is not at fault. */
 	| { readonly type: "page-error"; readonly reason: string };
 
 export type Outcome = Result | ChallengeResult | Failure;
 
 export interface Evaluation extends Code {
 	readonly task: Task;
-	/** Loads the student's file, or a changed copy of it. */
+	/** Loads source code: the student's file, or an edited copy with which repair.ts tries out a fix. */
 	readonly load: (code: string) => Promise<LoadedFunction>;
 	readonly observer: CallObserver;
 	/**
@@ -93,8 +93,8 @@ export async function evaluate({ task, load, observer, skips = [], ...source }: 
 }
 
 /**
- * Whether the student has attempted the failing rule. If its lines are still commented out or have a blank, there is no
- * mistake to look for.
+ * Whether the student has attempted the failing rule: its lines in the starter code are uncommented, and no blank (___)
+ * is left. Until then there is no mistake to look for.
  */
 function isAttempted(source: Code, { evidence }: Verdict): boolean {
 	return evidence !== null && openBlanks(source).length === 0 && commentedLines(source, evidence.rule).length === 0;

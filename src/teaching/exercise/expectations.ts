@@ -1,5 +1,6 @@
-// What each rule of the exercise (rules.ts) expects of one call. A violation says what should have happened, and
-// reminds the student of the protocol. It never guesses at the student's code.
+// Compares the actions that one call of the student's code returned with what the exercise's rules (rules.ts) require.
+// check-rules.ts uses it for each test case (cases.ts). Each mismatch becomes a Violation, which says what should have
+// happened and reminds the student of the protocol, but never guesses at the cause.
 import type { Message, Prime } from "../../protocol/respond.ts";
 import { type Case, isDuplicate } from "./cases.ts";
 import type { CallRecord } from "./program.ts";
@@ -56,7 +57,10 @@ export function violationsOf(testCase: Case, actions: CallRecord["actions"]): Vi
 	return [broken("duplicate", `${should}, since it is not a duplicate`, IDENTITY)];
 }
 
-/** What is wrong with the values that Python code has stored or sent. `now` is in seconds. */
+/**
+ * Turns the mistakes recorded during a Python call (a wrong msg_id or timestamp, or a removed peer) into rule
+ * violations. `now` is in seconds.
+ */
 export function violationsOfValues({ message, wrongValues }: CallRecord, now: number): Violation[] {
 	return wrongValues.map((wrong) => {
 		if (wrong.kind === "msg_id") {

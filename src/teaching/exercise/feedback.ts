@@ -20,7 +20,7 @@ export interface Feedback {
 	readonly tone: "error" | "open" | "done";
 	/** The headline. If the tone is "error", it is the error message. */
 	readonly title: string;
-	/** The line of the error. */
+	/** The line of the student's code at which the error occurred. */
 	readonly line?: number | null;
 	readonly rows?: readonly Row[];
 	readonly printed?: readonly string[];
@@ -34,7 +34,7 @@ export interface Feedback {
 	 * edited file.
 	 */
 	readonly shortcut?: { readonly label: string; readonly code: string };
-	/** The lines to change, counted from 1. */
+	/** The numbers of the lines that the student should change, counted from 1. */
 	readonly hintLines?: readonly number[];
 	readonly offer?: Offer | undefined;
 }
@@ -42,7 +42,7 @@ export interface Feedback {
 export interface Row {
 	readonly label: string;
 	readonly text: string;
-	/** The fields of a message. */
+	/** If the row describes a call, the fields of its message, formatted for display. */
 	readonly fields?: readonly string[];
 }
 
@@ -80,8 +80,8 @@ export function feedbackOn(outcome: Outcome, source: Code): Feedback {
 	if (evidence?.call.error != null) return { ...onError(evidence.call, evidence, source), hints };
 	if (outcome.failed !== null) return onError(outcome.failed, null, source);
 	const feedback = evidence === null ? onSuccess(outcome, source) : { ...onRule(evidence, source), hints };
-	// Also show some output from the network simulation, since the failing call may not reach the student's print
-	// statements.
+	// If no failing call printed anything, show some output from the network simulation instead, so that the student's
+	// print statements are still visible.
 	const others = outcome.trace.printed
 		.slice(0, SAMPLE_LINES)
 		.map(({ node, text }) => `${nameOf(FIRST_ID + node)}: ${text}`);

@@ -130,7 +130,7 @@ interface Version {
 	text: string;
 }
 
-/** Returns the passages of a template, each as the list of its versions. */
+/** Splits a code template into passages (runs of lines), each with its versions from starter code to solution. */
 function splitIntoPassages(template: string): readonly (readonly Version[])[] {
 	const passages: Version[][] = [];
 	for (const line of template.match(/.*\n/g)!) {
@@ -154,7 +154,7 @@ function parseTemplate(template: string, mistakes: readonly Mistake[]) {
 	return {
 		passages,
 		mistakes,
-		/** The starting version, with all its gaps. */
+		/** The starter code, with none of its gaps filled in. */
 		start: passages.map(([first]) => first!.text).join(""),
 	};
 }
@@ -186,9 +186,9 @@ export const FUNCTIONS = {
 
 /** The lines of the template that the student has to change for a rule. */
 export interface Step {
-	/** Line numbers, counted from 1. */
+	/** The numbers of the lines to change, counted from 1. */
 	readonly lines: readonly number[];
-	/** The code after the change. */
+	/** The student's whole file with this step applied. */
 	readonly code: string;
 }
 
@@ -213,7 +213,7 @@ export function stepFor({ code, language }: Code, id: RuleId): Step | null {
 			sought.every((line, offset) => essence(written[at + offset] ?? "") === line),
 		);
 		if (start < 0) return null;
-		// Offer no edit if the Python code is indented differently from the template, as a complete node.py may be.
+		// Offer no edit if the student's Python is indented differently from the template, as in a complete node.py.
 		if (written[start]!.search(/\S/) !== versions[index - 1]!.text.search(/\S/) && language === "py") return null;
 		changed.fill("", start, start + sought.length);
 		changed[start] = versions[index]!.text;
@@ -234,7 +234,7 @@ export function startOf(task: Task, language: Language): string {
 	return task === "exercise" ? FUNCTIONS[language].start : CHALLENGE_START[language];
 }
 
-/** The starting version as a file for real nodes, in the language of this file name. */
+/** Returns the starter code for `cluster --respond FILE`, in the language that the file's extension indicates. */
 export function starterOf(file: string): string {
 	const language = /\.py$/i.test(file) ? "py" : "js";
 	const mark = COMMENT[language];
@@ -298,12 +298,12 @@ export function isUnedited(code: string, language: Language): boolean {
 	return code.replaceAll(comments, "") === FUNCTIONS[language].start.replaceAll(comments, "");
 }
 
-/** The correct function: the last version of each passage. */
+/** Returns the source code of the model solution. */
 export function solutionOf(language: Language): string {
 	return FUNCTIONS[language].passages.map((versions) => versions.at(-1)!.text).join("");
 }
 
-/** The correct function with one of the mistakes. */
+/** Returns the model solution with one deliberate mistake, chosen by its index in `mistakes`. */
 export function withMistake(language: Language, mistake: number): string {
 	const [, ...changes] = FUNCTIONS[language].mistakes[mistake]!;
 	return applyChanges(solutionOf(language), changes);

@@ -1,11 +1,12 @@
 // Turns an unfilled blank (___) in the starter code into a multiple-choice question, so that the exercise can be done
-// without a keyboard.
+// without a keyboard. Each answer is an expression that could fill the blank. feedback.ts presents the question to the
+// student.
 import { BLANK, openBlanks } from "./blanks.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
 import { type RuleId, RULES } from "./rules.ts";
 
 export interface Question {
-	/** The rule that the blank belongs to; null for a blank that the student has added. */
+	/** The rule that the blank (___) belongs to; null for a blank that the student has added. */
 	readonly rule: RuleId | null;
 	readonly line: number;
 	readonly text: string;
@@ -121,8 +122,8 @@ function questionAt(index: number, { code, language }: Code): Question {
 }
 
 /**
- * The two conditions that the starting code leaves out. `unless` matches if the student has already started to write
- * the condition.
+ * Text replacements that insert the `if` conditions that the starter code omits. A replacement is skipped if `unless`
+ * matches, which means that the student has already started on the condition.
  */
 const CONDITIONS = [
 	{ rule: "accept", unless: /biggest_prime/, from: /^([ \t]*)(actions\.push\(\{ do: "believe")/m, to: "$1if (___) $2" },

@@ -1,6 +1,7 @@
-// Finds the cause of a broken rule by experiment ("mutation-based fault localisation"): it makes one small change to a
-// copy of the student's code, and checks the rules again. A change counts as a repair only if it fixes that rule
-// without breaking another, so the hints based on it are never guesses.
+// Finds out why a student's code breaks a rule of the exercise, by experiment ("mutation-based fault localisation"): it
+// makes one small change to a copy of the student's code, and checks the rules again. A change counts as a repair only
+// if it fixes that rule without breaking another, so the hints based on it are never guesses. The changes come from
+// tables of typical mistakes, called slips.
 import { checkRules, type Evidence, passes, runCase, type Verdict } from "./check-rules.ts";
 import { stepFor } from "./functions.ts";
 import { type Code, type Language, lineAt, withoutComments } from "./languages.ts";
@@ -34,7 +35,7 @@ const MAX_LOADED_CHARACTERS = 400_000;
 
 const slip = (pattern: RegExp, ...meant: string[]): Slip => ({ pattern, meant });
 
-/** Builds the Slip (typical mistake) for a misspelt property of `object`. Its replacements are the real `fields`. */
+/** Describes the mistake of misspelling a property of `object`. Each of the valid `fields` is tried as a fix. */
 function unknownField(object: string, fields: readonly string[]): Slip {
 	return {
 		pattern: new RegExp(`\\b(${object})\\.(?!(?:${fields.join("|")})\\b)\\w+`, "g"),
@@ -50,8 +51,8 @@ const COMMON_SLIPS: readonly Slip[] = [
 	slip(/(?<=[\w)\]]) ?[-+*/] ?\d[\d_.]*/g, ""),
 	slip(/ (?:&&|and) [\w.]+ (?:[<>]=?|[!=]==?) (?:[\w.]|\[[^\]]*\])+/g, ""),
 	slip(/\b\d+\b/g, "0", "1"),
-	// Try 10 only for the eviction rules. For other rules, a larger number would merely move a wrong limit beyond the
-	// test cases.
+	// Try replacing a number with 10, the eviction timeout. Do so only for the eviction rules: elsewhere, a larger number
+	// could hide a wrong limit from the test cases without fixing it.
 	{ ...slip(/\b\d+\b/g, "10"), appliesTo: ({ rule }) => rule === "evict" || rule === "keep" },
 	slip(/(ttl["']?\]? ?[:=] ?(?:\w+\.)?ttl)\b(?:--)?(?! ?-)/g, "$1 - 1"),
 	slip(/\bbiggest_prime(?:_sender)?\b/g, "biggest_prime", "biggest_prime_sender"),
@@ -175,8 +176,9 @@ export async function findRepair(
 	if (evidence === null) return null;
 	const { rule, testCase } = evidence;
 	const required = ALL_RULES.filter(({ id }) => id === rule || statuses[id] === "holds");
-	// The state of a rule is unknown if it waits for another rule, or if the student's code has thrown. If such a rule
-	// fails after a change, the change may have traded one mistake for another, or may merely skip the line that threw.
+	// Collect the rules whose status is unknown, because a prerequisite fails or the student's code threw. An edit after
+	// which one of them fails is rejected: it may have traded one mistake for another, or merely skipped the line that
+	// threw.
 	const isUnknown = (id: RuleId): boolean => statuses[id] === "waits" || evidence.call.error !== null;
 	const unchecked = ALL_RULES.filter(({ id }) => isUnknown(id) && stepFor(source, id) === null);
 	let best: { readonly repair: Repair; readonly holding: number } | undefined;

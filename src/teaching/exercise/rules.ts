@@ -1,6 +1,7 @@
-// The rules that the student's file has to follow, as the page lists them. cases.ts checks them. All but one come from
-// the text of the original exercise; the last three belong to its hard mode, in which students also write the ping and
-// eviction routines.
+// The rules that a student's `respond` file has to follow, and the grade that results from them. check-rules.ts checks
+// them. All but one come from the "original exercise", the assignment on which this course is based
+// (docs/course/README.md). The last three belong to its hard mode, in which students also write the ping and eviction
+// routines.
 import type { CheckId } from "../judge/checks.ts";
 
 /** The routines of hard mode, by their names in the original exercise. */
@@ -11,7 +12,7 @@ export interface Rule {
 	readonly text: string;
 	/** The checks by which `gimps-node judge` tests this rule in a whole program. */
 	readonly checks: readonly CheckId[];
-	/** The judge's level to which the rule belongs. */
+	/** The level of `gimps-node judge` that covers this rule. */
 	readonly level: number;
 	/** The rules that have to hold before this one can be checked. */
 	readonly needs?: readonly RuleId[];
@@ -110,7 +111,9 @@ export const DONE = `Done: ${REQUIRED_RULES.length} of ${REQUIRED_RULES.length}.
 export type Status = "holds" | "fails" | "waits" | "absent";
 export type Statuses = Readonly<Record<RuleId, Status>>;
 
-/** The rule to work on next. Our bonus rule comes last, so that it never blocks the rules of the original exercise. */
+/**
+ * Returns the failing rule that the student should work on next. The bonus rule is chosen only if no other rule fails.
+ */
 export function firstFailing(statuses: Statuses): Rule | undefined {
 	const failing = ALL_RULES.filter(({ id }) => statuses[id] === "fails");
 	return failing.find(({ isOurs }) => isOurs !== true) ?? failing[0];
@@ -133,13 +136,16 @@ export function isFinishedList(rules: readonly boolean[]): boolean {
 export interface Grade {
 	/** The equivalent level of `gimps-node judge`: one below the lowest level with a failing rule. */
 	readonly level: number;
-	/** For each rule that applies, in order, whether it holds. */
+	/** Whether each applicable rule passes, in the order of ALL_RULES. */
 	readonly rules: readonly boolean[];
 	/** The text of the rule to work on next; "" if all hold. */
 	readonly next: string;
 }
 
-/** The level for a correct function, since a real node that runs it passes all of the judge's levels. */
+/**
+ * The level of `gimps-node judge` that is credited to a function with no failing rule. A real node that runs such a
+ * function passes levels 1 to 7.
+ */
 const TOP_LEVEL = 7;
 
 export function gradeOf(statuses: Statuses): Grade {

@@ -1,9 +1,9 @@
-// A Trace records one run of a simulated network (base-network.ts, challenge-network.ts), so that the page can play it
-// back and look inside its nodes. Nodes are numbered from 0, and times are virtual milliseconds. Each list is in the
-// order of time.
+// A Trace records one run of a simulated network (base-network.ts, challenge-network.ts), so that the exercise page can
+// play it back and look inside its nodes. Nodes are numbered from 0, and times are virtual milliseconds. Each list is
+// in chronological order.
 import type { Message } from "../../protocol/respond.ts";
 
-/** The id of node 0. */
+/** The id of the first simulated node. Node number n has the id FIRST_ID + n. */
 export const FIRST_ID = 5_001;
 /** The size of the exercise's network. */
 export const NODE_COUNT = 12;

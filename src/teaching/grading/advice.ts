@@ -26,7 +26,8 @@ export function adviceOf(report: Report): Advice {
 		const bonus = hasHardMode ? [{ ...status, label: "Bonus" }] : rest.map(({ text }) => ({ label: "Optional", text }));
 		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
 	}
-	// Show the call that breaks the bonus rule only as the first hint. In the details it would look like a failure.
+	// Put the failing call for the bonus rule into the first hint. Shown up front, it would suggest that the student has
+	// not finished.
 	const call = rest.map(({ label, text }) => `${label}: ${text}`).join("\n");
 	return { ...done, details: [status, ...LATER_STEPS, ...printed], hints: [call, ...hints] };
 }

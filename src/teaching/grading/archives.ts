@@ -26,7 +26,7 @@ export class FilesWithArchives {
 	readonly withUnknownCodePage: string[] = [];
 	readonly #source: FileSource;
 	readonly #download: string;
-	/** The totals of each listed archive, by path. */
+	/** The entry count and unpacked size of each archive read so far, by path, for enforcing the size limits. */
 	readonly #totals = new Map<string, Totals>();
 	/** The open archives, by path. Only those that contain the most recently used path stay open. */
 	readonly #opened = new Map<string, Archive>();
@@ -99,7 +99,8 @@ export class FilesWithArchives {
 		this.#totals.set(path, { entries: 0, codeBytes: 0, innerBytes: 0 });
 		const around = this.#archivesAround(`${path}/`);
 		if (around.length > LIMITS.nesting) throw exceeds(`${LIMITS.nesting} nested archives`);
-		// The archive of the whole class has no overall quota, so that one student cannot exhaust it for the others.
+		// Count the sizes against every enclosing archive except the one that holds the whole class. Otherwise one student
+		// could use up everyone's quota.
 		const totals = around.filter((each) => each !== this.#download).map((each) => this.#totals.get(each)!);
 		charge(totals, "innerBytes", innerBytes, LIMITS.innerBytes, `${inMb(LIMITS.innerBytes)} of inner archives`);
 

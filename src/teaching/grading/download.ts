@@ -1,5 +1,7 @@
-// Reads a class's submissions (the "download", a folder or zip archive) into rows to grade. Both the CLI and the
-// grading page use it.
+// The first stage of grading, for both the CLI and the grading page. It opens a "download" (the folder or zip archive
+// with a class's submissions), divides it into students (students.ts), and reads each student's solutions
+// (student-work.ts). The optional "template" is the set of files that the lecturer gave to every student; unchanged
+// copies of them earn no points.
 import { FilesWithArchives } from "./archives.ts";
 import { hasStandardName, isDocument, parsePlatformName, PLATFORMS } from "./file-names.ts";
 import { type FileSource, isOtherArchive, isRoster, isZip, NOT_A_ZIP } from "./file-source.ts";
@@ -98,7 +100,8 @@ export async function readClass(
 }
 
 /**
- * Whether a submission is unchanged from the template. A starter that imports the student's own code counts as changed.
+ * Whether a submission is just a copy of a file in the lecturer's template. Unedited starter code counts as changed if
+ * it imports code that the student wrote.
  */
 function isUnchanged(submission: Download["submission"], template: Template | undefined): boolean {
 	if (template === undefined || submission === undefined || "reason" in submission) return false;
@@ -158,7 +161,8 @@ export function refuseUnknownFile(path: string): void {
 }
 
 /**
- * Throws DownloadError if the download is unreadable, or merely wraps one unreadable archive that is not a student's.
+ * Throws DownloadError if the chosen folder or archive is unreadable. Also throws if all it contains is one unreadable
+ * archive, unless that is named as a student's submission.
  */
 function refuseUnreadable(tree: Entry): void {
 	const [only, second] = leavesOf(tree);
@@ -172,7 +176,7 @@ function describeCodePage([first, ...others]: readonly string[]): string {
 	return `Some names in ${where} are in an unknown code page, so some characters may be wrong.`;
 }
 
-/** The sentences that a lecturer should read before the grades. */
+/** Returns the introduction to the grade table: the number of students found, and the assumptions made. */
 export function describeClass({ studentCount, notes }: ClassWork): string[] {
 	return [`Found ${studentCount} ${studentCount === 1 ? "student" : "students"}.`, ...notes];
 }

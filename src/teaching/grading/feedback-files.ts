@@ -36,7 +36,10 @@ export async function feedbackFiles(rows: readonly Row[]): Promise<Files> {
 	return files;
 }
 
-/** Explains the bulk upload, if there is one, and lists the students that it will not reach. */
+/**
+ * Returns instructions for uploading all feedback files to Moodle or Canvas at once, and lists the students that this
+ * would miss. Empty for other platforms.
+ */
 export function describeUpload(rows: readonly Row[]): string[] {
 	if (rows.every(({ student }) => student.uploads.length === 0)) return [];
 	const folders = new Set(rows.flatMap((row) => uploadPathOf(row).split("/").slice(0, -1)));

@@ -42,8 +42,8 @@ const COMMON_WORDS = [
 const COMMON_WORD = new RegExp(String.raw`(?<![\p{L}\p{N}])(?:${COMMON_WORDS})(?:[ _(-]*\d\d?)?(?![\p{L}\p{N}])`, "gu");
 const BACKUP_WORD = new RegExp(String.raw`(?<!\p{L})(?:${BACKUP_WORDS})(?!\p{L})`, "iu");
 /**
- * Matches the suffix that browsers and Canvas add to a name that is taken: " (1)", "-1", and from the ninth upload a
- * UUID.
+ * Matches the suffix that browsers and Canvas add to a duplicate file name: " (1)", "-1", or a UUID (from the ninth
+ * upload on).
  */
 const COPY_MARK = /(?:-[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|-(\d\d?)| ?\((\d+)\)){1,4}(?=(?:\.\w+)+(?:$|\/))/;
 const VERSION_NUMBER = /[ _-]?(?<![a-z])(?:attempt|version|v)[ _-]?(\d\d?)(?!\d)/i;

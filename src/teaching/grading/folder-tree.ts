@@ -1,6 +1,8 @@
 // Reads a class's submissions (a folder or zip archive) into a tree of entries, and marks the files that may be
 // solutions. The tree omits clutter such as node_modules, and the files that came with a cloned repository. A zip
-// archive is represented as a folder whose path has no trailing slash.
+// archive is represented as a folder whose path has no trailing slash. A solution is a file that provides the function
+// `respond`. The template is the set of files that the lecturer gave out: "starter" code to fill in, and other
+// "handouts".
 import { decodeSource } from "../../common/text-encoding.ts";
 import { starterOf } from "../exercise/functions.ts";
 import type { Code, Language } from "../exercise/languages.ts";
@@ -17,7 +19,10 @@ export interface Entry {
 	/** A folder's or archive's entries; null for a file. */
 	readonly children: readonly Entry[] | null;
 	readonly isClone?: true;
-	/** Whether this is an extra file or subfolder of the template, and so must not be mistaken for a student. */
+	/**
+	 * Whether this file or subfolder is supporting material from the lecturer, and so must not be mistaken for a
+	 * student's submission.
+	 */
 	readonly isFromTemplate?: boolean;
 	/** Set if this file has the same content as a source file of the lecturer's template. */
 	readonly unchanged?: "starter" | "handout" | undefined;
@@ -31,7 +36,7 @@ export interface Entry {
 	readonly source?: Code;
 }
 
-/** A student's file, with the details parsed from the name that a learning platform may have given it. */
+/** A file of one student, with the version and upload details that were parsed from its name. */
 export interface OwnFile extends Entry {
 	/** The file's path within the student's work, as it was before the upload. */
 	readonly name: string;
@@ -53,7 +58,7 @@ export interface OwnFile extends Entry {
 	 * Canvas does.
 	 */
 	readonly upload: number;
-	/** Whether the same attempt has a later version of this file. */
+	/** Whether the student handed in a later version of this file in the same submission attempt. */
 	readonly isSuperseded: boolean | undefined;
 }
 

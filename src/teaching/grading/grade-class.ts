@@ -9,7 +9,7 @@ import type { Submission, Unreadable } from "./submissions.ts";
 export type Grade = (submission: Submission | Unreadable) => Promise<Report>;
 
 interface Dependencies {
-	/** One grader for each student that is graded concurrently. */
+	/** The pool of graders. Its size determines how many students are graded concurrently. */
 	readonly graders: readonly Grade[];
 	/** Stops grading immediately. Students without a result then count as not graded. */
 	readonly signal: AbortSignal;
@@ -70,7 +70,10 @@ function interruptedRow({ student, solutions }: Work): Row {
 	return { ...notGradedReport(submission.file, cause), student, name, others: [], notice: "" };
 }
 
-/** Compares two reports by score. An ungraded solution ranks above one that passes no rule, since it may be better. */
+/**
+ * Compares two reports by score. A solution that could not be graded ranks above one that scored 0, since it might be
+ * correct.
+ */
 function compareScores(a: Report, b: Report): number {
 	const [heldByA, heldByB] = [countHeld(a), countHeld(b)];
 	return (
@@ -84,7 +87,7 @@ function describeScore(report: Report): string {
 	return `${report.file} (${required} of ${REQUIRED_RULES.length}${bonus === 0 ? "" : `, bonus ${bonus}`})`;
 }
 
-/** A note for each row whose grade depends on which of the student's files counts. */
+/** Returns a note for each student who handed in solutions with different scores, saying which one was counted. */
 export function describeChoices(rows: readonly Row[]): string[] {
 	return rows.flatMap((row) => {
 		const worse = row.others.filter((other) => compareScores(row, other) !== 0);

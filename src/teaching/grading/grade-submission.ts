@@ -16,7 +16,7 @@ import type { Submission } from "./submissions.ts";
 
 export interface Job {
 	readonly submission: Submission;
-	/** Whether to compute hints, which needs experiments on the code and can take several seconds. */
+	/** Whether to compute hints. That means trying out fixes on the student's code, which can take several seconds. */
 	readonly wantsHints: boolean;
 	/**
 	 * The student's routines that had to be stopped in an earlier run of this submission. They are skipped, and their
@@ -33,7 +33,7 @@ export type WorkerMessage =
 			readonly findings: Partial<Findings>;
 			readonly hasTimedOut: boolean;
 	  }
-	/** The worker cannot go on. That is the submission's fault only if its code has started to run. */
+	/** The worker has failed. The submission is blamed only if its code had already started to run. */
 	| { readonly type: "broken"; readonly reason: string };
 
 interface Dependencies {
@@ -151,7 +151,7 @@ function findingsOf(outcome: Outcome, { submission, wantsHints }: Job): Omit<Fin
 		title: withCause(title.replace(/^Line \d+: /, ""), submission),
 		line,
 		details,
-		// Later hints depend on the search for a fix (repair.ts), so keep only the first hint if that search was skipped.
+		// Unless hints were requested, keep only the first one. The others need repair.ts, which was not run.
 		hints: hints.slice(0, wantsHints ? undefined : 1),
 	};
 }

@@ -35,8 +35,8 @@ export class Grader {
 	}
 
 	/**
-	 * Adds hints to a report. They come from experiments on changed copies of the code, which are slow and may hang. So
-	 * they get a run of their own, which cannot change the verdict.
+	 * Adds hints to a report. Finding them means trying out fixes on the student's code, which is slow and may hang, so
+	 * it is done in a separate run that cannot change the grade.
 	 */
 	async withHints(submission: Submission | Unreadable, report: Report): Promise<Report> {
 		if ("reason" in submission || !Object.values(report.statuses).includes("fails")) return report;

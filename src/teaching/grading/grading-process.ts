@@ -20,8 +20,8 @@ export type ProcessMessage =
 
 const THREAD = new URL(`./grading-thread${extname(import.meta.url)}`, import.meta.url);
 /**
- * The memory that the process may use for Node, Python and garbage, excluding a submission. Above this, the process is
- * replaced.
+ * The most memory that this process may still hold after grading a submission. If it holds more, the parent replaces
+ * it.
  */
 const OWN_BYTES = 384 * 2 ** 20;
 /**
@@ -30,8 +30,8 @@ const OWN_BYTES = 384 * 2 ** 20;
  */
 const MAX_THREAD_BYTES = (MAX_MEMORY_MIB + 256) * 2 ** 20;
 /**
- * How long to wait for a grading thread to end. One that is stuck in a built-in function never does, and the parent
- * then ends this process.
+ * How long to wait for a grading thread to terminate. A thread that is stuck in a built-in function cannot be
+ * terminated, so after this time the parent kills the whole process.
  */
 const THREAD_END_TIMEOUT_MS = 2_000;
 const MEMORY_POLL_INTERVAL_MS = 50;

@@ -43,7 +43,10 @@ else {
 	await checker.check(job);
 }
 
-/** Moves the snapshot's buffers out of this thread before any code of a student runs. That saves copying 40 MB. */
+/**
+ * Hands Python's memory snapshot to the parent thread before any student code runs. Its buffers are transferred, which
+ * saves copying 40 MB.
+ */
 function transferToParent(python: PythonSnapshot): void {
 	post(python, buffersOf(python));
 }

@@ -12,8 +12,8 @@ import { normalize } from "./template.ts";
 const REVISION = /(^|\/)respond[ _-]*(final|fixed|new|v?\d+)[^/]*$/i;
 
 /**
- * Finds the handouts: files other than the main answer that at least two students have in identical form. Returns the
- * paths of all copies, and one note per handout.
+ * Finds the files that the lecturer probably handed out: those that at least two students submitted in identical form,
+ * besides their main solution. Returns the paths of all copies, and one note per handout.
  */
 export function findHandouts(students: readonly Student[]): { paths: Set<string>; notes: string[] } {
 	const works = students.map(({ files }) => files.filter(mayBeGraded)).filter((files) => files.length > 0);
@@ -26,7 +26,7 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 	for (const copies of byContent.values()) {
 		if (copies.length < 2 || copies[0]!.file.respond === "starter") continue;
 		const additional = copies.filter(({ file, work }) => isAdditional(file, work, countCopies));
-		// Also match copies by file name, to cover a student who submitted nothing but the handout.
+		// A copy with the same distinctive file name counts as a handout too, even if the student submitted nothing else.
 		const names = new Set(additional.map(({ file }) => file.plain));
 		const handouts = copies.filter(
 			(copy) => additional.includes(copy) || (names.has(copy.file.plain) && !hasGenericName(copy.file.name)),
@@ -44,8 +44,8 @@ export function findHandouts(students: readonly Student[]): { paths: Set<string>
 }
 
 /**
- * Sets `isFromTemplate` on extra files that appear, with the same name and content, next to the main solution in
- * several folders. This runs before the students are identified, so that such files are not mistaken for other people's
+ * Sets `isFromTemplate` on files that probably came from the lecturer, because several folders have an identical copy
+ * with the same name next to their main solution. Otherwise such a file could later be mistaken for another student's
  * work.
  */
 export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
@@ -67,16 +67,17 @@ export function markTemplateFiles(trees: readonly Entry[]): Entry[] {
 	return trees.map(mark);
 }
 
-/** Whether another of the student's files is more likely to be the main answer. */
+/** Whether `file` is an extra, because another file in the student's `work` is more likely to be the main solution. */
 function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (file: OwnFile) => number): boolean {
 	const isAnswerName = (name: string): boolean => hasStandardName(name) || REVISION.test(name);
-	// Next to an untouched starter (ours, or the lecturer's own), solution.py is the answer, but flooding.py is not.
+	// A file with a generic name such as solution.py outranks unedited starter code. One with a specific name such as
+	// flooding.py does not.
 	const isNamedLikeAnswer = hasGenericName(file.name.slice(wrapperOf(work).length));
 	const isStarter = (other: OwnFile): boolean => other.respond === "starter" || countCopies(other) >= countCopies(file);
 	const rivals = work.filter(
 		(other) => isSolution(other) && other.attempt === file.attempt && !(isStarter(other) && isNamedLikeAnswer),
 	);
-	// The sort is stable, so `file` wins a tie.
+	// Pick the likeliest main solution. `file` is listed first, so that it wins a tie.
 	const [main] = ranked(
 		[file, ...rivals],
 		[
@@ -90,7 +91,10 @@ function isAdditional(file: OwnFile, work: readonly OwnFile[], countCopies: (fil
 	return main !== file && main!.series !== file.series;
 }
 
-/** Whether the student's other files are untouched starters, and this one is not named or filed like an example. */
+/**
+ * Whether `file` is the student's only real solution: all other files are unedited starter code, and its path does not
+ * suggest an example.
+ */
 function isOnlyAnswer(file: OwnFile, work: readonly OwnFile[]): boolean {
 	const name = file.name.slice(wrapperOf(work).length);
 	const isLikeExample = isBackup(name) || /\/|demo|lecture|sample/i.test(name);

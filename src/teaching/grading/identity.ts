@@ -1,5 +1,9 @@
-// Determines each student's name and learning-platform id from the names of the submitted files, for the table, the CSV
-// and the feedback.
+// Determines each student's name and id, for the grade table, the CSV and the feedback files. Learning platforms
+// (Canvas, Moodle, Blackboard, Gradescope) encode them in the file names of a download, or list them in a roster file.
+// Such a generated file name, once parsed, is called a label here. Without a label or a roster, the student's name is
+// guessed from the path.
+//
+// For Canvas and Moodle, this file also derives the paths under which feedback can be uploaded in bulk.
 import { ownerIn, parsePlatformName, type Platform, withoutExtension } from "./file-names.ts";
 import { isOtherArchive, isZip } from "./file-source.ts";
 import type { Rosters } from "./rosters.ts";
@@ -35,6 +39,7 @@ export interface Origin {
 	readonly rosters: Rosters;
 }
 
+/** A file or folder name (`text`) that a learning platform generated, with its parsed parts and its parent `folder`. */
 type Label = NonNullable<ReturnType<typeof parsePlatformName>> & {
 	readonly text: string;
 	readonly folder: string;
@@ -63,8 +68,8 @@ export function formatIdentity({ name, id }: Pick<Identity, "name" | "id">): str
 }
 
 /**
- * Returns an identity for each origin. `isPathList` means that the user listed several paths, such as ann/respond.py
- * and bob/respond.py, so a parent folder may be what identifies a student.
+ * Identifies each student from the paths of their work. `isPathList` means that the user listed several paths, such as
+ * ann/respond.py and bob/respond.py, so a parent folder may be what identifies a student.
  */
 export async function identify(origins: readonly Origin[], isPathList: boolean): Promise<Identity[]> {
 	const allSegments = origins.map(({ paths }) => segmentsOf(paths[0]!));
@@ -82,7 +87,9 @@ export async function identify(origins: readonly Origin[], isPathList: boolean):
 	return identities;
 }
 
-/** The names that the platform gave to the student's files, the latest upload first. */
+/**
+ * Parses the file and folder names that a learning platform generated for one student. The latest upload comes first.
+ */
 function labelsOf({ paths, platforms }: Origin, sharedDepth: number): Label[] {
 	const labels = paths.flatMap((path) =>
 		segmentsOf(path).flatMap((text, depth, segments) => {
@@ -146,8 +153,8 @@ function fromCanvas(labels: readonly Label[]): Identity {
 }
 
 /**
- * The file extension for feedback on a Canvas upload; undefined if no format fits. Canvas renames the feedback to the
- * upload's file name, so it can be opened only if both have the same format.
+ * Chooses the format of the feedback for a file submitted to Canvas; undefined if none fits. Canvas gives the feedback
+ * the submitted file's name, so the student can open it only if the formats match.
  */
 function feedbackExtension({ original, upload, isFolder }: Label, all: readonly Label[]): "txt" | "zip" | undefined {
 	if (all.some((other) => other.upload === upload && isOtherArchive(other.original))) return undefined;
@@ -179,7 +186,7 @@ function nameFromPath(path: string, allSegments: readonly string[][], sharedDept
 	const segments = segmentsOf(path);
 	const isPersonal = (segment: string): boolean => {
 		const count = allSegments.filter((each) => each.includes(segment)).length;
-		// A name shared by just two students still counts as personal, unless they are the whole class.
+		// A name is too common to identify a student if everyone uses it, or if a majority of at least three students does.
 		const isCommon = count === allSegments.length || count > Math.max(2, allSegments.length / 2);
 		return ownerIn(segment) !== "" && !isCommon;
 	};

@@ -23,8 +23,8 @@ export const ARCHIVE_LIMITS = {
 	/** The combined size of a student's archive and its nested archives. A built clone takes 230 MB. */
 	innerBytes: 2e9,
 	/**
-	 * The memory limit for the parts of a compressed nested archive that stay unpacked: its source files and any archives
-	 * inside it.
+	 * The most bytes kept in memory from one compressed nested archive. Its source files and inner archives count towards
+	 * this.
 	 */
 	keptBytes: 200e6,
 	nesting: 4,

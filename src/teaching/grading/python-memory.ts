@@ -10,7 +10,7 @@ declare const WebAssembly: { readonly Memory: { readonly prototype: Memory } };
 
 const MIB = 2 ** 20;
 const PAGE_BYTES = 2 ** 16;
-/** The allowance above the memory limit, because Emscripten requests up to this much more than it needs. */
+/** How far Python's heap may grow beyond the memory limit. Emscripten requests up to this much more than it needs. */
 const RESERVE_MIB = 96;
 /** A heap above this size counts as large. It is several times what the interpreter needs for an ordinary solution. */
 const LARGE_MIB = 100;

@@ -13,7 +13,7 @@ const ADVICE = s.object({
 	title: s.text(),
 	/** The line of the error, in the main file. */
 	line: s.numberOrNull(),
-	/** The call that shows the problem, and what to do. */
+	/** Labelled lines of feedback, such as the failing call and the advice on fixing it. */
 	details: s.list(s.object({ label: s.text(), text: s.text() })),
 	/** The hints, from least to most revealing. */
 	hints: s.list(s.text()),
@@ -27,7 +27,7 @@ export type Report = Findings & {
 	readonly isGraded: boolean;
 };
 
-/** A student's row: the report on the best of their solutions. */
+/** One row of the grade table: a student, and the report on their best solution. */
 export type Row = Report & {
 	readonly student: Identity;
 	/** The path of the best solution within the student's work; "" if there is none. */
@@ -48,7 +48,7 @@ export function parseReport(file: string, findings: unknown): Report {
 	return { file, isGraded: true, ...s.parse(ADVICE, findings), statuses: Object.fromEntries(statuses) as Statuses };
 }
 
-/** The report on code that had to be stopped. */
+/** Builds the report for a submission that had to be stopped, with `title` as the error message. */
 export function failureReport(file: string, title: string): Report {
 	return parseReport(file, { isError: true, title });
 }

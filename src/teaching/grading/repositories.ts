@@ -7,14 +7,17 @@ export interface Repository {
 	/** Matches the paths that identify a folder as a clone of the repository. */
 	readonly landmark: RegExp;
 	readonly isUpstreamFile: (path: string) => boolean;
-	/** The repository's file that students may fill in. */
+	/** The path of the starter file in which students may have written their solution. */
 	readonly skeleton: string;
 }
 
 const OUR_FILES = /^(archives|bin|coverage|dist|docs|src\/[^/]+|test)\/|^vitest\.config\.ts$/;
 const OUR_SOLUTIONS = /(^|\/)test\/(\w+\/)?judge\/solutions\//;
 const RESPOND_FILE = /\/respond\.\w+$/;
-/** The respond files that come with this repository. Any other is a student's, even in one of our folders. */
+/**
+ * Matches the paths at which gimps-node itself has files named respond.*. Such a file anywhere else in a clone is the
+ * student's.
+ */
 const OUR_RESPOND_FILES = /^(archives|coverage|dist|test\/[^/]+)\/|^src\/protocol\/respond\.ts$/;
 
 export const REPOSITORIES: readonly Repository[] = [

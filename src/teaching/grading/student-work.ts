@@ -2,6 +2,9 @@
 // resolved by the file names from before the upload, which a learning platform may have changed. All distinct solutions
 // are graded, whatever their names, and the best one counts (grade-class.ts). The others are listed in the student's
 // row of the grade table.
+//
+// The template is the set of files that the lecturer gave out. It consists of starters, which students fill in, and
+// handouts, such as examples. An attempt is one round of submitting, on platforms that keep several.
 import {
 	hasStandardName,
 	isBackup,
@@ -41,7 +44,9 @@ export interface Solution {
 	readonly submission: Submission | Unreadable;
 	/** The solution's path within the student's work. */
 	readonly name: string;
-	/** Whether the file is clearly meant as a solution. Other files are mentioned only if they have the best score. */
+	/**
+	 * Whether the file is clearly meant as a solution. If not, the grade table mentions it only if it has the best score.
+	 */
 	readonly isMeant: boolean;
 	/** true for an unchanged file of the template, which scores 0 without being run. */
 	readonly isUnchanged?: boolean;
@@ -59,8 +64,8 @@ export interface Work {
 	/** A sentence for each file that was left out, although it might be a solution. */
 	readonly problems: readonly string[];
 	/**
-	 * Notes for the grade table that name files which might have scored higher. They are shown only if the student has
-	 * not finished.
+	 * Notes about other files that might have scored higher. The grade table shows them only if a required rule does not
+	 * pass.
 	 */
 	readonly doubts?: readonly string[];
 }
@@ -83,7 +88,7 @@ const LIKELIEST_FIRST: Ranking = [
 	({ upload }) => upload,
 ];
 
-/** Chooses the main answer: the file that a lecturer expects the score to come from. */
+/** Sort criteria that put a student's main solution first: the file that the lecturer would expect to be graded. */
 const MAIN_FIRST: Ranking = [
 	isSolution,
 	({ name }) => !isBackup(name),
@@ -106,8 +111,8 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 	});
 	const series = Map.groupBy(files.filter(isSource), (file) => file.series);
 	return files.map((file) => {
-		// Files with identical names are not versions of each other: Canvas renames repeated uploads, so they may belong to
-		// different people.
+		// Find the other versions of this file. Skip files with exactly the same name: Canvas would have renamed a second
+		// upload, so they may belong to different people.
 		const others = series
 			.get(file.series)
 			?.filter(({ name, attempt }) => name !== file.name && attempt === file.attempt);
@@ -118,7 +123,10 @@ export function filesOf(entries: readonly Entry[], platforms: readonly Platform[
 
 interface WorkOptions {
 	readonly identity: Identity;
-	/** The paths of the inferred handouts, which can be imported, but are not graded. */
+	/**
+	 * The paths of files that the lecturer appears to have handed out. Solutions may import them, but they are not
+	 * graded.
+	 */
 	readonly handouts: ReadonlySet<string>;
 	readonly template: Template | undefined;
 	readonly gradesAll: boolean;
@@ -221,13 +229,14 @@ export async function readWork(
 }
 
 /**
- * Reclassifies a file that matches the template. An unchanged main file counts as an untouched starter, unless it
- * imports the student's own code.
+ * Decides whether an unchanged file from the lecturer's template counts as unedited starter code. A main file that
+ * imports code written by the student counts as their work instead.
  */
 function resolveStarter(file: OwnFile, { files, helpers }: Student): OwnFile {
 	if (file.unchanged === undefined) return file;
 	const isMain = hasStandardName(file.name);
-	// An example that was copied over the starter scores 0, like the starter itself.
+	// If the student merely copied one of the lecturer's examples over the main file, treat it as starter code, which
+	// scores 0.
 	if (file.unchanged === "handout") {
 		return isMain && !file.name.includes("/") ? { ...file, unchanged: "starter", respond: "starter" } : file;
 	}
@@ -291,7 +300,10 @@ function candidatesAmong(files: readonly OwnFile[]): readonly OwnFile[] {
 	return candidates.length === 0 && sources.length === 1 ? sources : candidates;
 }
 
-/** The files of the latest attempt that has a solution. A starter counts only if nothing else is there. */
+/**
+ * Selects the files to grade: those from the student's latest submission attempt that contains a solution. Unedited
+ * starter code is dropped if there is a real solution.
+ */
 function currentOf(candidates: readonly OwnFile[]): readonly OwnFile[] {
 	const attempts = candidates.some(isSolution) ? candidates.filter(isSolution) : candidates;
 	const latest = Math.max(...attempts.map(({ attempt }) => attempt));

@@ -2,6 +2,9 @@
 // grading page. A student's work is everything that a learning platform has named after one person, or else one file or
 // folder. Even if a guess here is wrong, each solution belongs to exactly one student, and so appears in the table
 // (student-work.ts).
+//
+// A solution is a file that provides the function `respond`. The template is the set of files that the lecturer gave to
+// everyone. The layout (layouts.ts) lets the lecturer override the guesses.
 import {
 	hasStandardName,
 	isBackup,
@@ -79,7 +82,7 @@ function studentOf(entries: readonly Entry[], platforms: readonly Platform[] = [
 	return { platforms, entries, files: filesOf(entries, platforms), helpers: [] };
 }
 
-/** The platforms whose naming patterns apply to this download. */
+/** Returns the learning platforms, such as Moodle, whose file name patterns should be applied to these submissions. */
 export function detectPlatforms(root: Entry, layout: Layout, hasTemplate = false): Platform[] {
 	if (layout !== "auto" && layout !== "files") return PLATFORMS.filter((platform) => platform === LAYOUTS[layout]);
 	const isCanvas = layout === "auto" && fitsCanvas(canvasGroups(root), hasTemplate);
@@ -103,17 +106,17 @@ function labelledIn({ children }: Entry, platforms: readonly Platform[]): { plat
 			const people = inside.filter((each) => each.entries.some(hasWork)).length;
 			const isWhole = inside.flatMap((each) => each.entries.flatMap(leavesOf)).length > leavesOf(entry).length / 2;
 			if (people === 0 && hasWork(entry)) return [];
-			// Platform names in a subfolder count if they show work by at least two people, or if they cover most of its
-			// files and the subfolder has no solution of its own.
+			// Use the students found inside a subfolder if at least two of them have a solution. Also use them if they
+			// account for most of its files, and it has no solution of its own.
 			return people > 1 || (isWhole && !entry.children?.some(isStandardSolution)) ? inside : [];
 		});
 	});
 }
 
 /**
- * Whether these files really are a download from Canvas. Unlike the patterns of other platforms, that of Canvas also
- * matches ordinary names, such as cs_101_1001_ann.py or 2026_01_15_ann.py. In a real download, the student names at the
- * start vary or the original file names at the end repeat, and each user id has one name and usually one solution.
+ * Whether these files really come from Canvas, whose file name pattern also matches ordinary names such as
+ * cs_101_1001_ann.py or 2026_01_15_ann.py. In a real download, each user id has one student name and usually one
+ * solution. Also, either the student names vary or the original file names repeat.
  */
 function fitsCanvas(groups: readonly Entry[][], hasTemplate: boolean): boolean {
 	const labels = groups.map(([first]) => parsePlatformName(first!.name, ["Canvas"])!);
@@ -164,8 +167,8 @@ function isOneStudent(root: Entry): boolean {
 }
 
 /**
- * Whether the chosen folder is one student's copy of the template, even if it has further solutions. Numbered copies
- * such as "respond (1).js" may be downloads from different students, and so may files named after people.
+ * Whether the chosen folder is a single student's project, based on the lecturer's template. It may hold several
+ * solutions, unless their names suggest different authors, as "respond (1).js" or a person's name does.
  */
 function isOneProject(root: Entry): boolean {
 	const children = root.children!;
@@ -182,8 +185,8 @@ function isOneProject(root: Entry): boolean {
 }
 
 /**
- * Separates the entries that each stand for a student (`own`) from helper modules, tests, and other files that name no
- * new student. Solutions in the same folder may share the returned `helpers`, but may not import each other.
+ * Separates the students' submissions in a folder (`own`, one entry per student) from helper modules, tests and other
+ * extras. The submissions may import the returned `helpers`, but not each other.
  */
 function withoutExtras(entries: readonly Entry[], hasSeveral: boolean): { own: Entry[]; helpers: OwnFile[] } {
 	const isBaseCode = (entry: Entry): boolean =>
@@ -236,8 +239,8 @@ function importedBy(importers: readonly Entry[], entries: readonly Entry[]): Ent
 }
 
 /**
- * Lists the files in `entries`, removing anything that looks like a Canvas prefix. Imports then resolve even if the
- * layout is uncertain.
+ * Lists the files in `entries`, stripping any prefix that Canvas may have added to their names. Imports can then be
+ * resolved without knowing whether the files came from Canvas.
  */
 function looseFiles(entries: readonly Entry[]): OwnFile[] {
 	return entries.flatMap((entry) => filesOf([entry], ["Canvas"], entry.name));

@@ -11,7 +11,7 @@ export interface Submission extends Code {
 	/** The path of the submission's main file. */
 	readonly file: string;
 	readonly helpers: Helpers;
-	/** Why an existing imported file is missing from `helpers`; "" if none is missing. */
+	/** If an imported file exists but was left out of `helpers`, the reason; otherwise "". */
 	readonly omission: string;
 	/** Whether an imported file could not be read, in which case failing code may still be correct. */
 	readonly isIncomplete: boolean;

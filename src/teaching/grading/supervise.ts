@@ -43,14 +43,14 @@ export interface Run {
 	 * loading, and null if the code was not stopped.
 	 */
 	readonly stoppedIn: string | null;
-	/** Whether the worker has finished its job, so the process or frame around it can start another worker. */
+	/** Whether the worker finished normally, so that its host process or iframe can be reused for the next submission. */
 	readonly isReusable: boolean;
 }
 
 interface Dependencies {
 	/** Sends the job to a worker. */
 	readonly start: (listener: WorkerListener) => void;
-	/** Returns how much time the worker has had since the last call. */
+	/** Returns the running time to charge to the worker since this function was last called. */
 	readonly elapsedMs: () => number;
 	/** Called when the worker enters another of the student's functions; "" stands for loading the file. */
 	readonly onEnter?: (name: string) => void;
@@ -82,8 +82,8 @@ export async function gradeWith(submission: Submission | Unreadable, run: (job: 
 }
 
 /**
- * Returns the unavailable module that made a submission fail, since such code may well be correct. Imports in bonus
- * routines are ignored: they cost only the bonus.
+ * If a submission failed because it imports a module that the grader lacks, returns the module's name. Such code may
+ * well be correct. A failed import in bonus code is ignored, since it costs only the bonus.
  */
 function missingModuleIn({ isError, title, statuses }: Report): string | undefined {
 	const isInBonus = isFinished(statuses) || HARD_RULES.some(({ routine }) => title.endsWith(`(in ${routine})`));
@@ -96,7 +96,9 @@ function missingModuleIn({ isError, title, statuses }: Report): string | undefin
  */
 export function supervise({ file, language }: Submission, { start, elapsedMs, onEnter }: Dependencies): Promise<Run> {
 	const { promise, resolve, reject } = Promise.withResolvers<Run>();
-	/** The current call: undefined until the student's code runs, and null while its file is loading. */
+	/**
+	 * The running call of the student's code: undefined before any of that code runs, and null while its file is loading.
+	 */
 	let call: unknown;
 	let callMs = 0;
 	let totalMs = 0;

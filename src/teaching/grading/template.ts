@@ -30,8 +30,8 @@ export function normalize(code: string): string {
 }
 
 /**
- * Reads the template. Rejects with a GradingError unless all its code is readable, because a missed file would earn
- * points.
+ * Reads the files that the lecturer gave to every student. Rejects with a GradingError if any of their code is
+ * unreadable, because students could otherwise earn points for an unchanged copy of it.
  */
 export async function readTemplate({
 	tree,
@@ -75,7 +75,8 @@ export function applyTemplate(entry: Entry, template: Template, isBesideAnswer =
 		const children = entry.children.map((child) =>
 			applyTemplate(child, template, hasAnswer && child.children !== null),
 		);
-		// A folder whose name is not from the template belongs to a student, even if all its files are unchanged.
+		// A folder counts as the lecturer's only if its name is in the template too. Otherwise it is a student's, even if
+		// all its files are unchanged.
 		return { ...entry, children, isFromTemplate: hasTemplateName && hasOnlyTemplateSolutions(children) };
 	}
 	if (entry.source === undefined) return { ...entry, isFromTemplate: hasTemplateName };

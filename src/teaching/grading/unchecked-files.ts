@@ -9,7 +9,7 @@ import { normalize, type Template } from "./template.ts";
 export interface UncheckedFiles {
 	/** The files that look like a solution by their name, type or text, such as respond.txt or a notebook. */
 	readonly solutions: readonly OwnFile[];
-	/** The remaining reports and screenshots. */
+	/** The other files that cannot be run, such as written reports and screenshots. */
 	readonly documents: readonly OwnFile[];
 }
 

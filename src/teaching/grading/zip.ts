@@ -1,5 +1,6 @@
 // Reads one zip archive with zip.js: its directory, its files, and the archives inside it. Every failure becomes an
-// ArchiveError that names the cause.
+// ArchiveError that names the cause. archives.ts uses it to read students' submissions. A large compressed archive
+// inside another is not held in memory whole: only the byte ranges that grading needs are kept (archive-bytes.ts).
 import { type FileEntry, Reader, ZipReader } from "@zip.js/zip.js/lib/zip-core-custom.js";
 import { type Bytes, bytesOfPieces, keepRanges, NotKeptError, type Range, sliceOf } from "./archive-bytes.ts";
 import { foldersOf, isClutter, isRoster, isZip, mayContainCode } from "./file-source.ts";
@@ -13,10 +14,10 @@ export interface Archive {
 	readonly folders: ReturnType<typeof foldersOf>;
 	/** Where each entry begins, in ascending order. */
 	readonly offsets: readonly number[];
-	/** Where the data of the last entry ends, or a little earlier. The directory follows. */
+	/** A close lower bound on the offset at which the files' data ends and the zip's central directory begins. */
 	readonly dataEnd: number;
 	readonly hasUnknownCodePage: boolean;
-	/** How many bytes are held in memory, if the archive had to be unpacked but was too large to keep whole. */
+	/** For a nested archive that is too large to keep in memory whole, the size of the parts that were kept. */
 	readonly keptBytes?: number;
 }
 
@@ -26,8 +27,8 @@ export class ArchiveError extends Error {}
 /** Entries with longer paths are skipped, since no file system supports them. */
 const MAX_PATH_CHARACTERS = 4_096;
 /**
- * How many bytes at the end of a compressed nested archive are kept to read its directory. A smaller archive is kept
- * whole.
+ * How many bytes to keep from the end of a compressed nested archive, where its central directory is. A smaller archive
+ * is kept whole.
  */
 const TAIL_BYTES = 32e6;
 /**
@@ -35,7 +36,7 @@ const TAIL_BYTES = 32e6;
  * and searches this far from the end for its directory.
  */
 const EDGE_BYTES = 2 ** 17;
-/** The header before each file's data: its length without the name and extra field, and where their lengths are. */
+/** The layout of a zip local file header: its signature, its fixed size, and the offsets of its two length fields. */
 const LOCAL_HEADER = { signature: "PK\u0003\u0004", bytes: 30, nameLengthAt: 26, extraLengthAt: 28 };
 const METHODS = { stored: 0, deflate: 8, deflate64: 9 };
 
@@ -45,7 +46,7 @@ const READER_OPTIONS = {
 	checkCrc32: true,
 	// Unsafe file names are harmless here, because nothing is written to disk.
 	filenameValidation: "tolerant",
-	// Windows PowerShell writes backslashes.
+	// Convert backslashes, which Windows PowerShell writes as path separators in zip archives.
 	normalizeFilename: (name: string) => name.replaceAll("\\", "/"),
 } as const;
 

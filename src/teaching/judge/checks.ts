@@ -1,6 +1,7 @@
 // The checks of levels 1 to 7 of the judge, the conformance test for nodes that users write in the course
 // (docs/course). Each has a public id, a level, the rule that it tests, and the section of docs/protocol/base.md that
-// explains the rule. Their code is in levels/, and for "always" in judge.ts.
+// explains the rule. The checks are grouped into trials (test scenarios), which are implemented in levels/. The group
+// "always" applies to every trial, and is implemented in judge.ts.
 
 /**
  * The chapters of the course that these checks cover, in order. Each is one level, except that level 5 has two parts;

@@ -141,7 +141,7 @@ export class FakeLink {
 		return this.sendUnanswerable(msg_type, fields);
 	}
 
-	/** Like send(), but the node owes no answer, even to a PING. */
+	/** Like send(), but a PING sent this way is not counted as awaiting a PONG. */
 	sendUnanswerable(msg_type: string, fields?: Fields): Entry {
 		const text = JSON.stringify(this.createMessage(msg_type, fields));
 		return this.write(`${text}\n`, text);

@@ -43,8 +43,8 @@ const INVARIANTS: Readonly<Record<InvariantId, (sent: readonly Entry[], nodeId: 
 			assert((messageOf(entry)?.msg_forwarder ?? id) === id, `msg_forwarder is not ${id}, its port`, entry);
 		}
 	},
-	// Only PINGs and PONGs are compared, since a forwarded PRIME keeps its old msg_id. Their order is known only within
-	// one link.
+	// Checks that msg_id increases on each link; the order across links is unknown. PRIMEs are skipped, since a forwarded
+	// one keeps its original msg_id.
 	counter: (sent) => {
 		const pingsAndPongs = sent.filter((entry) => ["PING", "PONG"].includes(messageOf(entry)?.msg_type ?? ""));
 		for (const entries of Map.groupBy(pingsAndPongs, ({ link }) => link).values()) {
@@ -65,7 +65,9 @@ interface JudgeOptions extends Omit<TrialOptions, "firstPort"> {
 
 export interface Verdict {
 	readonly checks: readonly (Check & { readonly id: CheckId; readonly outcome: Outcome })[];
-	/** The node processes from the trials in which a check did not pass. Failed INVARIANTS don't count. */
+	/**
+	 * The processes of the user's node from each test scenario in which a check (other than the INVARIANTS) did not pass.
+	 */
 	readonly failedNodes: readonly NodeUnderTest[];
 }
 
@@ -88,7 +90,8 @@ export async function judge(options: JudgeOptions): Promise<Verdict> {
 		while (firstPorts.length < names.length) firstPorts.push(await ports.row());
 		const running = names.map(async (name, index) => {
 			const ids = wantedChecks(name);
-			// A trial ends early once its wanted checks have an outcome, unless the invariants need all its messages.
+			// Stop the scenario as soon as all requested checks have an outcome. If INVARIANTS were requested too, let it
+			// finish, since they examine every message.
 			const done = new AbortController();
 			const onOutcome = (id: CheckId, outcome: Outcome): void => {
 				setOutcome(id, outcome);

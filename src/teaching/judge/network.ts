@@ -24,7 +24,7 @@ const BROADCAST_HOPS = 12;
  * indices, from 0.
  */
 const ORIGINS = [3, 10, 17, 24, 6];
-/** The node that is down during each broadcast of the churn phase. */
+/** The indices of the nodes to kill in the churn phase, one for each broadcast. */
 const VICTIMS = [1, 6, 11, 16, 21];
 /**
  * The time between the warm-up broadcasts, one from each node. They let the nodes learn of each other, as in a network
@@ -33,7 +33,10 @@ const VICTIMS = [1, 6, 11, 16, 21];
 const WARM_UP_INTERVAL_MS = 150;
 /** After the warm-up, how long the nodes get to connect to the peers that they have learned of. */
 const CONNECT_MS = 6_000;
-/** How long a broadcast may take. With churn, nodes that missed it get enough time to recover it after a later PING. */
+/**
+ * The time limit for a broadcast to reach all nodes. It is longer with churn, so that a node that missed the broadcast
+ * can catch up after a later PING.
+ */
 const TIMEOUT_MS = { undisturbed: 3_000, churn: 12_000 } as const;
 /** A broadcast that has reached all nodes is over when it has caused no message for this long. */
 const QUIET_MS = 500;
@@ -68,7 +71,7 @@ interface LevelResult {
 	/** The value measured for the user's node. */
 	readonly yours: string;
 	/**
-	 * For comparison: the figures of gimps-node (--search alone), and of a plain flood over a full mesh
+	 * Reference values: `ours` for gimps-node with `--search alone`, and `flood` for plain flooding over a full mesh
 	 * (test/teaching/judge/solutions/node.py).
 	 */
 	readonly ours: string;
@@ -96,8 +99,8 @@ interface NetworkOptions {
 }
 
 /**
- * Returns the result of each level, and in `saw` one line for each broadcast, followed by any advice. Always kills the
- * nodes that it started.
+ * Runs levels 8 to 11 and returns their results. `saw` has a line of text about each broadcast, followed by any advice.
+ * Always kills the nodes that it started.
  */
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
 	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
@@ -195,7 +198,7 @@ class TestNetwork {
 	async #startNode(id: number): Promise<void> {
 		const peers = initialPeers(id - this.#firstId, NODE_COUNT, INITIAL_LINKS).map((index) => this.#firstId + index);
 		const isReachable = (peer: number): boolean => !nodesCutOffFrom(id, this.#cutLinks).includes(peer);
-		// A restarted node needs at least one peer whose link is not cut.
+		// If the links to all of a restarted node's peers are cut, give it one more peer that it can reach.
 		if (!peers.some(isReachable)) peers.push(...[...this.#running.keys()].filter(isReachable).slice(0, 1));
 		const program = this.#programs.start(this.#options.command, id, peers, {});
 		this.#running.set(id, program);
@@ -218,7 +221,8 @@ class TestNetwork {
 	#onLogEntry(id: number, entry: LogEntry): void {
 		if ("error" in entry) return;
 		this.#onMessage(id, entry);
-		// A PRIME for the exponent 2 is an introduction or a test broadcast, not a find.
+		// Record only primes that this node found itself. The exponent 2 is a dummy, used in introductions and test
+		// broadcasts.
 		if (entry.received === true || entry.msg_originator !== id || entry.data === null || entry.data === 2) return;
 		const times = this.#findTimes.get(entry.data) ?? new Map<number, number>();
 		if (!times.has(id)) times.set(id, performance.now());
@@ -240,7 +244,8 @@ class TestNetwork {
 				if (!received) result.unrelatedPrimes++;
 				return;
 			}
-			// What remains is the broadcast itself, and messages of the user's own types, which may help to spread it.
+			// Count all other messages towards the broadcast's cost, including user-defined types, which may help to spread
+			// it.
 			lastActivityAt = performance.now();
 			if (!received) result.messages++;
 			else if (isBroadcast && missing.delete(id)) {

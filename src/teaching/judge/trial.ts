@@ -23,7 +23,7 @@ export const TRIAL_TIMEOUT_MS = 110_000;
 const SLOW_START_MS = 20_000;
 /** The usual timeout for what a node should do immediately: answer, forward, or close a link. */
 export const RESPONSE_MS = 3_000;
-/** Once a node has answered a PING, any reaction to earlier messages is expected within this time. */
+/** How long to keep waiting, after the node has answered a PING, for its reactions to earlier messages. */
 export const QUIET_MS = 300;
 /** How late a node's timers may fire on a busy machine. */
 export const SLACK_MS = 1_500;
@@ -40,7 +40,10 @@ const PORT_RELEASE_MS = 5_000;
  */
 export const PORT_RANGE = { lowest: 16_000, highest: 32_000 } as const;
 export const PORTS_PER_TRIAL = 128;
-/** Some rules depend on which node has the lower id, so this many ports of a trial lie below the node's own. */
+/**
+ * How many ports below the node's own are reserved for fake peers. A port is also an id, and some rules depend on which
+ * id is lower.
+ */
 const LOWER_PORTS = 16;
 
 /**
@@ -103,7 +106,7 @@ export class Trial {
 		this.conversation = new Conversation(dependencies.now);
 		this.periods = options.periods;
 		this.pingWithinMs = this.periods["ping-every"] * PERIOD_FACTOR.max + JITTER_MS + SLACK_MS;
-		// No JITTER_MS here: the eviction routine has long been running by the time a peer becomes stale.
+		// The eviction deadline omits the start-up delay JITTER_MS, which is long over by the time a peer becomes stale.
 		this.evictWithinMs = this.periods["stale-after"] + this.periods["evict-every"] + SLACK_MS;
 		this.id = options.firstPort + LOWER_PORTS;
 		this.#highestId = this.id;

@@ -99,7 +99,9 @@ const GARBAGE: readonly (readonly [CheckId, readonly Input[]])[] = [
 	["endless-line", [["x".repeat(MAX_LINE_BYTES + 4_096), `${MAX_LINE_BYTES + 4_096} bytes without a newline`]]],
 ];
 
-/** Tests that valid PINGs are answered however their bytes arrive, and invalid lines have no effect. */
+/**
+ * Tests that the node answers valid PINGs no matter how the byte stream is split, and that it ignores invalid lines.
+ */
 export async function framing(trial: Trial): Promise<void> {
 	/** Like trial.check(), but first restarts the node if an earlier check has crashed it. */
 	const check = async (id: CheckId, body: () => Promise<void>): Promise<void> => {

@@ -13,9 +13,9 @@ import type { FakePeer, Fields } from "../fake-peer.ts";
 import { assert, JITTER_MS, NotReached, PERIOD_FACTOR, QUIET_MS, RESPONSE_MS, SLACK_MS, type Trial } from "../trial.ts";
 
 /**
- * The ttl of most PRIMEs at level 4. It must be above 1, so that a forwarded copy differs from the largest prime that a
- * node sends to new peers with ttl 0. It must not be above 2, because gimps-node lowers higher values itself, which
- * would hide that a user's --respond function does not.
+ * The ttl of most PRIMEs that the judge sends at level 4. With 1, a forwarded copy would have ttl 0, like the PRIME
+ * with which a node greets new peers. Above 2, gimps-node lowers the ttl itself, which would mask a --respond function
+ * that forgets to.
  */
 const TTL = 2;
 const NEW_PEER_INTERVAL_MS = 500;
@@ -64,8 +64,8 @@ export async function gossiping(trial: Trial): Promise<void> {
 		await trial.sync(link);
 		await trial.assertUnanswered(link, "both are answered", ping, link.sendUnanswerable("PING", { msg_id }));
 	});
-	// Each remaining check sends one more PRIME. The PRIMEs come from several peers, since a node may limit how many
-	// unverified claims it accepts from each.
+	// Runs a check that sends a PRIME from the peer `from` and expects it to be forwarded. Callers vary that peer, since
+	// a node may limit the unverified primes that it accepts from each one.
 	const checkForwarded = (id: CheckId, from: FakePeer, prime: Fields, expected: Fields = {}): Promise<void> =>
 		trial.check(id, async () => {
 			const original = from.link.send("PRIME", { ttl: TTL, ...prime });
@@ -102,8 +102,8 @@ function copiesOf(sent: Entry, peer: FakePeer): Entry[] {
 	return peer.received.filter((entry) => {
 		const copy = fieldsOf(entry);
 		if (copy["msg_type"] !== "PRIME" || copy["data"] !== original["data"] || entry.at < sent.at) return false;
-		// A node also sends its largest prime with ttl 0 from time to time, so ttl 0 counts as a copy only if the original
-		// had at most ttl 1.
+		// Ignore a PRIME with ttl 0 if the original's ttl was above 1. It is not a forwarded copy, but the node
+		// periodically resending its largest prime.
 		return !isOwnFind(copy) && (copy["ttl"] !== 0 || Number(original["ttl"]) <= 1);
 	});
 }
@@ -185,7 +185,8 @@ export async function handingOver(trial: Trial): Promise<void> {
 	let received: Entry | undefined;
 	for (const data of LARGEST_PRIME_EXPONENTS) {
 		sent = sender.link.send("PRIME", { data, ttl: TTL, msg_originator: originator });
-		// The node must have read the PRIME before another peer joins, or it would forward an ordinary copy to that peer.
+		// Wait until the node has handled the PRIME. A peer that joined sooner would receive it by ordinary forwarding,
+		// which is not what this scenario tests.
 		await trial.sync(sender.link);
 		received = await waitForNewPeerToReceive(
 			trial,
@@ -198,7 +199,10 @@ export async function handingOver(trial: Trial): Promise<void> {
 	await trial.check("hands-over", () =>
 		assert(received !== undefined, "new peers do not receive it", sent, trial.peers.at(-1)),
 	);
-	/** Returns the announced prime as a new peer received it. Throws NotReached if none did. */
+	/**
+	 * Returns the PRIME that the node sent to a new peer. Throws NotReached unless it is the prime that the judge
+	 * announced.
+	 */
 	const requireReceivedPrime = (): PrimeMessage => {
 		const prime = received === undefined ? null : primeOf(received);
 		if (prime === null) throw new NotReached("new peers received no prime");
@@ -231,8 +235,8 @@ export async function handingOver(trial: Trial): Promise<void> {
 		requireReceivedPrime();
 		const peer = trial.createPeer();
 		const link = await peer.dial(trial.id);
-		// Send the prime with ttl 0, so that it is not forwarded. If it comes back, the node has sent it as its largest
-		// prime to a new peer.
+		// A new peer sends the node's largest prime, which the node must not send back. The ttl of 0 rules out ordinary
+		// forwarding as the cause if it does.
 		link.send("PRIME", { ...original, msg_forwarder: peer.id, ttl: 0 });
 		await trial.sync(link);
 		const copy = findPrime(peer, ({ data }) => data === original.data);
@@ -281,7 +285,7 @@ export async function finding(trial: Trial): Promise<void> {
 		const found = await trial.eventually(() => finds()[0], JITTER_MS + findWithinMs, "it announced no prime");
 		const exponent = primeOf(found)!.data;
 		assert(MERSENNE_EXPONENTS.includes(exponent), `2^${exponent} - 1 is not prime`, found);
-		// Allow up to 7, since the node may have found the exponents 3 and 5 before the peers joined.
+		// The first exponent seen may be as high as 7, since the node may have found 3 and 5 before the peers joined.
 		assert(exponent <= 7, `the first prime found is 2^${exponent} - 1`, found);
 	});
 	const [first] = finds();
@@ -348,7 +352,10 @@ const LARGE_FALSE_EXPONENT = 8_191;
 const TRUE_EXPONENT = 61;
 /** How long a node may take to test exponents below 10,000, in any language. */
 const TEST_MS = 10_000;
-/** Primes that two nodes both claim to have found, and whether the claim of the lower id arrives first. */
+/**
+ * Test cases in which two nodes claim the same prime. `isLowerFirst` says whether the node with the lower id announces
+ * it first.
+ */
 const CONTESTED_FINDS = [
 	{ data: 1_279, isLowerFirst: false },
 	{ data: 2_203, isLowerFirst: true },
@@ -406,8 +413,8 @@ export async function verifying(trial: Trial): Promise<void> {
 			const wrongCredit = trial.conversation.entries.find((entry) => primeOf(entry)?.msg_originator === highId);
 			assert(received !== undefined, "the higher id is credited", ...claims, wrongCredit);
 			if (primeOf(received)!.data <= data || wrongCredit === undefined) continue;
-			// The node credited the higher id, and then announced a larger prime. It passes only if it had no time to correct
-			// that.
+			// The node credited the wrong finder, and then moved on to a larger prime. Tolerate that only if it moved on too
+			// soon to correct the credit.
 			assert(received.at - wrongCredit.at <= RESPONSE_MS, "the higher id is credited", ...claims, wrongCredit);
 		}
 	});
@@ -419,8 +426,8 @@ export async function verifying(trial: Trial): Promise<void> {
  */
 const HUGE_EXPONENT = 136_279_841;
 /**
- * A node that tests HUGE_EXPONENT on its main thread is expected to stop answering within this time, since the number
- * doubles in length with each squaring.
+ * How long to watch for the node to stop answering. A test of HUGE_EXPONENT on its main thread should block it by then,
+ * since the residue doubles in length with each squaring.
  */
 const BLOCKED_WITHIN_MS = 10_000;
 
