@@ -30,8 +30,8 @@ const CLUB_VIEW_TITLES = { overview: "Overview", ...VIEW_TITLES, nodes: "Logs" }
 function App() {
 	const clubMember = clubMemberState();
 	const view = currentView();
-	// The page on which phones join. null: it is switched off. undefined: the server has not answered yet, or has no such
-	// page.
+	// The URL at which phones join; null if joining is disabled, and undefined if the server has not answered yet or does
+	// not support it.
 	const visitorsUrl = useVisitorsUrl();
 	const { isClass } = network;
 	const assignment = shownAssignment();

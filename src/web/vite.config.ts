@@ -53,15 +53,22 @@ const browserRuntime: Plugin = {
 	},
 };
 
-/** Exports the text of an inline worker, so that a frame can start it without a second copy in the page. */
+/**
+ * A plugin that makes an inline worker's module also export its source code, so that the grading iframe can start the
+ * worker without bundling it twice.
+ */
 const workerSource: Plugin = {
 	name: "worker source",
-	// Export a function, because the bundler would inline a constant wherever it is used.
+	// Export a function rather than a constant, because the bundler would copy a constant's text to each place that uses
+	// it.
 	transform: (code, id) =>
 		id.endsWith("?worker&inline") ? `${code}\nexport const readSource = () => jsContent;` : null,
 };
 
-/** The files of all bundles. Vite bundles each worker on its own, before the page that starts it. */
+/**
+ * The paths of all bundled modules, for collecting their licences. The list spans several builds, since Vite bundles
+ * each worker separately, before its page.
+ */
 const bundledFiles: string[] = [];
 
 const listFiles: Plugin = {

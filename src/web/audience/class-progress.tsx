@@ -85,7 +85,7 @@ function Summary({
 	);
 }
 
-/** The best scores in the challenge. */
+/** The leaderboard of the challenge: the students who spread primes with the fewest messages. */
 function Ranking({ students }: { readonly students: readonly ShownStudent[] }) {
 	const ranked = students.filter(({ score }) => score > 0).sort((a, b) => a.score - b.score);
 	if (ranked.length === 0) return null;
@@ -117,7 +117,8 @@ function ticksOf({ rules, level }: ShownStudent): readonly boolean[] {
 }
 
 /**
- * One student's name and ticks. If `isInGroup` is set, the rule on which the largest group is working is highlighted.
+ * Shows one student's name and progress. `isInGroup` highlights the student's current rule; it is set if that is the
+ * rule that most students are working on.
  */
 function StudentRow({ student, isInGroup }: { readonly student: ShownStudent; readonly isInGroup: boolean }) {
 	const { id, name, condition, rules } = student;

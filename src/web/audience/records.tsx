@@ -51,7 +51,10 @@ export function latestRecordReached(exponent: number): HistoricPrime | undefined
 	return HISTORY.findLast((record) => record.exponent <= exponent);
 }
 
-/** The timeline: the first prime of each year. `largest` is the exponent of the network's largest prime. */
+/**
+ * A timeline of historic primes, one per year. It highlights those up to `largest`, the exponent of the network's
+ * largest prime.
+ */
 export function Records({ largest }: { readonly largest: number }) {
 	const years = HISTORY.filter(({ year }, index) => HISTORY[index - 1]?.year !== year);
 	return (

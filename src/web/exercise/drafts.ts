@@ -1,7 +1,7 @@
 // Stores the code that the visitor has written on the exercise page: one draft for each task and language, kept in
-// localStorage. No action on the page destroys a draft. An example is only displayed in its place, and if the visitor
-// edits the example, the draft is "set aside" in a list of earlier drafts. Open tabs pick up each other's edits; a tab
-// that missed an edit sets that draft aside before saving its own.
+// localStorage. No action on the page destroys a draft. Choosing sample code (an "example") only hides the draft. If
+// the visitor then edits the example, the draft is "set aside" in a list of earlier drafts. Open tabs pick up each
+// other's edits; a tab that missed an edit sets the other tab's draft aside before saving its own.
 import { examplesOf, startOf, type Task } from "../../teaching/exercise/functions.ts";
 import type { Language } from "../../teaching/exercise/languages.ts";
 
@@ -12,7 +12,7 @@ interface Stored extends Readonly<Partial<Record<Slot, string>>> {
 	/** The language that the visitor used last. */
 	readonly language?: Language;
 	readonly earlier?: readonly EarlierDraft[];
-	/** The lowest score in the challenge. */
+	/** The visitor's best score in the challenge, in messages per prime (lower is better). */
 	readonly best?: number;
 }
 
@@ -97,7 +97,7 @@ export class Drafts {
 		this.#save({ [slot]: code });
 	}
 
-	/** Shows this code in place of the draft; null returns to the draft. */
+	/** Shows sample code in the editor without overwriting the visitor's draft. Pass null to show the draft again. */
 	show(task: Task, example: string | null): void {
 		if (example === null) this.#examples.delete(this.#slot(task));
 		else this.#examples.set(this.#slot(task), example);

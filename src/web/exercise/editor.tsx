@@ -25,7 +25,9 @@ interface EditorProps {
 	readonly code: string;
 	readonly language: Language;
 	readonly errorLine: number | null;
-	/** The lines that the feedback panel asks to change. */
+	/**
+	 * The numbers of the lines that the feedback asks the student to change.
+	 */
 	readonly hintLines: readonly number[];
 	/** A request to move the caret to a line. Pass a new object for each request. */
 	readonly goTo: { readonly line: number } | null;
@@ -46,8 +48,8 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		const left = blank == null ? 0 : blank.offsetLeft + 2 * blank.offsetWidth - area.current!.clientWidth;
 		area.current!.scrollTo(left, (element?.offsetTop ?? 0) - area.current!.clientHeight / 3);
 	};
-	// Code that the parent sets, such as an example, is "typed" into the textarea. This must be a
-	// layout effect: a normal one may run after the next keystroke, and would then overwrite it.
+	// When the `code` prop changes, apply the difference to the textarea as if it were typed. This must be a layout
+	// effect: a normal effect may run after the next keystroke, and overwrite it.
 	useLayoutEffect(() => {
 		const textarea = area.current!;
 		if (textarea.value === code) return;

@@ -38,7 +38,7 @@ const DEFAULT_NEXT_STEP = (
 /** The props of the exercise. All except `task` are set only by a student's page in a class (join/student.tsx). */
 interface ExerciseProps {
 	readonly task?: Task;
-	/** Shown above the headline. */
+	/** Extra content to show above the exercise's headline. */
 	readonly intro?: ComponentChild;
 	/** The suggestion that is shown once the student's function is correct. */
 	readonly nextStep?: ComponentChild;
@@ -206,7 +206,7 @@ function Navigation({ task }: { readonly task: Task }) {
 	);
 }
 
-/** Chooses what the editor shows: the language, an example, or an earlier draft. */
+/** The editor's toolbar, in which the student chooses the language, an example, or an earlier draft. */
 function Toolbar({
 	task,
 	isClass,

@@ -67,8 +67,8 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	}
 	if (isFinished(statuses)) return [`Your function runs a network of ${NODE_COUNT}.`, cost];
 	const others = NODE_COUNT - 1;
-	// Tolerate one missed node: the ttl may keep a prime from the most distant one, even if the student's function is
-	// correct.
+	// Report that primes don't spread only if they miss at least two nodes. Even with correct code, the ttl may run out
+	// before the most distant node.
 	if (reached < others - 1) {
 		return [
 			"Nodes stay in touch, but primes don't spread.",
@@ -78,7 +78,7 @@ function describeNetwork({ trace, statuses, failed }: Result): Headline {
 	return ["The nodes gossip, but some rules fail.", cost];
 }
 
-/** What went wrong when nodes died and joined in hard mode; null if nothing did. */
+/** Returns a headline if the student's code kept dead peers or ignored the node that joined late; otherwise null. */
 function describeHarm(trace: Trace): Headline | null {
 	const isDead = (node: number): boolean => isOffline(trace, node, trace.durationMs);
 	const living = Array.from({ length: NODE_COUNT }, (_, node) => node).filter((node) => !isDead(node));
@@ -97,8 +97,8 @@ function describeHarm(trace: Trace): Headline | null {
 }
 
 /**
- * Returns the prime with the median number of messages among the last five. Earlier ones are not typical, since the
- * nodes did not know each other yet.
+ * Picks a typical broadcast: of the last five primes, the one with the median message count. Earlier primes spread
+ * while the nodes were still discovering each other.
  */
 function typicalSpread(primes: readonly PrimeSpread[]): PrimeSpread | undefined {
 	const sorted = primes.slice(-5).toSorted((a, b) => a.messages - b.messages);

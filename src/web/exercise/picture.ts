@@ -8,7 +8,7 @@ const EVICTION_FADE_MS = 2_500;
 const FULL_CIRCLE = 2 * Math.PI;
 /** Pixels around the ring of nodes, for their names. */
 const MARGIN = { x: 82, y: 38 } as const;
-/** The style sheet has this many colours for nodes. */
+/** The number of node colours that the style sheet defines. */
 const COLOUR_COUNT = 12;
 
 export interface Layout {

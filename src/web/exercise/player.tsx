@@ -95,7 +95,8 @@ interface NodeDetailsProps {
 
 function NodeDetails({ trace, node, time, onClose }: NodeDetailsProps) {
 	const { peers, largest, log } = viewOfNode(trace, node, time);
-	// Only the exercise's network evicts peers. In the challenge, which has more nodes, the peers are fixed.
+	// Show how long each peer has been silent only in the exercise. The challenge, recognized by its larger network,
+	// never evicts peers.
 	const evicts = trace.nodeCount === NODE_COUNT;
 	const peerTexts = peers.map(({ peer, silentMs }) => nameOfNode(peer) + (evicts ? ` ${seconds(silentMs)}` : ""));
 	const element = useRef<HTMLElement>(null);

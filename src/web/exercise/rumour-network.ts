@@ -22,7 +22,7 @@ export interface Settings {
 	readonly cut: readonly string[];
 }
 
-/** The arguments of Network.apply() (model/network.ts). */
+/** An event in the format of a real cluster's server, ready for Network.apply() (model/network.ts). */
 export type ClusterEvent = readonly [event: string, data: unknown];
 
 interface Dependencies {
@@ -43,7 +43,9 @@ const MIN_CONNECT_MS = 1_500;
  * on a phone.
  */
 const STEP_MS = 10;
-/** Real time in which the visitor can see who was cut off, before the nodes start to reconnect. */
+/**
+ * How long to wait, in real time, before cut-off nodes start to reconnect, so that the visitor can see the partition.
+ */
 const RECONNECT_DELAY_MS = 7_000;
 /** Virtual time after which the simulation stops waiting for cut-off nodes to reconnect. */
 const RECONNECT_TIMEOUT_MS = 60_000;
@@ -106,7 +108,7 @@ export class RumourNetwork {
 	/** Connects all nodes, and then cuts the links that the settings name. */
 	start(): void {
 		const { delay, cut } = this.#settings;
-		// The start time makes the URLs unique, so that the page can tell this network from the previous one.
+		// Put the start time into each node's dummy URL, so that the page can tell this network from the previous one.
 		const nodes = this.#simulation.nodes.map(({ port }) => ({
 			url: `${this.#startedAt}/${port}`,
 			id: port,
@@ -129,7 +131,8 @@ export class RumourNetwork {
 		clearTimeout(this.#reconnectTimer);
 		const { hops, delay, nodes } = this.#settings;
 		this.#rumourKey = null;
-		// The node sends the rumour before feed() returns, which sets #rumourKey. A node without connections sends nothing.
+		// feed() sends the rumour synchronously, and onMessage then sets #rumourKey. It stays null if the node has no
+		// connections.
 		this.#simulation.nodes.find(({ port }) => port === id)!.feed({ type: "rumour", ttl: hops - 1 });
 		this.#rumourKey ??= "";
 		// Advance far enough for the last copy to arrive: a hop takes up to 1.5 times the link delay.
@@ -144,8 +147,8 @@ export class RumourNetwork {
 	}
 
 	/**
-	 * Advances time, by up to remainingMs, until a node that missed the rumour is linked to one that has it. Commands can
-	 * interrupt it between steps.
+	 * Runs the simulation until a node that missed the rumour is linked to one that has it, or for at most `remainingMs`.
+	 * It yields between steps, so that the visitor's commands can interrupt it.
 	 */
 	#reconnect(informed: ReadonlySet<number>, remainingMs: number): void {
 		const { nodes, connections } = this.#simulation;
@@ -192,7 +195,8 @@ export class RumourNetwork {
  */
 function randomPeers(index: number, links: number, random: SeededRandom): number[] {
 	if (index === 0) return [];
-	// Each link counts for both of its ends, so a node dials half of `links`, rounded up and down in turn.
+	// A node dials only half of its `links`, since other nodes dial the rest. Alternate the rounding to keep the average
+	// right.
 	const dialCount = index % 2 === 0 ? Math.ceil(links / 2) : Math.floor(links / 2);
 	return [...new Set([index - 1, ...Array.from({ length: dialCount - 1 }, () => random.integer(0, index - 1))])];
 }

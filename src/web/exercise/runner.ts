@@ -18,7 +18,8 @@ export interface Attempt {
 interface Run {
 	readonly attempt: Attempt;
 	/**
-	 * When the code is rerun to locate a hang, the number of the first call that the worker reports; null in a first run.
+	 * In a rerun that locates a hang, the worker reports every call of the student's code from this call number on. null
+	 * in a normal run.
 	 */
 	readonly traceFrom: number | null;
 	/** When the student's code began to run; null while the worker or Python is starting. */

@@ -18,8 +18,8 @@ export async function withSnapshot({ files: packed, lock }: PythonFiles): Promis
 async function start({ files, lock }: PythonFiles, options: object): Promise<Pyodide> {
 	const importFile = async (name: string) => importText(await unpack(files[name]!).text(), name);
 	const { fetch } = globalThis;
-	// Hide importScripts, by which Pyodide detects and refuses a classic worker. A module worker is not an option:
-	// Chromium cannot load one from a blob on a page opened from disk.
+	// Pyodide refuses to run in a classic worker, so hide importScripts, which is how it detects one. A module worker is
+	// not an option: Chromium cannot load one from a blob on a page opened from disk.
 	Object.assign(globalThis, { importScripts: undefined });
 	// loadPyodide() cannot be given the files' bytes, so replace fetch() with a version that serves them from memory.
 	Object.assign(globalThis, { fetch: async (url: URL) => unpack(files[url.pathname.split("/").at(-1)!]!) });

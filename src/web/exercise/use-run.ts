@@ -6,7 +6,7 @@ import type { Trace } from "../../teaching/exercise/trace.ts";
 
 /** The code is run this long after the last keystroke. */
 const DEBOUNCE_MS = 150;
-/** An error in loading is shown only after this delay, since code is often invalid during typing. */
+/** How long to wait before showing that the code fails to load, since it is often invalid while the student types. */
 const LOAD_ERROR_DELAY_MS = 700;
 
 interface Shown {

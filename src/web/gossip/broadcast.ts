@@ -1,7 +1,8 @@
-// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (a Find, from
-// the server). It works out which copy reached each node first, which copies were duplicates, and which were lost. The
-// gossip view replays the result; a "position" in that replay runs from 0 to 1. Announcements of primes and rumours
-// (test broadcasts) are treated alike. Pure functions.
+// Reconstructs how a message spread, from the times at which the nodes logged sending and receiving it (the server
+// reports these times as a `Find`). A "copy" is the message as sent over one link. This file works out which copy
+// reached each node first, which copies were duplicates, and which were lost. The gossip view replays the result; a
+// "position" in that replay runs from 0 to 1. Announcements of primes and rumours (test broadcasts) are treated alike.
+// Pure functions.
 import { TEST_BROADCAST_EXPONENT } from "../../daemon/logging/finds.ts";
 import type { Find, Hop } from "../../daemon/logging/merge-finds.ts";
 import { linkKey, type Network } from "../model/network.ts";
@@ -52,7 +53,10 @@ export interface BroadcastProps {
 	readonly broadcast: Broadcast | null;
 	readonly position: number;
 	readonly nodes: readonly ShownNode[];
-	/** The transmission that made up for a cut link, which is highlighted; see findFallback(). */
+	/**
+	 * The copy of the message that took another route because the user cut a link (see findFallback()). It is
+	 * highlighted.
+	 */
 	readonly fallback: Transmission | null;
 }
 
@@ -98,7 +102,7 @@ export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "i
 	const firstCopies = new Map<number, Transmission | null>([[find.finder, null]]);
 	const outcomeOf = ({ from, to, sent, received, news: isFirst }: Hop): Transmission["outcome"] => {
 		if (received !== null) return isFirst && !firstCopies.has(to) ? "first copy" : "duplicate";
-		// A node that does not report to this page is assumed to receive everything.
+		// If the dashboard has no log from the receiver, assume that the message arrived.
 		if (!watchedIds.has(to)) return firstCopies.has(to) ? "duplicate" : "first copy";
 		const isOverdue = now - Math.max(sent ?? 0, pausedUntil) > LOST_AFTER_SECONDS;
 		return isOverdue || network.isCut(from, to) ? "lost" : "in transit";
@@ -153,8 +157,8 @@ function createReplayScale(timesMs: readonly number[]): (ms: number) => number {
 }
 
 /**
- * Returns the fraction of its link that a copy of the message has travelled at this position. Copies that did not
- * arrive stop halfway.
+ * Returns how far a message has travelled along its link (0 to 1) at this point of the replay. A message that never
+ * arrived stops halfway.
  */
 export function progressOf(transmission: Transmission, position: number): number {
 	const { start, end } = transmission;
@@ -174,7 +178,7 @@ export function hasMissed(
 	{ broadcast, position }: BroadcastProps,
 	{ id, absence, wasPresent, hasConfirmed }: ShownNode,
 ): boolean {
-	// If a node does not report to this page, we cannot tell: it may have received the message from another such node.
+	// Never mark a node as missed if the dashboard has no log from it: it may have received the message unobserved.
 	if (hasConfirmed === null) return false;
 	return (
 		broadcast?.isComplete === true && position >= 1 && absence === "" && wasPresent && !broadcast.firstCopies.has(id)

@@ -169,8 +169,8 @@ function describeCost({ transmissions }: Broadcast): ComponentChild {
 }
 
 /**
- * Explains why cutting a link did not stop the rumour. `overCutLink` is the transmission by which that link informed a
- * node of the previous rumour, if it did.
+ * Explains why cutting a link did not stop the rumour (test broadcast). `overCutLink` is the previous rumour's
+ * transmission over that link, or null if the link delivered nothing new.
  */
 function explainCut(
 	{ firstCopies }: Broadcast,
@@ -243,8 +243,8 @@ function describePartition(
 }
 
 /**
- * Returns a sentence that compares the user's cuts with the minimum cut, or "" if there are too many links or cuts to
- * try.
+ * Returns a sentence that says whether the network could have been split with fewer cuts, or "" if there are too many
+ * combinations to try.
  */
 function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): string {
 	if (links.length > MAX_COUNTED_LINKS || cuts > MAX_COUNTED_CUTS) return "";
@@ -254,7 +254,7 @@ function compareWithMinimumCut(links: readonly ShownLink[], cuts: number): strin
 	return `That is the minimum: of ${formatInt(all)} ways to cut ${plural(cuts, "link")}, ${partitioning} ${verb}. `;
 }
 
-/** The caption in a class. It counts the students who are there, and not the built-in nodes. */
+/** The caption during a class. Its counts cover only the students who are present, not the built-in nodes. */
 function describeClass(broadcast: Broadcast | null, nodes: readonly ShownNode[]): Caption {
 	const present = network.cluster!.lesson.students.filter(
 		({ condition }) => condition !== "away" && condition !== "ended",
@@ -285,8 +285,8 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	);
 	const total = confirmed.length + unconfirmed.length;
 	const headline = [`${network.nameOf(find.finder)} found the prime `, <Mersenne exponent={find.exponent} />];
-	// With a student's unfinished function, disconnected nodes each find the same primes. Don't present that as
-	// agreement.
+	// Don't say that the nodes agree if the prime was never sent. With a student's unfinished function, isolated nodes
+	// each find the same primes on their own.
 	if (network.cluster?.assignment != null && transmissions.length === 0) {
 		return {
 			headline,
@@ -300,9 +300,10 @@ function describePrime(broadcast: Broadcast, nodes: readonly ShownNode[]): Capti
 	if (unconfirmed.length > 0 && unconfirmed.every(hasTestedLarger)) {
 		detail += " The others already knew a larger prime, and skipped this one.";
 	}
-	// A node without a key is a user's own program. We cannot see whether it verified the prime, so say only "received".
+	// Say only "received" if any node is a user's own program (it reports no public key), since we cannot see whether it
+	// verified the prime.
 	if (network.states.some(({ key }) => key === "")) detail = `${count} have received it.`;
-	// Name the nodes that have the prime without receiving this message, which the diagram marks "never". They found it
+	// Explain why some nodes have the prime although the diagram says that this message never reached them: they found it
 	// themselves, or learned it on connecting.
 	const bypassed = confirmed.filter(({ id, wasPresent }) => wasPresent && !firstCopies.has(id)).map(({ id }) => id);
 	if (broadcast.isComplete && bypassed.length > 0) {

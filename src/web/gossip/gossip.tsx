@@ -29,7 +29,7 @@ const CUT_DELAY_MS = 150;
 
 /** The minimum time for which a prime is shown, since primes can follow each other faster than a replay lasts. */
 const PRIME_SHOWN_MS = 7_000;
-/** A new prime is shown only after this delay. Until the nodes have reported on it, none would appear to have it. */
+/** How long to wait before showing a new prime, so that the nodes have time to report that they received it. */
 const REPORT_DELAY_SECONDS = 2;
 /**
  * The hop limit of a rumour in a class. It is the highest that a node allows, because the default is too short for a
@@ -191,8 +191,8 @@ function useRumourGame(
 
 	const startRumour = async (node: number, cause: Cause): Promise<void> => {
 		network.starter = node;
-		// Switch the view to the latest rumour. If the view was empty (outside a class), leave it following primes, so that
-		// the first prime replaces this rumour.
+		// Switch the view to the new rumour. Exception: outside a class, an empty view stays set to NEWEST_PRIME, so that
+		// the first prime found replaces the rumour.
 		if (broadcast !== null || network.isClass) network.replayedKey = null;
 		redraw();
 		const response = await send(`${node}/rumour${network.isClass ? `?hops=${CLASS_RUMOUR_HOPS}` : ""}`);
@@ -219,7 +219,7 @@ function useRumourGame(
 	useWhenTrue(network.cluster !== null && !network.isClass && broadcast === null && isConnected, () =>
 		repeatRumour(CLICK),
 	);
-	/** A new link to the nodes that the displayed rumour could not reach. */
+	/** A newly opened link, if any, that reconnects the nodes that were cut off from the displayed rumour. */
 	const bridge = hasEnded && broadcast?.isRumour === true ? findBridge(newLinks, context, broadcast) : undefined;
 	useWhenTrue(bridge !== undefined, () => repeatRumour({ kind: "new link", link: bridge! }));
 	return { context, startRumour, toggleLink };
@@ -235,7 +235,7 @@ function describeNodes(broadcast: Broadcast | null): ShownNode[] {
 	const identified = network.nodes.filter((node) => node.id !== null || !network.isUnreadable(node));
 	const watched = identified.map((node): ShownNode => {
 		const { state, name, index } = node;
-		// A node that has not reported its id yet gets a negative one.
+		// Use a negative placeholder until the node has reported its id.
 		const id = node.id ?? -1 - index;
 		// A node that confirmed this prime, but has a smaller one now, is assumed to have been reset.
 		const mayHaveForgotten = id in confirmedBy || node.startedOverAt > sentAt;

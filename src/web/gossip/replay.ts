@@ -14,7 +14,7 @@ export type Replay = ReturnType<typeof useReplay>;
 
 /**
  * A hook that holds the position of a replay (0 to 1) and its controls. Each new broadcast starts playing as soon as
- * none of its copies is in transit, or at once if the cluster is holding all messages.
+ * none of its messages is in transit, or immediately if the cluster is paused.
  */
 export function useReplay(broadcast: Broadcast | null) {
 	const [position, setPosition] = useState(0);
@@ -35,7 +35,7 @@ export function useReplay(broadcast: Broadcast | null) {
 	lastRendered.current = broadcast;
 	if (broadcast !== null) {
 		if (previous === null || findKey(previous.find) !== findKey(broadcast.find)) playFrom(0);
-		// More copies were reported after the replay had ended: play the new part.
+		// If more transmissions were reported after the replay had ended, play just the new part.
 		else if (position === 1 && broadcast.transmissions.length > previous.transmissions.length) {
 			playFrom(broadcast.transmissions.findLast(({ arrivedMs }) => arrivedMs <= previous.durationMs)?.end ?? 0);
 		}

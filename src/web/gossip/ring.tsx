@@ -15,7 +15,7 @@ import {
 } from "./broadcast.ts";
 import { pictureHeight } from "./picture-height.ts";
 
-/** With more nodes than this, up to MAX_NODES_WITH_NAMES, the names point outwards like spokes. */
+/** The largest ring with horizontal labels. In larger rings the names point outwards like spokes. */
 const MAX_NODES_WITH_HORIZONTAL_NAMES = 24;
 const MAX_NODES_WITH_TWO_LINES = 12;
 /** With more nodes than this, a name is normally hidden until the pointer is over its node. */
@@ -88,7 +88,7 @@ export function Ring(props: RingProps) {
 	};
 	const drawNode = (node: ShownNode, index: number) => {
 		const isOriginator = node.id === broadcast?.find.finder;
-		// In a class, a node is filled in once its code has accepted the prime, no matter when the prime arrived.
+		// In a class, receiving a prime is not enough: a node is highlighted only once the student's code has accepted it.
 		const isByCode = network.isClass && broadcast?.isRumour === false;
 		const isOnItsWay = broadcast?.firstCopies.has(node.id) === true && !informed.has(node.id);
 		const isInformed = isByCode ? node.hasConfirmed === true && !isOnItsWay : informed.has(node.id);
@@ -165,7 +165,7 @@ export function Ring(props: RingProps) {
 
 /**
  * Returns the CSS class of each link that has carried a copy of the message so far: "delivered" if it gave a node its
- * first copy, otherwise "duplicate". The link of the `fallback`, the copy that made up for a cut, is highlighted.
+ * first copy, otherwise "duplicate". A link that took over from a cut link also gets "fallback".
  */
 function classifyLinks(
 	transmissions: readonly Transmission[],
@@ -210,7 +210,7 @@ function layOut(nodes: readonly ShownNode[], width: number, maxHeight: number) {
 	});
 	const nodeRadius = Math.max(1.5, Math.min(isNarrow ? 15 : maxHeight / 23, (2.1 * radius) / count));
 	const height = isNarrow ? 2 * radius + (hasSpokes ? 2 * nameWidth : 90) : maxHeight;
-	// For <Memo>: changes whenever the size of the ring or the number of nodes does.
+	// The cache key for <Memo>. It changes with the size of the ring and the number of nodes.
 	const stamp = `${width} ${radius} ${count}`;
 	return { points: new Map(points), nodeRadius, height, stamp, linesOf, isNarrow, hasSpokes, isCrowded };
 }
@@ -246,8 +246,8 @@ function RingNode({ node, className, status, isOriginator, isTabStop, action, la
 	const { isNarrow, hasSpokes, nodeRadius } = layout;
 	const { x, y, dx, dy, angle } = layout.points.get(node.id)!;
 	const [firstLine, secondLine] = layout.linesOf(node);
-	// The name goes on the outer side of the node, or below a single node. Spokes on the left are turned round so that
-	// they are not upside down.
+	// Place the name outside the ring, or below the node if there is only one. Rotated names on the left are flipped, so
+	// that they are not upside down.
 	const gap = nodeRadius + (isNarrow ? 7 : 11);
 	const isLeft = dx < -0.01;
 	const isCentred = !hasSpokes && Math.abs(dx) < 0.2;

@@ -16,7 +16,10 @@ export type Cause =
 	| { readonly kind: "cut" | "restored link" | "new link"; readonly link: ShownLink };
 
 export type RumourContext = Cause & {
-	/** If the cause is a cut, the previous rumour from the same node, if there is one; otherwise null. */
+	/**
+	 * For a rumour that was started by cutting a link, the same node's previous rumour to compare it with; otherwise
+	 * null.
+	 */
 	readonly previous: Broadcast | null;
 	/** All links at the time when the view switched to this rumour, normally when it started. */
 	readonly links: readonly ShownLink[];
@@ -37,8 +40,8 @@ export function useRumourContext(
 	const key = broadcast === null ? "" : findKey(broadcast.find);
 	const wasConnected = useRef(false);
 	const snapshot = useRef({ key, links });
-	// A page that was just opened receives the latest rumour before the links, so the snapshot is retaken until the nodes
-	// appear connected.
+	// Remember the links as they were when this rumour first appeared. Keep updating them until the network looks
+	// connected, because a newly opened page receives the latest rumour before the links.
 	if (snapshot.current.key !== key || !wasConnected.current) snapshot.current = { key, links };
 	wasConnected.current ||= isConnected;
 	const cause = causes.get(key) ?? CLICK;
@@ -55,8 +58,8 @@ function previousRumour({ find }: Broadcast): Broadcast | null {
 }
 
 /**
- * Returns the links that the nodes have opened since the first rumour in a connected network. Cut links and those of
- * later nodes do not count.
+ * Returns the links that are new since the network was first seen connected with a rumour (test broadcast). Omits cut
+ * links, and links to nodes that joined later.
  */
 export function useNewLinks(links: readonly ShownLink[], isConnected: boolean): readonly ShownLink[] {
 	const initial = useRef<{ readonly keys: ReadonlySet<string>; readonly nodes: ReadonlySet<number | null> } | null>(

@@ -10,9 +10,9 @@ import { pictureHeight } from "./picture-height.ts";
 const TITLE_HEIGHT = 26;
 const TITLE_WIDTH = 490;
 const MAX_ROW_HEIGHT = 38;
-/** Rows with less height than this get a smaller font. */
+/** Rows of the diagram that are shorter than this get a smaller font. */
 const MIN_NORMAL_ROW_HEIGHT = 20;
-/** Rows with less height than this get no labels. */
+/** Rows of the diagram that are shorter than this get no labels. */
 const MIN_LABELLED_ROW_HEIGHT = 11;
 /** The CSS class of the line that represents a message, by the message's outcome. */
 const LINE_CLASSES = {

@@ -13,7 +13,7 @@ export interface Progress {
 	readonly stage: "reading" | "grading" | "done" | "stopped" | "failed";
 	readonly rows: readonly Row[];
 	readonly total: number;
-	/** How many students were found, and what was assumed. */
+	/** Notes for the lecturer: the number of students found, and the assumptions made about their files. */
 	readonly notes: readonly string[];
 	/** Why the grading has failed. */
 	readonly error: string;

@@ -127,7 +127,8 @@ async function makeSnapshot(): Promise<PythonFiles> {
 	const python = await loadInterpreter("py").catch((error: Error) => {
 		throw new GradingError(`${error.message}. Then reload the page`);
 	});
-	// This worker is never terminated: while it lives, the browser shares its compiled code with the other workers.
+	// Leave this worker running: as long as it lives, the browser reuses its compiled Python interpreter in the other
+	// workers.
 	const worker = new InlineWorker();
 	const answer = await new Promise<SnapshotAnswer>((resolve) => {
 		worker.addEventListener("message", ({ data }: MessageEvent<SnapshotAnswer>) => resolve(data));

@@ -6,8 +6,8 @@ import { readSource } from "../exercise/worker.ts?worker&inline";
 import script from "./frame.js?raw";
 
 /**
- * A frame that does not answer within this time has crashed. No event reports that, but a live frame's main thread is
- * idle and answers immediately.
+ * How long the iframe may take to answer before it counts as crashed. Browsers fire no event for such a crash, but a
+ * healthy iframe answers immediately.
  */
 const ANSWER_TIMEOUT_MS = 5_000;
 

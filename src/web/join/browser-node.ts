@@ -1,6 +1,6 @@
-// The main thread's side of a visitor's node. It starts the node in a worker (node-worker.ts), holds the status that
-// the worker reports, looks up the names of other nodes, finds out why the node has no neighbours, and pauses the tests
-// while the tab is hidden or the battery is low.
+// The main thread's side of the node that runs in a visitor's browser (the page for it is phone.tsx). It starts the
+// node in a worker (node-worker.ts), holds the status that the worker reports, looks up the names of other nodes, finds
+// out why the node has no neighbours, and pauses the primality tests while the tab is hidden or the battery is low.
 import type { NetworkInfo } from "../../daemon/http/visitors.ts";
 import { TIMED_EXPONENT } from "../audience/records.tsx";
 import { EngineWorker } from "./engine-worker.ts";
@@ -35,7 +35,7 @@ type BatteryNavigator = Navigator & { readonly getBattery?: () => Promise<Batter
 export class BrowserNode {
 	readonly name: string;
 	status: NodeStatus = INITIAL_STATUS;
-	/** Why the tests are paused; "" while they run. */
+	/** Why the primality tests are paused; "" while they run. */
 	pauseReason = "";
 	/** Whether this browser tells the page when the battery is low. */
 	knowsBattery = false;

@@ -12,7 +12,9 @@
 import { DATABASE_NAME, FORMAT_VERSION, STORES } from "./stored-format.ts";
 
 export type Stores = Readonly<Record<(typeof STORES)[number], IDBObjectStore>>;
-/** Makes the requests of one transaction. It may be called more than once. */
+/**
+ * A callback that issues the IndexedDB requests of one transaction. It is called again if the transaction is retried.
+ */
 export type Requests<Result = void> = (stores: Stores) => Result;
 
 const OWNER = "owner";
@@ -22,8 +24,8 @@ export class Database {
 	readonly #writeEverything: Requests;
 	#connection: Promise<IDBDatabase> | undefined;
 	/**
-	 * Settles when all transactions so far have ended. They run one by one, so that a repeated write cannot overtake a
-	 * later one.
+	 * The tail of the transaction queue. Transactions run one at a time, so that a retried write cannot overwrite a newer
+	 * one.
 	 */
 	#queue: Promise<unknown> = Promise.resolve();
 

@@ -34,7 +34,7 @@ export function Neighbours({ node, broadcast }: NeighboursProps) {
 	const peers = node.status.peers.toSorted((a, b) => a - b);
 	const innerPoints = placeOnEllipse(peers, 92, 84, 0.5);
 	const distant = node.distantNodes.slice(0, MAX_DISTANT_NODES);
-	// The offset keeps the spot at the bottom free for a neighbour's name.
+	// Rotate the outer ring so that no node sits at the very bottom, where a neighbour's name may be drawn.
 	const outerPoints = placeOnEllipse(distant, 152, 112, distant.length % 2 === 0 ? 0.5 : 0);
 	const isInformed = (id: number): boolean =>
 		broadcast !== null && (broadcast.from === id || broadcast.sentTo.includes(id));

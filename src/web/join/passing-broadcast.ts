@@ -32,7 +32,10 @@ export class BroadcastTracker {
 	readonly #connectedAt = new Map<number, number>();
 	readonly #seenOriginators = new Set<number>();
 
-	/** Records that the latest broadcast was forwarded to this peer, or that this node has started a new one. */
+	/**
+	 * Handles an outgoing PRIME: adds `peer` to the recipients of the latest broadcast, or starts tracking a new
+	 * broadcast if this node originated it.
+	 */
 	onSent(message: AnyMessage, peer: number, ownId: number | null): void {
 		if (message.msg_type !== "PRIME") return;
 		const broadcast = toBroadcast(message, null);

@@ -90,7 +90,7 @@ function Stopped({
 	);
 }
 
-/** Returns true for a while after each change of the key. */
+/** A hook that returns true for `durationMs` after each change of `key`. */
 function useIsRecent(key: string | undefined, durationMs: number): boolean {
 	const [expiredKey, setExpiredKey] = useState<string>();
 	useEffect(() => {

@@ -51,8 +51,8 @@ export function feedLater(input: Input): void {
 }
 
 /**
- * Stub handlers for back-pressure, line limits, link ranking and bans, which the connections of a node in a browser do
- * not have.
+ * Stub handlers for the connection features that a node in a browser lacks: back-pressure, line limits, link ranking
+ * and bans.
  */
 export const UNUSED_LINK_HANDLERS = {
 	"await-drain": ({ link }: { readonly link: number }) => feedLater({ type: "drained", link }),

@@ -1,7 +1,7 @@
 // What a visitor's node remembers: its key, its unfinished test, the primes that it accepted, and the journals. A
-// journal is the signed append-only log in which one key publishes its results, as a numbered series of batches.
-// Everything is held in memory while the tab is open, and written to the browser's database (database.ts) for the next
-// visit. Without a database, as in some private windows, each visit starts empty.
+// journal is the signed append-only log in which one node, identified by its public key, publishes its results, as a
+// numbered series of batches. Everything is held in memory while the tab is open, and written to the browser's database
+// (database.ts) for the next visit. Without a database, as in some private windows, each visit starts empty.
 import type { SequenceState } from "../../engine/browser-messages.ts";
 import type { Records as StateChange, RestoredCore } from "../../search/core/events.ts";
 import { type Batch, batchText, byteLength, type HashedBatch, recordsOf } from "../../search/batch.ts";
@@ -33,7 +33,10 @@ export class BrowserStorage {
 	#database: Database | null = null;
 	/** The batches of results in each journal (signed log), by its owner's public key. */
 	readonly #journals = new Map<string, HashedBatch[]>();
-	/** The changes that are already in memory, each with the batches that it added. */
+	/**
+	 * The changes that store() has already applied in memory, so that a retry does not apply them twice. Each maps to the
+	 * batches of results that it added.
+	 */
 	readonly #applied = new WeakMap<StateChange, readonly HashedBatch[]>();
 	#notes: Notes = decodeNotes();
 
@@ -60,11 +63,11 @@ export class BrowserStorage {
 		storage.#database = database;
 		storage.#notes = decodeNotes(notes);
 		storage.unfinishedTest = decodeTest(test);
-		// The stored key is replaced by a new one if it has signed a wrong result, because peers reject such a key.
+		// Keep the stored signing key, unless the node has signed a wrong result with it. Peers reject such a key.
 		const isRetired = (): boolean =>
 			storage.#notes.agenda?.mistakes.some(({ key }) => key === identityOf(seed).publicKey) === true;
 		if (seed !== undefined && !isRetired()) storage.seed = seed;
-		// If this write fails, the next visit simply gets a new key.
+		// Store the new signing key. If that fails, the next visit simply generates another.
 		else await database.write(/* isDurable */ true, storage.#writeEverything).catch(() => {});
 		return storage;
 	}
@@ -104,8 +107,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Returns the results in all journals as rows of six numbers, and who found each prime. Both name a key by its
-	 * journal's index in restoreState().
+	 * Returns all stored results, packed as six numbers each, and the finder of each prime. The node that signed an entry
+	 * is given as an index into the `journals` of restoreState().
 	 */
 	restoreRecords(): PackedRecords {
 		const rows: number[] = [];
@@ -129,8 +132,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Applies a change of the node's state in one transaction. Resolves when it is committed. If that fails, the node
-	 * calls again with the same object.
+	 * Stores a change of the node's state in one transaction, and resolves once it is committed. After a failure, the
+	 * node retries with the same `change` object.
 	 */
 	async store(change: StateChange, isDurable: boolean): Promise<void> {
 		const added = this.#applied.get(change) ?? this.#applyInMemory(change);
@@ -145,8 +148,8 @@ export class BrowserStorage {
 	}
 
 	/**
-	 * Returns the batches that a peer wants, until they fill one message, and the rest of its request. Batches that are
-	 * not stored here are skipped.
+	 * Reads as many of the requested batches of results as fit into one message. `remaining` is the part of the request
+	 * that did not fit. Batches that are not stored here are skipped.
 	 */
 	readBatches(wants: readonly Want[]): BatchesRead {
 		const batches: Batch[] = [];

@@ -1,6 +1,7 @@
 // The format in which a browser stores a visitor's node, and the conversions from and to the node's own types. Every
 // later release must open it (test/old-data/browser.test.ts). An optional field can be added at any time; any other
 // change needs a new FORMAT_VERSION, and a migration in database.ts.
+// A batch (stored as a "page") is a signed block of results, identified by its signer's public key and its number, seq.
 //
 //	store	key		value
 //	pages	[key, seq]	StoredBatch
@@ -18,7 +19,7 @@ export const DATABASE_NAME = "gimps-node";
 export const FORMAT_VERSION = 1;
 export const STORES = ["pages", "values"] as const;
 
-// Batches: the signed blocks of results that make up a journal.
+// Batches: the signed blocks of results that make up a node's append-only log (its journal).
 
 type StoredRecord = readonly [exponent: number, kind: string, ...rest: readonly (string | number)[]];
 
@@ -67,9 +68,12 @@ export interface StoredNotes {
 	/** The public keys that the node trusts (`known`) and has rejected (`wrong`). */
 	readonly known: readonly string[];
 	readonly wrong: readonly string[];
-	/** Pairs of conflicting batches that one key has signed. */
+	/** Evidence of forked logs: pairs of conflicting batches of results that were signed with the same key. */
 	readonly forks: readonly { readonly key: string; readonly pages: readonly [Page, Page] }[];
-	/** The node's blocks of exponents (`cells`), reserved until a time in Unix milliseconds. */
+	/**
+	 * The blocks of exponents (`cells`) that the node has reserved, and when that expires (`until`, in Unix
+	 * milliseconds).
+	 */
 	readonly lease: {
 		readonly number: number;
 		readonly cells: readonly number[];
@@ -120,7 +124,7 @@ export function decodeNotes(stored: Partial<StoredNotes> = {}): Notes {
 	};
 }
 
-// The unfinished test
+// The saved state of an unfinished primality test.
 
 /**
  * The value of the Lucas-Lehmer sequence at an iteration: ceil(exponent / 8) bytes, little-endian, rotated left by

@@ -46,7 +46,7 @@ export class StudentNode {
 	#engine: EngineWorker | null = null;
 	#welcome: Extract<TeacherMessage, { readonly type: "welcome" }> | null = null;
 	#function: StudentFunction | null = null;
-	/** Why the student's code could not be run; "" if that has not happened. */
+	/** The reason if the student's code could not be run; otherwise "". */
 	#failureReason = "";
 	readonly #watchdog = new Watchdog(() => {
 		this.#stopWorker();
@@ -145,7 +145,10 @@ export class StudentNode {
 		}
 	}
 
-	/** Starts the node if the student has been admitted and has a function. Without a function, reports why. */
+	/**
+	 * Starts the node's worker once the student has been admitted and has runnable code. If the code cannot run, sends
+	 * the reason to the teacher instead.
+	 */
 	#startWorker(): void {
 		if (this.#welcome === null || !this.isConnected) return;
 		if (this.#function === null) {

@@ -32,9 +32,9 @@ import {
 interface Start {
 	readonly type: "start";
 	readonly id: number;
-	/** The id of a stand-in node through which the teacher's page starts test broadcasts at this node. */
+	/** The sender id of the test broadcasts that the teacher's relay injects. No real node has this id. */
 	readonly caller: number;
-	/** The WebAssembly code for the tests. */
+	/** The WebAssembly code for the primality tests. */
 	readonly kernel: ArrayBuffer;
 	readonly enginePort: MessagePort;
 }
@@ -72,7 +72,7 @@ const LINK_RANGE_SIZE = 2 ** 32;
 const sendToPage = (message: FromStudentNode): void => postMessage(message);
 /** For each open link, the node at its other end. */
 const openLinks = new Map<number, number>();
-/** The open links that the teacher has asked for. */
+/** The open links to peers that the teacher's program assigned, as opposed to peers that the node chose itself. */
 const plannedLinks = new Set<number>();
 const studentsFunctions = replaceable(() => []);
 let abilities = abilitiesOf([]);
@@ -143,8 +143,8 @@ function start({ id, caller, kernel, enginePort }: Start): void {
 			respond: studentsFunctions.respond,
 			random: Math.random,
 			refutes: failsQuickCheck,
-			// 0 means that a prime announced by a peer is not tested, but looked up in the list of known primes. It still
-			// counts as tested, so that the search continues above it.
+			// Checking a peer's prime takes no time, since this node only looks it up in the list of known primes. The prime
+			// still counts as tested, so that the search continues above it.
 			secondsPerCheck: () => 0,
 			// The next six dependencies are unused, since this node has no key and does not take part in a shared search.
 			challenge: () => "",
@@ -202,8 +202,8 @@ function createConnections(id: number, caller: number): Handlers<ConnectionOutpu
 		"close-link": ({ link }) => hangUp(link),
 		dial: ({ address }) => {
 			const peer = Number(address.split(":").at(-1));
-			// Refuse extra links until the student's function passes the required rules. If it does not detect duplicates,
-			// more links would multiply the traffic.
+			// Don't let the node dial peers of its own choice until the student's function passes the required rules. Without
+			// duplicate detection, more links would multiply the traffic.
 			if (peer === caller || peer === id || !abilities.relays) {
 				feedLater({ type: "dial-failed", address, reason: "refused" });
 			} else dial(peer);

@@ -15,19 +15,24 @@ type Purpose = "search" | "claim";
 
 interface Run {
 	readonly waiting: Map<Purpose, (outcome: Outcome | null) => void>;
-	/** Receives a factor, if one is found. Set only while the node's search is waiting and does not need a full test. */
+	/**
+	 * Called if trial factoring finds a factor. Set only if the node's search would accept a factor instead of a full
+	 * test.
+	 */
 	onFactor?: ((outcome: Factor) => void) | undefined;
 	done: number;
 }
 
-/** The power in the estimate of a test's duration: testing 2^p - 1 takes about timeFactor * p^TIME_POWER seconds. */
+/** How a test's duration grows with the exponent: testing 2^p - 1 takes about timeFactor * p^TIME_POWER seconds. */
 const TIME_POWER = 2.1;
 /**
- * The factor for estimating a test's duration until one has been measured. It assumes a phone that tests 2^21701 - 1 in
+ * The value of `timeFactor` until a test has been timed on this device. It assumes a phone that tests 2^21701 - 1 in
  * half a second.
  */
 const INITIAL_TIME_FACTOR = 0.5 / 21_701 ** TIME_POWER;
-/** Tests of smaller exponents are too short to be measured. */
+/**
+ * Only tests above this exponent update the estimate of the device's speed. Smaller ones finish too quickly to time.
+ */
 const MIN_MEASURED_EXPONENT = 5_000;
 /**
  * The node is reported as idle only after this long without a test, so that the page does not flicker between short

@@ -5,7 +5,7 @@ import type { ShownState } from "../../daemon/state/reading.ts";
 import { reachableNodes } from "../gossip/reachability.ts";
 
 interface Connectivity {
-	/** How many groups of nodes there are with no known path between them. */
+	/** The number of connected components in the graph of known links. */
 	readonly groups: number;
 	/** Whether every node has every other node as a connected peer. */
 	readonly isFullMesh: boolean;
@@ -32,8 +32,8 @@ export function creditedFinders(states: readonly ShownState[], exponent: number)
 
 /**
  * Detects a common student mistake: crediting a PRIME's forwarder instead of its originator. Returns the latest PRIME
- * for which this node did so. Earlier primes are searched too, because in a full mesh most primes come straight from
- * their finder, so the next one usually hides the mistake.
+ * for which this node did so. It checks all accepted primes, not just the largest, because the mistake shows only on a
+ * forwarded prime, and in a full mesh most primes come straight from their finder.
  */
 export function findMiscredited({ discoveries }: ShownState, lines: readonly LogLine[]): Message | undefined {
 	const primes = lines.filter((line): line is Message => line.kind === "message" && line.type === "PRIME");
@@ -41,8 +41,8 @@ export function findMiscredited({ discoveries }: ShownState, lines: readonly Log
 		const copies = primes.filter(({ data, received }) => received && data === exponent);
 		const forwarded = copies.find(({ from, msg_originator }) => from === finder && msg_originator !== finder);
 		if (forwarded === undefined) continue;
-		// The credit is right if the forwarder also announced the prime itself. That requires a different msg_id: a copy
-		// with the same one comes from another node that makes the same mistake.
+		// Report the mistake unless the forwarder also found the prime, and announced it under a different msg_id. A
+		// message with the same msg_id proves nothing: it comes from another node with the same bug.
 		if (!copies.some((copy) => copy.msg_originator === finder && copy.msg_id !== forwarded.msg_id)) return forwarded;
 	}
 	return undefined;

@@ -5,8 +5,8 @@
 import { serverUrl } from "../common/server-url.ts";
 
 /**
- * An event with its JSON text, or whether the connection to the server is lost. `isRefused` means that the server has
- * answered, but not with a stream.
+ * An update from the server's event stream: either an event with its JSON text, or a change in the connection's status.
+ * `isRefused` means that the server answered, but not with a stream.
  */
 type StreamUpdate =
 	| { readonly event: string; readonly data: string }

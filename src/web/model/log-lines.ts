@@ -29,7 +29,8 @@ export function isIntroduction({ type, data, ttl }: Message): boolean {
 export function withOutput(lines: readonly LogLine[], output: RespondState["output"]): readonly Line[] {
 	if (output.length === 0) return lines;
 	const byPosition = Map.groupBy(output.toReversed(), ({ message, timestamp }) => {
-		// A peer may send the same message twice, so the copy that is closest in time counts.
+		// Find the log line of the message that caused this output. If it arrived twice, take the line that is closest in
+		// time.
 		const distanceTo = (line: LogLine): number => Math.abs(line.timestamp - timestamp);
 		const [handled] = lines
 			.filter(

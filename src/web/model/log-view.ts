@@ -5,8 +5,8 @@ import type { NodeRecord } from "./node-record.ts";
 import { type Row, summarise } from "./routine-messages.ts";
 
 /**
- * The most rows that a running log renders: a little more than fits on a large screen. Scrolling pauses it, which shows
- * the rest.
+ * The most rows that a live log renders: a little more than fits on a large screen. Scrolling pauses the log, which
+ * then renders all its rows.
  */
 const MAX_LIVE_ROWS = 50;
 

@@ -43,7 +43,7 @@ const CLUSTER = s.object({
 	is_paused: s.boolean(),
 	/** The cut links, as pairs of node ids. */
 	cut: s.list(s.list(s.number())),
-	/** The command for joining, and the students. Filled in only if the cluster runs a class. */
+	/** In a class, the command with which students join, and the list of students. Empty otherwise. */
 	lesson: s.object({
 		invitation: s.text(),
 		students: s.list(
@@ -227,7 +227,8 @@ export class Network {
 		// The cluster has not started this node yet.
 		if (process.pid === null && process.ended_at === null) return "starting";
 		if (isReachable === null) return process.pid === null ? "stopped" : "unknown";
-		// A new process is still starting. One that has responded before and no longer does is hung, and counts as stopped.
+		// The node is not responding. It counts as starting if its process is new or scheduled, and as stopped if the same
+		// process used to respond.
 		const isNewProcess = process.pid !== null && process.pid !== node.pid;
 		return isNewProcess || process.starts_at !== null ? "starting" : "stopped";
 	}
@@ -264,7 +265,8 @@ export class Network {
 	}
 
 	/**
-	 * Forgets each broadcast for which all nodes that accepted or started it have since been reset or given a new key.
+	 * Drops the primes and test broadcasts of earlier runs: those for which every node involved has since been reset or
+	 * given a new key.
 	 */
 	#dropEarlierRuns(): void {
 		const startedOver = new Map(this.nodes.map(({ id, startedOverAt }) => [id, startedOverAt]));
@@ -299,7 +301,8 @@ export class Network {
 
 	#updateForeignNodes(): void {
 		const { watchedIds, states } = this;
-		// A node's `acquaintances` are its present and former peers, and its `ways` describe its open links, by peer.
+		// Collect the present and former peers (`acquaintances`) of all nodes, and the peers' names from the open links
+		// (`ways`).
 		const peers = new Set(states.flatMap(({ acquaintances }) => acquaintances.flatMap(({ peer }) => peer ?? [])));
 		for (const { ways } of states) for (const [id, { name }] of ways) if (name) this.visitorNames.set(id, name);
 		const previous = new Map(this.foreignNodes.map((foreign) => [foreign.id, foreign]));
@@ -347,7 +350,7 @@ function describeForeignNode(id: number, states: readonly ShownState[], previous
 		id,
 		/** This node's messages, collected from the logs of the nodes that report to the dashboard. */
 		record: previous?.record ?? new NodeRecord(-1, "", id),
-		/** The ids of the reporting nodes that are connected to this node. */
+		/** The ids of the nodes that report a link to this node. */
 		linked: states.filter(({ linked }) => linked.includes(id)).map((state) => state.id),
 		/** Since when this node has been connected to any reporting node, in Unix seconds; 0 if unknown. */
 		joinedAt: linkedSince.length === 0 ? 0 : Math.min(...linkedSince),

@@ -2,7 +2,7 @@
 // would bury the PRIMEs, so each older run of routine lines is collapsed into one summary row.
 import { groupOf, isIntroduction, type Line } from "./log-lines.ts";
 
-/** This many of the latest routine lines keep their own rows: enough for three PINGs and their PONGs. */
+/** How many of the newest routine log lines are never collapsed: enough for three PINGs and their PONGs. */
 const MAX_ROUTINE_ROWS = 6;
 
 export interface Summary {
@@ -35,9 +35,9 @@ export function summarise(
 }
 
 /**
- * Returns a predicate that tells whether a log line is routine, and so may be collapsed. Call it with the newest line
- * first. Output and violations are routine if they repeat a newer line, apart from its numbers, and no PRIME caused
- * them.
+ * Returns a predicate for the routine log lines, which may be collapsed. Call it on the lines from newest to oldest.
+ * Printed output and protocol violations are routine if they repeat a newer line, ignoring numbers. Output caused by a
+ * PRIME is never routine.
  */
 function createRoutineTest(): (line: Line) => boolean {
 	const seen = new Set<string>();

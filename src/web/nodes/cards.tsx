@@ -29,7 +29,7 @@ interface CardProps extends LogProps {
 	readonly node: NodeRecord;
 	readonly status: string;
 	readonly isStopped?: boolean;
-	/** What is known about the node. */
+	/** The body of the card, which shows the node's state. */
 	readonly children: ComponentChildren;
 }
 

@@ -1,4 +1,6 @@
-// The log on a node's card, newest first. The list is one Tab stop, and the arrow keys select a row within it.
+// The message log on a node's card in the dashboard's "Nodes and logs" view, newest first. A row is a message, a
+// protocol violation, output of the user's code, or a summary of collapsed routine lines. All logs share one filter,
+// pause state and selection (model/log-view.ts). The list is one Tab stop, and the arrow keys select a row within it.
 import { useLayoutEffect, useRef } from "preact/hooks";
 import type { Message } from "../../daemon/state/message-entries.ts";
 import { formatClock, nodeColour } from "../common/format.ts";

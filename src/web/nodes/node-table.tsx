@@ -7,8 +7,8 @@ import type { NodeRecord } from "../model/node-record.ts";
 import { finderOf } from "./node-state.tsx";
 
 /**
- * The minimum width of one part of the table. A wide window shows the table in several parts side by side, which leaves
- * its height to the logs.
+ * The minimum width of the node table. A wide window splits it into several tables side by side, to leave more height
+ * for the logs.
  */
 const MIN_PART_WIDTH_REM = 29;
 

@@ -70,7 +70,7 @@ export function stripPaths(strip: ShownStrip, width: number, height: number): Re
 	const columnWidth = width / columnCount;
 	let shares: number[] = [];
 	for (let column = 0; column < columnCount; column++) {
-		// Primes count as tested.
+		// Count this column's exponents in each state. Those that gave a prime are included in "tested".
 		const counts = states.map(
 			(state) => (strip[state][column] ?? 0) + (state === "tested" ? (strip.primes[column] ?? 0) : 0),
 		);

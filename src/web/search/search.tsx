@@ -1,6 +1,6 @@
-// The view "Search": how much of the range is left and when it will be done, the latest prime, what each node is
-// working on, and charts of the progress. The "frontier" of a search is its lowest exponent that has no accepted result
-// yet.
+// The dashboard's "Search" view: how much of the range of exponents is left and when it will be done, the latest prime,
+// what each node is working on, and charts of the progress. The "frontier" of a search is its lowest exponent that has
+// no accepted result yet.
 import { sum } from "../../common/sum.ts";
 import { bestInformed } from "../../daemon/state/describe/other-nodes.ts";
 import { hasEstimate, longTests } from "../../daemon/state/describe/running-tests.ts";
@@ -17,8 +17,8 @@ import { ReservationTable, WorkTable } from "./work-tables.tsx";
 const RECENT_PRIME_SECONDS = 600;
 const CHART_INTERVAL_SECONDS = 10;
 /**
- * The localStorage keys for the user's latest visit, and for the visit that the open "Since you last looked" summary
- * refers to.
+ * The localStorage keys for the user's latest visit, and for the earlier visit with which the "Since you last looked"
+ * summary compares.
  */
 const LATEST_VISIT_KEY = "gimps-node looked";
 const SUMMARISED_VISIT_KEY = "gimps-node since";
@@ -58,7 +58,10 @@ export function Search() {
 	);
 }
 
-/** The schema of a visit in localStorage. `search` comes from searchIdOf(), and is missing from earlier releases. */
+/**
+ * What localStorage records about a visit to this view. `search` comes from searchIdOf(); earlier releases did not
+ * store it.
+ */
 const VISIT = s.object({ at: s.number(), settled: s.number(), search: s.text() });
 
 /**
