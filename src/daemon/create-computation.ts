@@ -33,7 +33,10 @@ interface Dependencies extends Engines {
 	readonly emit: Emit;
 	readonly feed: (input: Input) => void;
 	readonly now: () => number;
-	/** Returns a check for whether the writes requested so far are stored. See Driver.checkpoint(). */
+	/**
+	 * Returns a function that reports whether all database writes requested before this call have been stored. See
+	 * Driver.checkpoint().
+	 */
 	readonly checkpoint: () => () => boolean;
 	readonly isStopping: () => boolean;
 }
@@ -79,7 +82,7 @@ export function createComputation(config: NodeConfig, dependencies: Dependencies
 		feed,
 		isCompositeHere: (exponent) => core.isCompositeHere(exponent),
 		triedElsewhere: (exponent) => lists.triedElsewhere(exponent),
-		// Logs whether the number that our test ended with (its residue) matches the one in the lists.
+		// Log whether the test's final value (its residue) matches the one in the imported GIMPS lists.
 		onResidue: (exponent, outcome) => {
 			const agrees = lists.agreesWith(exponent, outcome);
 			if (agrees !== null) {

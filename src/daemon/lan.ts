@@ -29,7 +29,7 @@ export async function withLanAddress(config: NodeConfig): Promise<NodeConfig> {
 }
 
 /**
- * Whether the node must listen on IPv6. It avoids that if it can, because an IPv6 address is often reachable from the
+ * Whether the node must listen on IPv6. IPv4 alone is preferred, because an IPv6 address is often reachable from the
  * internet.
  */
 async function needsIpv6({ peers, advertise }: NodeConfig): Promise<boolean> {

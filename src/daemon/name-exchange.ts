@@ -19,7 +19,7 @@ const RUN_FORMAT = /^[\w-]{8}$/;
 interface Link {
 	readonly info: LinkInfo;
 	readonly isLan: boolean;
-	/** The sender of the link's first message. */
+	/** The peer's node id, taken from the first message on this link. */
 	peer?: number;
 }
 

@@ -13,8 +13,8 @@ import type { DaemonNode } from "./create-node.ts";
  */
 export const OWN_STATUS_INTERVAL_MS = 500;
 /**
- * Publishing pauses is rate-limited: a node that yields to other programs may pause every minute, and each record is
- * kept forever.
+ * The rate limit for publishing the "paused" status. A node that yields to other programs may pause every minute, and
+ * each published status is stored forever.
  */
 const PAUSE_RATE: Rate = { burst: 8, perSecond: 1 / 1_800 };
 

@@ -10,7 +10,7 @@ import type { Core } from "../search/core/core.ts";
 import type { NodeDatabase } from "../storage/node-database.ts";
 import type { Change } from "../storage/types.ts";
 
-/** How often peer data is saved, and so the most that a crash or a backup can miss. */
+/** How often peer data is saved. A crash or a backup misses at most one interval's changes. */
 export const PEER_MEMORY_INTERVAL_MS = 1_000;
 
 interface Dependencies {
@@ -23,7 +23,7 @@ export class PeerMemory {
 	readonly #node: Dependencies;
 	readonly #key: string;
 	readonly #deliveredEarlier: number;
-	/** The data that was last written; null after a failed write. */
+	/** The peer data that was last written to the database; null after a failed write. */
 	#stored: Change | null;
 
 	constructor(node: Dependencies, key: string, folder: string) {

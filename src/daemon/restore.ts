@@ -22,7 +22,7 @@ export function restoreCore(stored: StoredState, ownKey: string, formerKeys: rea
 	};
 }
 
-/** Validates a stored PRIME message like one from a peer. Returns null if it is invalid. */
+/** Validates a stored PRIME message as if a peer had sent it. Returns null if it is invalid. */
 function parsePrimeMessage(stored: unknown): PrimeMessage | null {
 	const received = parseMessage(JSON.stringify(stored));
 	return received.kind === "message" && received.message.msg_type === "PRIME" ? received.message : null;

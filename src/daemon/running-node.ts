@@ -1,6 +1,6 @@
-// Keeps one node running, for `gimps-node run` and for the library: starts its daemon, starts it again if its key can
-// no longer sign or its disk was mounted again, and stops it on request, at the end of its range, or when it loses
-// access to its data folder.
+// Keeps one node running, for `gimps-node run` and for the library. It starts the daemon (daemon.ts), and restarts it
+// if the node needs a new signing key or its disk was remounted. It stops the node on request, when the search range is
+// finished, or when the data folder becomes inaccessible.
 import type { NodeConfig } from "./config/options.ts";
 import type { NodeState } from "./state/node-state.ts";
 import type { NodeAddresses } from "./addresses.ts";

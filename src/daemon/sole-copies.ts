@@ -66,8 +66,8 @@ export class SoleCopies {
 	}
 
 	/**
-	 * Returns the club's unexported results and proofs whose other holders have left or are leaving; null if there are
-	 * none.
+	 * Returns the unexported results and proofs, from any member, that would be lost with this node because the other
+	 * members with a copy have left or are leaving. Returns null if there are none.
 	 */
 	async findOfClub(machines: readonly Machine[]): Promise<Undelivered | null> {
 		const { clock, clubResults, core, proofs } = this.#node;
@@ -78,8 +78,8 @@ export class SoleCopies {
 		if (others.length === 0 || remaining.some(({ status }) => status?.role === "relay")) return null;
 		const isAlone = remaining.length === 0;
 		const hasOnlyOwnResults = others.every(({ tests, factors }) => tests + factors === 0);
-		// If all results are this node's own, find() already reports the undelivered ones. Members who are merely offline
-		// still have the rest.
+		// No warning is needed if this node computed all results and some member is merely offline. That member still has
+		// the delivered results, and find() reports the undelivered ones.
 		if (isAlone && hasOnlyOwnResults && !others.every(isLeaving)) return null;
 		const holders = new Set(remaining.map(({ key }) => key));
 		const isKeptElsewhere = (exponent: number): boolean => {

@@ -32,8 +32,8 @@ function maintain(
 	{ core, clock, driver, engines, tests, proofs, recorder, workDone }: DaemonNode,
 	logProgress: ReturnType<typeof createProgressLog>,
 ): void {
-	// After a grace period, delete the saves of finished tests and of resolved exponents. Checks that will continue keep
-	// their saves.
+	// After a grace period, delete the saves of finished tests and of resolved exponents. The save files of double checks
+	// that will resume are kept.
 	for (const engine of engines) {
 		engine
 			.removeSupersededSaves((exponent) => core.isSuperseded(exponent))

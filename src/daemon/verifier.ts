@@ -9,8 +9,8 @@ import type { VerifiedBatch } from "../search/shared/events.ts";
 import { hashText, verifyText } from "../storage/signatures.ts";
 
 /**
- * How long queued verification results are fed to the core before yielding to other events. Many checks can end
- * together, and the core needs milliseconds for each batch.
+ * The longest time spent passing signature results to the node's state machine before yielding to the event loop. Many
+ * verifications can finish together, and processing each signed batch takes milliseconds.
  */
 const MAX_TURN_MS = 4;
 

@@ -178,8 +178,8 @@ export class EngineAdapter {
 					result.programLine !== undefined,
 				);
 			}
-			// Never publish an external program's result without its proof: a GPU result has no random shift, so other nodes
-			// would assume that its proof had been verified.
+			// Never publish an external program's result without its proof. A GPU result has a shift count of 0, which other
+			// nodes would take to mean that this node had verified the proof.
 			if ("programLine" in result && proof === undefined) {
 				throw new Error(`the result of M${exponent} is withheld until its proof can be stored`);
 			}

@@ -21,8 +21,8 @@ const COMPOSITES_PER_STEP = 50_000;
 /** How often to check whether the factors just published have been stored in the journal. */
 const JOURNAL_POLL_INTERVAL_MS = 5;
 /**
- * The longest random delay before a compute cluster job publishes the imported factors. Jobs start together with copies
- * of the same lists, and the delay lets most receive the factors instead of publishing them again.
+ * The longest random delay before a batch job publishes the imported factors. The jobs on a compute cluster start
+ * together with the same lists, so without a delay each would publish the same factors.
  */
 const MAX_JOB_DELAY_MS = 3_600_000;
 
@@ -32,8 +32,8 @@ interface KnownListsOptions {
 	/** The node's public key. */
 	readonly key: string;
 	/**
-	 * The number of results that wait to be written to the journal; null if the node has no journal, because it searches
-	 * alone.
+	 * The number of results waiting to be written to the node's journal (its signed log of results); null if the node has
+	 * no journal, because it searches alone.
 	 */
 	readonly unpublishedRecords: () => number | null;
 	readonly checkpoint: CoreDriver["checkpoint"];
@@ -60,7 +60,7 @@ export class KnownLists {
 		this.#options = options;
 	}
 
-	/** Looks for new lists and publishes their factors, until stop() is called. */
+	/** Polls for newly imported lists of GIMPS results and publishes their factors, until stop() is called. */
 	async watch(): Promise<void> {
 		const publishAt = performance.now() + (this.#options.isJob === true ? Math.random() * MAX_JOB_DELAY_MS : 0);
 		while (!this.#isStopped) {
@@ -196,7 +196,7 @@ export class KnownLists {
 			const last = factors.at(-1);
 			if (last === undefined) return true;
 			above = last.exponent;
-			// Each factor is checked by division, since this node will sign it.
+			// Verify each imported factor by division, because this node will publish it under its own signature.
 			const newFactors = factors.filter(
 				({ exponent, factor }) => !isResolved(exponent) && dividesMersenne(exponent, factor),
 			);

@@ -15,7 +15,7 @@ export interface SearchEngine extends Engine {
 	};
 }
 
-/** The options of a search test. Those added here apply only to an engine with external programs (--program). */
+/** The options for a primality test in the node's search. The fields added to TestOptions apply only with --program. */
 export interface SearchOptions extends TestOptions {
 	/**
 	 * Chooses the proof's power and file when the squarings begin. Replaces `proof` for tests that an external program

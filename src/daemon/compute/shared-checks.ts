@@ -57,7 +57,7 @@ export class SharedChecks {
 	 */
 	async #testHere(exponent: number, options: TestOptions = {}): Promise<TestResult> {
 		const result = await this.#ownEngine.test(exponent, options);
-		// Ignore a failure, because the cleanup of obsolete save files deletes this one later.
+		// Ignore a failure to delete the save file, because the periodic cleanup removes it later.
 		await this.#ownEngine.forgetFinishedTests(exponent).catch(() => {});
 		return result;
 	}

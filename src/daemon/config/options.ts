@@ -33,8 +33,8 @@ const LOG_LEVELS = ["trace", "debug", "info", "warn", "error", "silent"] as cons
 export const PUBLIC_NETWORK = "public";
 export const MAX_CLUSTER_NODES = 64;
 /**
- * With --searchers, the nodes that do not search start at least this far above --base-port. Any gap is for users' own
- * nodes.
+ * With --searchers, the ports of the non-searching nodes begin at least this far above --base-port. The unused ports in
+ * between are left for users' own nodes.
  */
 const LISTENER_PORT_OFFSET = 10;
 /** The options that the help shows first. */

@@ -10,9 +10,9 @@ import { ContentError, type Parser } from "./values.ts";
 export type TypedOptions = Readonly<Record<string, Options[string] & { readonly read: Parser<unknown> }>>;
 
 /**
- * Builds a config from a library caller's options object. An option that is not among the properties comes from the
- * config file, if there is one, or else has its default. Null means "none", so it suits only an option without a
- * default. Throws UsageError.
+ * Builds a config from a library caller's options object. Omitted options come from the config file, if there is one,
+ * or take their defaults. A null value means "none", and is allowed only for options without a default. Throws
+ * UsageError.
  */
 export function readProperties<Table extends TypedOptions>(table: Table, properties: object): Config<Table> {
 	const values: Record<string, unknown> = {};

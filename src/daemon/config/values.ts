@@ -131,7 +131,8 @@ export const address = parser("number | string", (given): string => {
  */
 function suggestAddress(text: string): string | undefined {
 	const bare = text.replace(/^\w+:\/\//, "").replace(/\/.*/s, "");
-	// A number with fewer than four digits is more likely the last group of an IPv6 address than a port.
+	// Split off a port only if it has four or five digits. A shorter number is more likely the last group of an IPv6
+	// address.
 	const [, host = bare, portText = "PORT"] = /^(.*):(\d{4,5})$/.exec(bare) ?? [];
 	const isIpv6 = host.includes(":") && parseHost(host) !== undefined;
 	const corrected = isIpv6 ? `[${host}]:${portText}` : `${asciiName(host) ?? host}:${portText}`;

@@ -25,7 +25,10 @@ export type Request =
 			readonly key: string;
 			readonly proof: Readonly<Record<"exponent" | "power" | "bytes", number> & { hash: string }>;
 	  }
-	/** Asks whether the node is still fetching or checking a proof for the exponent. A refusal means no. */
+	/**
+	 * Asks whether the node is still fetching or checking a proof for the exponent. If it is not, the answer has
+	 * `isRefused` set.
+	 */
 	| { readonly command: "is-fetching"; readonly exponent: number }
 	| { readonly command: "drop"; readonly exponent: number; readonly undo: boolean };
 
@@ -99,7 +102,8 @@ export async function askNode(folder: string, request: Request, cancel?: AbortSi
 	const channel = channelOf(folder);
 	const timeout = AbortSignal.timeout(ANSWER_TIMEOUT_MS);
 	const signal = cancel === undefined ? timeout : AbortSignal.any([timeout, cancel]);
-	// Another host's clock may differ from ours, so its time is estimated from its last heartbeat.
+	// Compute the request's expiry on the node's clock. For a node on another host, estimate that clock from the last
+	// heartbeat in the folder's lock.
 	const remote = remoteHolder(folder);
 	const now = remote === undefined ? Date.now() : remote.time + HEARTBEAT_MS;
 	const sent: SentRequest = { ...request, expiresAt: now + ANSWER_TIMEOUT_MS };

@@ -14,8 +14,8 @@ import type { Handler } from "./request-files.ts";
 const SUFFIX = ".socket";
 const UPGRADED = "upgraded";
 /**
- * The size limit for a request. With the limits on connections and idle time, it bounds the load that other users of
- * the host can cause.
+ * The limits on request size, connections and idle time. Any local user can connect to the socket, so they bound the
+ * load that such a user can cause.
  */
 const MAX_REQUEST_LENGTH = 4_096;
 const MAX_CONNECTIONS = 64;

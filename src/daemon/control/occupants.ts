@@ -45,11 +45,11 @@ export interface Place {
 
 interface Options {
 	/**
-	 * Whether to wait for a heartbeat of each other host, which takes seconds. Otherwise a process that has crashed on
-	 * another host counts as running there.
+	 * Whether to confirm that processes on other hosts are alive by waiting for their heartbeats, which takes seconds. If
+	 * false, a process that has crashed on another host counts as running.
 	 */
 	readonly awaitsHeartbeats?: boolean;
-	/** A filter that is applied before any lock is inspected. */
+	/** Selects which folders to examine. The locks of the other folders are not inspected. */
 	readonly only?: (found: Found) => boolean;
 }
 

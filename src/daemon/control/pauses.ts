@@ -1,5 +1,6 @@
-// Decides when `run` or `work` pauses: outside its hours, under load from other programs, while named programs run, on
-// battery, and on request.
+// Decides when `gimps-node run` or `gimps-node work` pauses its computations: outside --hours, under load from other
+// programs, while programs that the user has named are running, on battery, and on the user's request. A requested
+// pause is stored as the marker file `paused` (markers.ts), so that it survives a restart.
 import { setTimeout as sleep } from "node:timers/promises";
 import { nextStart } from "../config/hours.ts";
 import type { Config } from "../config/reading.ts";
@@ -51,10 +52,13 @@ export function createPauses(
 	/** Whether the user's pause was in effect at the last check(). */
 	let isUserPause = false;
 	let pauseCount = 0;
-	/** Resolves with the reason if the latest pause could not save the work. */
+	/** The save that the latest pause started. Resolves with an error message if the save failed. */
 	let saving = Promise.resolve<string | undefined>(undefined);
 	let stopWatching: (() => void) | undefined;
-	/** The pause state that the user requested, if it could not be stored or must end with this process. */
+	/**
+	 * Overrides the `paused` marker file. Set if that file could not be changed, or if the user's pause must end with
+	 * this process.
+	 */
 	let unstoredRequest: boolean | undefined;
 	const isPauseWanted = (): boolean =>
 		unstoredRequest ?? (hasMarker(dataDir, "paused") || (isUserPause && isOutOfReach(dataDir)));

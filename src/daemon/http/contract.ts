@@ -1,6 +1,9 @@
 // The types shared by the HTTP server, the daemon, the cluster and the dashboard: what can be done to a node
 // (NodeControl) or a cluster (ClusterControl), and the routes. The field names are part of the public API. Timestamps
 // are Unix seconds.
+//
+// A cluster is a group of local nodes that `gimps-node cluster` or `gimps-node class` runs. Its state includes the
+// feedback on students' code.
 
 export interface NodeControl {
 	sleep(): void;
@@ -27,7 +30,7 @@ export interface ClusterState {
 	 * node has reported yet.
 	 */
 	readonly under_way: number | null;
-	/** Pairs of nodes between which no message arrives, the lower id first. */
+	/** The pairs of nodes between which all messages are blocked, each with the lower id first. */
 	readonly cut: readonly (readonly [number, number])[];
 	/** The students and their progress. Present only in `gimps-node class`. */
 	readonly lesson?: Lesson;
@@ -78,21 +81,28 @@ export interface Student {
 	readonly id: number;
 	readonly name: string;
 	/**
-	 * The highest level up to which the student's node passes the judge, which tests conformance to the protocol; 0: none
-	 * yet.
+	 * The highest level of the protocol conformance test (`gimps-node judge`) that the student's node passes; 0 if none.
 	 */
 	readonly level: number;
 	/**
-	 * The state of the student's node. starting: nothing listens yet. listening: not judged, since the student runs our
-	 * own daemon. judging: the judge is at work. judged: see `next`. flooding: the node sends far too many messages and
-	 * is slowed down. ended: the program ended, see `last_words`. away: the student left.
+	 * The state of the student's node:
+	 * - starting: it is not listening yet
+	 * - listening: it runs gimps-node itself, so it gets no conformance test
+	 * - judging: its conformance test is running
+	 * - judged: that test has finished; see `next`
+	 * - flooding: it sends far too many messages, and is throttled
+	 * - ended: its program has exited; see `last_words`
+	 * - away: the student has left
 	 */
 	readonly condition: "starting" | "listening" | "judging" | "judged" | "flooding" | "ended" | "away";
 	/** When `condition` began, in Unix seconds. */
 	readonly since: number;
-	/** The first rule that the node breaks; "" if it breaks none, or was not judged yet. */
+	/** The first protocol rule that the student's node breaks; "" if it breaks none, or has not been tested yet. */
 	readonly next: string;
-	/** For a student in a browser: whether each rule on the student's page holds. Empty for a program. */
+	/**
+	 * Which of the exercise's rules pass, for a student who works in a browser. Empty for a student who runs a standalone
+	 * program.
+	 */
 	readonly rules: readonly boolean[];
 	/** The student's best score in the exercise page's challenge, in messages per prime; 0 for none. */
 	readonly score: number;

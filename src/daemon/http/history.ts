@@ -14,19 +14,22 @@ import { fetchJson, type MergedEvent, type WatchedNode, type WatchedNodes } from
 import { fieldsOf, listOf } from "../../common/loose-json.ts";
 
 /**
- * How often nodes are polled. Polling is needed because a node sends no message when it confirms a prime. It is faster
- * while somebody watches.
+ * How often the nodes are polled for primes; the shorter interval applies while someone is viewing the dashboard.
+ * Polling is needed because a node sends no message when it confirms a prime.
  */
 const POLL_INTERVAL_MS = 5_000;
 const WATCHED_POLL_INTERVAL_MS = 2_000;
 const REQUEST_TIMEOUT_MS = 5_000;
 const FIRST_SAMPLE_INTERVAL_MS = 15_000;
 /**
- * The limit on stored speed samples. When it is reached, every second one is dropped and the interval doubles: to 30 s
- * after 2 hours, to 1 min after 4 hours.
+ * The limit on stored speed samples. When it is reached, every other sample is dropped and the sampling interval
+ * doubles: to 30 s after 2 hours, to 1 min after 4 hours.
  */
 const MAX_SAMPLES = 480;
-/** The largest difference between two clocks that is ignored, because a request cannot measure it reliably. */
+/**
+ * Differences of up to this much between a node's clock and ours are ignored, because an HTTP request cannot measure
+ * them reliably.
+ */
 const CLOCK_TOLERANCE_SECONDS = 1;
 
 /** The speed of all nodes at one moment. */

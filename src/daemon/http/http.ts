@@ -1,7 +1,7 @@
-// The HTTP server underneath the routes (serve.ts) and the page for visitors (visitors.ts): limits, security checks,
-// and simple types for requests and responses. It uses node:http directly, because the Request and Response classes of
-// the fetch standard would cost each node 7 MB. Other websites can neither read nor change anything: the Host header is
-// checked against DNS rebinding, the Origin header against request forgery.
+// The HTTP server underneath the routes (serve.ts) and the page on which browsers join as nodes (visitors.ts): limits,
+// security checks, and simple types for requests and responses. It uses node:http directly, because the Request and
+// Response classes of the fetch standard would cost each node 7 MB. Other websites can neither read nor change
+// anything: the Host header is checked against DNS rebinding, the Origin header against request forgery.
 import { once } from "node:events";
 import type { IncomingMessage, Server, ServerResponse } from "node:http";
 import { type AddressInfo, isIP } from "node:net";
@@ -74,11 +74,11 @@ export interface ServerOptions {
 	readonly host: string;
 	/** The port to listen on; 0 means any free port. */
 	readonly port: number;
-	/** Further host names, without ports, that this server answers to, and whose pages may send commands. */
+	/** Additional host names, without ports, to accept in the Host and Origin headers. */
 	readonly allowedHosts?: readonly string[];
 	/**
-	 * Only for the page for visitors: the value of --public-url. Requests for it are accepted, even if a proxy has
-	 * replaced their Host header.
+	 * The value of --public-url, set only for the --visitors server. Requests to that URL are accepted even if a proxy
+	 * has replaced their Host header.
 	 */
 	readonly publicUrl?: string | null;
 	/** The password for every route except /healthz. A dashboard also sends it to its nodes. */
@@ -91,7 +91,7 @@ export interface ServerOptions {
 	readonly onUpgradeRefused?: (reason: string) => void;
 	/** Called for each connection that is refused because there are too many. */
 	readonly onRefused?: () => void;
-	/** Takes over a request for a WebSocket from a page of this server. Without it such requests are refused. */
+	/** Handles WebSocket upgrade requests from this server's own pages. If it is omitted, such requests are refused. */
 	readonly upgrade?:
 		| ((request: HttpRequest, incoming: IncomingMessage, socket: Duplex, head: Buffer) => void)
 		| undefined;

@@ -92,9 +92,9 @@ export class NodeApi {
 	}
 
 	/**
-	 * Sends the node's state and message log to the listener, and from then on new log entries and, at most once a
-	 * second, a changed state. A client that reconnects passes `lastEventId`, and then receives at most as many old
-	 * entries as it has missed. Returns the function that unsubscribes.
+	 * Sends the node's state and message log to the listener, followed by updates: new log entries, and state changes at
+	 * most once a second. A reconnecting client passes `lastEventId` to skip the entries that it already has. Returns the
+	 * function that unsubscribes.
 	 */
 	subscribe(listener: (event: NodeEvent) => void, lastEventId = ""): () => void {
 		let lastStateJson = "";

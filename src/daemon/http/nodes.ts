@@ -126,8 +126,8 @@ export class WatchedNodes {
 	}
 
 	/**
-	 * Takes a node's name from its state. Also takes its id, unless we have one already or another node of the list has
-	 * the same.
+	 * Updates a node's name, key and id from its reported state. The id is ignored if another listed node has it, or if
+	 * the node is watched by URL and already has an id.
 	 */
 	identify(node: WatchedNode, state: unknown): void {
 		const { name, key, port, id = port } = fieldsOf(state);

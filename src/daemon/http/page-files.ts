@@ -22,8 +22,8 @@ const CONTENT_TYPES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Returns a Content-Security-Policy. Each of these five kinds of content may come from this server only, unless
- * `allowed` gives its sources.
+ * Returns a Content-Security-Policy that restricts scripts, styles, images, connections and workers to this server.
+ * `allowed` overrides the sources for any of them.
  */
 export function contentPolicy(allowed: {
 	readonly [Kind in "script" | "style" | "img" | "connect" | "worker"]?: string;

@@ -202,7 +202,8 @@ export class Dashboard {
 	 */
 	#sendEvents(stream: EventStream): () => void {
 		const { cluster } = this.#options;
-		// Send node lists without `replaces`, because each list must arrive before the events of the nodes that it adds.
+		// Don't coalesce "nodes" events with the `replaces` option, because each node list must arrive before any event
+		// from the nodes that it adds.
 		const sendNodes = (): void => stream.send("nodes", this.#listNodes());
 		const sendCluster = (): void => stream.send("cluster", cluster?.state(), { replaces: "cluster" });
 		const sendHistory = ({ finds, pace }: HistoryPart): void => {

@@ -58,7 +58,7 @@ export interface NetworkInfo {
 	readonly ttl: number;
 	/** The value of --double-check. */
 	readonly double_check: number;
-	/** If true, the visitor connects to /class instead of /connect/ID. */
+	/** Whether the network is run by `gimps-node class`. If so, the browser connects to /class instead of /connect/ID. */
 	readonly is_class: boolean;
 }
 

@@ -1,5 +1,5 @@
 // The events of a running node, with their fields, and the bus that delivers them. The log
-// (daemon/logging/event-log.ts) and the listeners of the library are subscribers alike. The events of the protocol and
+// (daemon/logging/event-log.ts) and the listeners of the library both subscribe to it. The events of the protocol and
 // the search are declared in src/protocol and src/search; this file adds those of the daemon around them.
 import type { KernelReport, WarningKind } from "../../engine/engine.ts";
 import type { MessageEntry } from "./observations.ts";
@@ -40,7 +40,7 @@ interface DaemonEvents {
 		readonly visitors?: string | undefined;
 		readonly join?: string | undefined;
 	};
-	/** The addresses from earlier runs that the node may dial, in addition to --peers. */
+	/** Lists the peer addresses remembered from earlier runs, which the node may dial in addition to --peers. */
 	readonly "peers-remembered": Hint & { readonly peer_count: number; readonly addresses: readonly string[] };
 	readonly stopped: NoFields;
 	/** The node stops computing, on request or because of an option such as --hours. */
@@ -56,7 +56,7 @@ interface DaemonEvents {
 	readonly "clone-found": Hint & { readonly peer: number };
 	readonly "dashboard-open": Hint & { readonly host: string };
 	readonly "open-to-all": Hint & { readonly host: string };
-	/** A process on another host has locked the node's folder, and shows no sign of life. */
+	/** The node's folder is locked by a process on another host that appears to have stopped. */
 	readonly "folder-locked": { readonly holder: string; readonly seconds_to_go: number };
 	/** Another host has taken over the node's data folder, so the node is about to stop. */
 	readonly "folder-lost": { readonly reason: string };
@@ -71,7 +71,7 @@ interface DaemonEvents {
 	readonly "tests-left-behind": Hint & { readonly folder: string };
 	/** A member's name has become known. `peer` is the id of the key's node, if it is known. */
 	readonly "member-named": { readonly key: string; readonly peer: number | null; readonly member: string };
-	/** The other nodes work far from this node's range. `others` is an exponent at which another node works. */
+	/** All other nodes are searching exponents far outside this node's range. `others` is one of those exponents. */
 	readonly "range-apart": Hint & { readonly from: number; readonly others: number };
 	/** This node's range is done, and `member` is searching another `range`, such as "from 21000 to 22000". */
 	readonly "club-moved-on": Hint & { readonly member: string; readonly range: string };
@@ -138,7 +138,7 @@ interface DaemonEvents {
 	readonly "routines-chosen": {
 		readonly send_pings_to_everyone: "file" | "node";
 		readonly evict_stale_peers: "file" | "node";
-		/** Why a routine that the file defines is not used. */
+		/** Why the node ignores a routine that the --respond file defines. */
 		readonly reason?: string;
 	};
 	readonly "respond-failed": { readonly reason: string; readonly at: string };

@@ -96,8 +96,8 @@ export class Finds {
 	}
 
 	/**
-	 * The inverse of get(), for a Find from a file: recreates the log entries at both ends of each hop, and each node's
-	 * acceptance.
+	 * Splits a merged Find from the history file back into per-node reports: the messages that each node sent and
+	 * received, and when it accepted the prime. This is the inverse of get().
 	 */
 	restore({ exponent, finder, msg_id, hops, agreed, tested }: Find): void {
 		for (const { from, to, ttl, sent, received, news } of hops) {
@@ -147,8 +147,8 @@ function isSameEntry(a: MessageEntry, b: MessageEntry): boolean {
 }
 
 /**
- * Parses a Find from a dashboard or from its file. Earlier releases wrote fewer fields, so only three are required.
- * Returns null if one is missing.
+ * Parses a Find (how one prime spread) from a dashboard's response or history file. Earlier releases wrote fewer
+ * fields, so only three are required. Returns null if one is missing.
  */
 export function readFind(raw: unknown): Find | null {
 	return hasNumbers(raw, "exponent", "finder", "found")

@@ -46,7 +46,7 @@ export interface FindRecord {
 	revision: number;
 }
 
-/** We assume that a node that forwards a broadcast does so within this time. */
+/** The longest delay that we expect between a node receiving a broadcast and forwarding it. */
 const MAX_FORWARD_DELAY_SECONDS = 2;
 
 /** ORIGINATOR:MSG_ID, which is the same for all copies of one announcement. */
@@ -63,8 +63,8 @@ export function mergePrime(record: FindRecord): Find | null {
 	// as the protocol does.
 	const namedFinders = accepted.flatMap((report) => report.finder ?? []);
 	const votesFor = (id: number): number => namedFinders.filter((named) => named === id).length;
-	// Prefer nodes that actually announced the prime, because a faulty node may credit a mere forwarder, and repeat that
-	// with ttl 0.
+	// When choosing the finder, prefer nodes that actually announced the prime. A faulty node may name a mere forwarder
+	// as the finder, including in the PRIMEs that it sends with ttl 0.
 	const messages = [...record.reports.values()].flatMap((report) => report.messages);
 	const announcers = namedFinders.filter((id) =>
 		messages.some(
@@ -97,8 +97,8 @@ export function mergePrime(record: FindRecord): Find | null {
 }
 
 /**
- * Merges the reports about a rumour: a test broadcast, which announces 2^2 - 1. Returns null for the greetings with
- * which nodes introduce themselves, which look alike.
+ * Merges the reports about a rumour: a test broadcast, which announces 2^2 - 1. Returns null if the messages were only
+ * the similar PRIMEs that nodes send when they connect.
  */
 export function mergeRumour(record: FindRecord, announcement: string): Find | null {
 	const [finder = 0, msg_id = 0] = announcement.split(":").map(Number);
@@ -126,8 +126,8 @@ function hopsOf(record: FindRecord, announcement: string): Hop[] {
 	const firstHopTo = new Map(hops.filter((hop) => hop.news).map((hop) => [hop.to, hop]));
 	const isPartOfBroadcast = (hop: Hop): boolean => {
 		if (hop.ttl > 0) return true;
-		// Stored PRIMEs that are sent on a new link have ttl 0, and must be excluded. The last hop of a broadcast has ttl 0
-		// too, but it is sent right after the start, or right after a copy with ttl 1 arrived.
+		// A hop with ttl 0 is either the last hop of the broadcast, or a stored PRIME sent on a new link. Keep it only if
+		// it was sent right after the broadcast began, or right after its sender received a copy with ttl 1.
 		const previous = firstHopTo.get(hop.from);
 		if (previous === undefined) return sentAt(hop) - startedAt < MAX_FORWARD_DELAY_SECONDS;
 		return previous.ttl === 1 && sentAt(hop) - arrivedAt(previous) < MAX_FORWARD_DELAY_SECONDS;

@@ -112,7 +112,7 @@ export class MessageLog {
 		pushBounded(this.#ownBroadcastIds, msg_id, MAX_OWN_BROADCASTS);
 	}
 
-	/** For POST /reset: forgets messages, primes and evictions, but keeps the counters and #finds. */
+	/** For POST /reset: forgets messages, primes and evictions, but keeps the counters and the reports for GET /finds. */
 	clear(timestamp: number): void {
 		this.resetAt = timestamp;
 		this.#findsSinceReset = new Finds((this.#findsSinceReset ?? this.#finds).revision + 1);
@@ -152,7 +152,7 @@ export class MessageLog {
 		// Ignore the exponents 0 and 1, which faulty nodes may announce. The lowest valid one is TEST_BROADCAST_EXPONENT,
 		// which is 2.
 		if (exponent === null || exponent < TEST_BROADCAST_EXPONENT) return;
-		// For a test broadcast that this node started, `agreed` is the time of its start.
+		// If this node started the test broadcast, record the start time in the report's `agreed` field.
 		const isStart = exponent === TEST_BROADCAST_EXPONENT && received !== true && this.#ownBroadcastIds.includes(msg_id);
 		this.#addReport({ exponent, agreed: isStart ? timestamp : null, messages: [entry] });
 	}

@@ -42,7 +42,7 @@ export const TESTING_STATE = s.object({
 
 /** A prime that the node has accepted. */
 export const DISCOVERY = s.object({ exponent: s.number(), finder: s.number(), timestamp: s.time() });
-/** A prime of another node that a test of this node has confirmed. */
+/** A prime that another node found, and that this node has confirmed with its own test. */
 export const CONFIRMATION = s.object({ exponent: s.number(), finder: s.numberOrNull(), timestamp: s.time() });
 
 /** A present or former peer. */
@@ -53,7 +53,10 @@ export const ACQUAINTANCE = s.object({
 	heard: s.timeOrNull(),
 	/** When the peer was evicted because it had been silent for too long; null if it was not evicted, or has returned. */
 	evicted: s.timeOrNull(),
-	/** Set with `evicted`: false if the node was on the peer list only because a PRIME or --peers had named it. */
+	/**
+	 * Whether the evicted peer had been directly connected, rather than just named in a PRIME message or in --peers. Set
+	 * together with `evicted`.
+	 */
 	was_connected: s.optional(s.boolean()),
 	messages_received: s.number(),
 	messages_sent: s.number(),
@@ -131,8 +134,8 @@ export interface SeenFind {
 	/** When this node accepted the prime, found it itself, or started the test broadcast; null if it has not. */
 	readonly agreed: number | null;
 	/**
-	 * Whether this node confirmed another node's prime by a test. If a test would take too long, it relies on the list of
-	 * known primes.
+	 * Whether this node confirmed another node's prime with its own test. False if testing would have taken too long, and
+	 * the node relied on the list of known primes.
 	 */
 	readonly tested: boolean;
 	/** The PRIME messages about this prime that this node sent and received, oldest first. */

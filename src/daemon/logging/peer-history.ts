@@ -52,7 +52,7 @@ export class PeerHistory {
 		const added = { peer, heard: null, evicted: null, messages_received: 0, messages_sent: 0, faults: [] };
 		this.#peers.set(peer, added);
 		if (this.#peers.size <= MAX_PEERS) return added;
-		// Forgets the peer that has been silent the longest, so that many short visits do not displace the active ones.
+		// Forget the peer that has been silent the longest, so that many short-lived peers do not displace the active ones.
 		const others = [...this.#peers.values()].slice(0, -1);
 		this.#peers.delete(others.reduce((a, b) => ((b.heard ?? 0) < (a.heard ?? 0) ? b : a)).peer);
 		return added;

@@ -3,7 +3,10 @@
 import type { TestingState } from "./observations.ts";
 import type { EventRecorder } from "./event-recorder.ts";
 
-/** A "searching" line describes only one test. Other long tests get their own lines at this interval. */
+/**
+ * How often additional long tests are logged. They need their own lines, because the regular "searching" line describes
+ * only one test.
+ */
 const OTHER_TESTS_INTERVAL_MS = 600_000;
 
 interface SearchProgress {
@@ -14,7 +17,7 @@ interface SearchProgress {
 	readonly testing: readonly TestingState[];
 	readonly testsDone: number;
 	readonly squarings: number;
-	/** The CPU time of the compute processes, which also grows while they factor. */
+	/** The CPU time of the compute processes. Unlike `squarings`, it also increases during the search for factors. */
 	readonly cpuSeconds: number;
 }
 

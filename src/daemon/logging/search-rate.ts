@@ -3,7 +3,7 @@
 
 export type Work = Readonly<Record<"tests" | "squarings", number>>;
 
-/** `at` is in milliseconds, by the clock of the node that did the work. */
+/** An amount of work with a timestamp. `at` is in milliseconds, on the clock of the node that did the work. */
 type TimedWork = Work & { readonly at: number };
 type BatchWork = TimedWork & { readonly key: string };
 
@@ -11,18 +11,15 @@ type BatchWork = TimedWork & { readonly key: string };
 export const SAMPLE_INTERVAL_MS = 5_000;
 const OWN_WINDOW_MS = 60_000;
 /**
- * The window for other nodes' speed. It is longer than the time between two batches of any node that is fast enough to
- * matter.
+ * The longest period over which other nodes' speed is averaged. Any node that is fast enough to matter publishes
+ * results more often than this.
  */
 const MAX_OTHERS_WINDOW_MS = 300_000;
-/**
- * The shortest window over which other nodes' speed is averaged. Otherwise the window starts at the oldest batch still
- * counted.
- */
+/** The shortest period over which other nodes' speed is averaged, even if all their results are more recent. */
 const MIN_OTHERS_WINDOW_MS = 60_000;
 /**
- * How many result batches are kept for the speed estimate: enough for one batch a second from about thirty nodes.
- * Beyond it, the older half of the batches is dropped.
+ * How many result batches are kept for the speed estimate: enough for one batch a second from about thirty nodes. When
+ * the limit is exceeded, the older half is dropped.
  */
 const MAX_BATCHES = 10_000;
 

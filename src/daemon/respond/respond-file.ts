@@ -1,6 +1,7 @@
-// With --respond FILE, users replace the node's routines with functions of their own. This file reloads them whenever
-// their file is saved, and protects the node from them: a call that throws, hangs or returns nonsense has no effect,
-// and the problem is logged, but not its repetitions.
+// With --respond FILE, users supply their own `respond` function, which handles each incoming message, and optionally
+// the periodic "routines" that ping and evict peers (protocol/respond.ts). This module reloads the functions whenever
+// FILE is saved, and protects the node from them: a call that throws, hangs or returns an invalid value has no effect.
+// Each distinct problem is logged once.
 import { statSync } from "node:fs";
 import { basename, dirname, join, relative, resolve } from "node:path";
 import { pathToFileURL } from "node:url";
@@ -35,8 +36,8 @@ export class RespondFileError extends Error {
 const MAX_FILE_MIB = 32;
 const MAX_LOGGED_PROBLEMS = 64;
 /**
- * The time limit for one call. While the user's function runs, the node does nothing else and does not even react to
- * Ctrl-C. After this time its peers normally evict it anyway.
+ * The time limit for one call of the user's function. The call blocks the whole node, even Ctrl-C, and peers normally
+ * evict a node that is silent for this long.
  */
 const RESPOND_TIMEOUT_MS = 10_000;
 /**
@@ -155,7 +156,10 @@ export function withReloading(
 	return Object.assign(respond, { isInCharge: isAssignmentNode(), output: context.output });
 }
 
-/** Maps each unused routine of the file to the reason: it is empty, or it would override an option. */
+/**
+ * Returns the routines in the user's file that the node will not run, each with the reason: its body is empty, or a
+ * command-line option takes precedence.
+ */
 function unusedRoutines(
 	{ routines = {}, emptyFunctions = [] }: LoadedRespond,
 	givenOptions: ReadonlySet<string>,

@@ -33,7 +33,8 @@ let loadCount = 0;
  * Imports the current version of a file, and adds every loaded file to `sources`. Errors in the user's code propagate.
  */
 export async function importAfresh(path: string, sources: SourceFiles): Promise<Readonly<Record<string, unknown>>> {
-	// Once require() has loaded an ES module, Node cannot reload that module or its imports.
+	// Refuse to reload if one of the user's ES modules was loaded with require(), because Node cannot reload such a
+	// module or its imports.
 	const stuck = sources.paths.find((file) => types.isModuleNamespaceObject(requireCache[file]?.exports));
 	if (stuck !== undefined) {
 		throw new Error(`restart the node to use the new version, because require() has loaded the ES module ${stuck}`);

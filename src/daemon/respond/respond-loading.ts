@@ -20,14 +20,14 @@ import { MAX_SLOWDOWN } from "./work-clock.ts";
 export interface LoadedRespond extends UserRespond {
 	/** Only for Python: the names of the functions that are still empty stubs. */
 	readonly emptyFunctions?: readonly string[];
-	/** Only for Python: the fields that the code has added to a node's STATE. */
+	/** Returns the fields that the user's code has added to a node's STATE variable. Python only. */
 	readonly addedFields?: (node: number) => readonly UserField[];
 }
 type Interpreter = Python & { readonly mounts: Mounts };
 
 /**
- * Python enforces its own time limit, and reports the line. A loop in C code escapes that limit, and is terminated this
- * much later.
+ * How long after its time limit Python code is forcibly terminated. Normally Python interrupts itself first and reports
+ * the line number, but it cannot interrupt a loop in C code.
  */
 const PYTHON_GRACE_MS = 5_000;
 
@@ -58,8 +58,8 @@ export async function loadRespond(path: string, sources: SourceFiles): Promise<L
 
 /**
  * Loads a JavaScript or TypeScript file as the exercise's checker does. Node's own loader refuses much that the checker
- * accepts: an enum, UTF-16, an import without its extension, or the kind of module that the nearest package.json does
- * not name.
+ * accepts: an enum, UTF-16, an import without its extension, or a module format that differs from the `type` in the
+ * nearest package.json.
  */
 async function loadLikeChecker(path: string, sources: SourceFiles): Promise<UserRespond> {
 	const { link, pathsImportedBy } = await import("./link.ts");

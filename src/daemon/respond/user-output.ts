@@ -9,8 +9,9 @@ import type { Message } from "../../protocol/respond.ts";
 import type { RespondState } from "../logging/observations.ts";
 
 /**
- * How many output lines are kept per group (errors, lines printed for a PRIME, and the rest). Like LINE_RATE it applies
- * per group, so that printing on every PING cannot hide the other two.
+ * How many lines of the user's output are kept in each of three groups: errors, lines printed while handling a PRIME,
+ * and all others. LINE_RATE also applies per group, so that printing on every PING cannot crowd out the first two
+ * groups.
  */
 const MAX_LINES = 40;
 const LINE_RATE = { burst: 30, perSecond: 10 };
@@ -73,8 +74,8 @@ export class UserOutput {
 	}
 
 	/**
-	 * Discards the output of the file's previous version. Keeps only what the new one printed while loading, since
-	 * `startedAt`.
+	 * Discards the output of the --respond file's previous version. Keeps what the new version printed during its load,
+	 * which began at `startedAt`.
 	 */
 	discardOldVersion(startedAt: number): void {
 		for (const group of this.#groups.values()) {

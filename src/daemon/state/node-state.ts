@@ -1,6 +1,12 @@
 // The schema of a node's state. collect/ computes it, and describe/ puts it into words. `status`, GET /state, the
 // dashboard, the metrics and the log's summary only render it. The field names are part of the public API. Timestamps
 // are Unix seconds.
+//
+// Terms used below:
+// - club: the nodes that share a search. Each is a member, identified by its public key
+// - journal: a member's append-only log of results, signed in batches
+// - lease: a member's short-lived claim on blocks of exponents
+// - reservation: a member's claim on one exponent for a long test
 import * as s from "../../common/lenient.ts";
 import { ACQUAINTANCE, CONFIRMATION, DISCOVERY, RESPOND_STATE, TESTING_STATE } from "../logging/observations.ts";
 
@@ -35,12 +41,12 @@ const STRIP_STATE = s.objectOrNull({
 	/** The column boundaries, ascending: column i holds the exponents p with bounds[i] <= p < bounds[i + 1]. */
 	bounds: s.list(s.number()),
 	/**
-	 * Exponents without a trusted result or a small factor. Partly an estimate, where this node has not looked for small
-	 * factors yet.
+	 * For each column, the number of exponents that have neither a trusted result nor a small factor. It is an estimate
+	 * where this node has not looked for small factors yet.
 	 */
 	open: s.list(s.number()),
 	...countsByResult(s.list(s.number())),
-	/** The leases with a block that starts in each column, as indices into SEARCH_STATE.leases. */
+	/** For each column, the leases that have a block of exponents starting in it, as indices into SEARCH_STATE.leases. */
 	holders: s.list(s.list(s.number())),
 });
 
@@ -115,7 +121,10 @@ export type Activity = (typeof ACTIVITIES)[number];
 const CLUB_STATE = s.objectOrNull({
 	/** Whether only holders of a network key can take part. */
 	is_private: s.boolean(),
-	/** When the range will be done at the present pace; null if that is unknown, or it is done. */
+	/**
+	 * The estimated time at which the search range will be finished; null if it is unknown, or the range is already
+	 * finished.
+	 */
 	ends: s.timeOrNull(),
 	/** Whether `ends` is based only on the running tests, because there are too few results yet. */
 	is_first_guess: s.boolean(),
@@ -128,7 +137,8 @@ const CLUB_STATE = s.objectOrNull({
 			is_own: s.boolean(),
 			machines: s.list(s.object({ activity: s.oneOf(ACTIVITIES, "silent"), count: s.number(1) })),
 			/**
-			 * The range of this entry's machines; null if it equals this node's, is unpublished, or the machines have gone.
+			 * The search range of the machines in this entry; null if it is the same as this node's, if they have not
+			 * published it, or if they are offline.
 			 */
 			other_range: s.objectOrNull({ from: s.number(2), to: s.numberOrNull() }),
 			/** The remaining fields are as in MEMBER_STATE, combined for all machines of this entry. */
@@ -140,7 +150,10 @@ const CLUB_STATE = s.objectOrNull({
 		}),
 	),
 	members_omitted: s.number(),
-	/** The reservations of other machines: at most 64, those of silent ones first. */
+	/**
+	 * Up to 64 exponents that other machines have reserved for long tests. Reservations of unresponsive ("silent")
+	 * machines come first.
+	 */
 	reservations: s.list(
 		s.object({
 			exponent: s.number(),
@@ -161,8 +174,8 @@ const SEARCH_STATE = s.object({
 	/** The proofs of other nodes that are being checked, each with its progress from 0 to 1 and its remaining seconds. */
 	proof_checks: s.list(s.object({ exponent: s.number(), done: s.number(), to_go: s.number() })),
 	/**
-	 * The search looks for the next Mersenne exponent above this one; null while no search runs, as in a pause or after
-	 * its end.
+	 * The exponent above which the node is looking for the next Mersenne prime; null while the search is pausing or has
+	 * ended.
 	 */
 	above: s.numberOrNull(),
 	/** When the current pause ends and the search continues; null if the node is not pausing between two searches. */
@@ -208,26 +221,27 @@ const SEARCH_STATE = s.object({
 			records: s.number(),
 			state: s.oneOf(STANDINGS, "stranger"),
 			/**
-			 * Only for state "stranger": how many of its results were confirmed, and how many must be before the key is
-			 * trusted.
+			 * How many results signed with this key have been confirmed, and how many are needed for the key to be trusted.
+			 * Present only if `state` is "stranger".
 			 */
 			confirmed: s.optional(s.number()),
 			confirmed_needed: s.optional(s.number()),
 		}),
 	),
 	/**
-	 * The first intervals that may still need tests, below the highest exponent with a result: from <= p < below.
-	 * is_held: a node has a lease or a reservation there.
+	 * The lowest gaps in the results: intervals from <= p < below that may still need tests, although a higher exponent
+	 * has a result. `is_held` means that a node has leased or reserved part of the gap.
 	 */
 	gaps: s.list(s.object({ from: s.number(), below: s.number(), is_held: s.boolean() })),
 	/**
-	 * The exponents of the search range with trusted results; all 0 in mode "alone". Those with a small factor need no
-	 * test, and are not counted.
+	 * The number of exponents in the search range with each kind of trusted result; all 0 in mode "alone". Exponents with
+	 * a small factor need no test, and are not counted.
 	 */
 	settled: s.object(countsByResult(s.number())),
 	/**
-	 * How many of the resolved exponents this node has verified itself, by a test, by checking a proof or by dividing by
-	 * a factor; and how many it has accepted from other nodes without verifying them, double-checked or not.
+	 * `verified_here` counts the resolved exponents that this node has verified itself, by a test, a proof check or
+	 * division by a factor. `on_others_word` counts those accepted from other nodes without verification here, whether
+	 * double-checked or not.
 	 */
 	verified_here: s.number(),
 	on_others_word: s.number(),
@@ -243,24 +257,28 @@ const SEARCH_STATE = s.object({
 	 */
 	leases: s.list(s.object({ key: s.text(), cells: s.number(), from: s.number(), until: s.time() })),
 	/**
-	 * The long tests that nodes have begun, including nodes that are switched off: at most 256, by ascending exponent.
-	 * done: the share of the test, as its holder last published it. last_seen: the holder's latest sign of life. expires:
-	 * when others take the exponent, unless the holder repeats the reservation; null for older nodes.
+	 * Up to 256 exponents that are reserved for long tests, even by offline nodes, in ascending order.
+	 * - done: the test's last published progress, from 0 to 1
+	 * - last_seen: when the reserving node was last active
+	 * - expires: when other nodes may take the exponent, unless the reservation is renewed; null for older nodes
 	 */
 	reservations: s.list(
 		s.object({ exponent: s.number(), key: s.text(), done: s.number(), last_seen: s.time(), expires: s.timeOrNull() }),
 	),
 	/** The total number of reservations, including those omitted from `reservations`. */
 	reservation_count: s.number(),
-	/** The number of keys that hold a lease, of blocks in all leases, and of blocks in this node's lease. */
+	/**
+	 * The next three fields count the nodes that hold a lease, all leased blocks of exponents, and this node's leased
+	 * blocks.
+	 */
 	keys_at_work: s.number(),
 	cells_leased: s.number(),
 	cells_held: s.number(),
 	/** The number of other keys at each trust level (see STANDINGS). */
 	keys: s.object({ known: s.number(), stranger: s.number(), wrong: s.number(), forked: s.number() }),
 	/**
-	 * For how many exponents of the range the imported GIMPS lists have a factor, a test, or the bounds of earlier
-	 * factoring; null without lists.
+	 * Counts of the exponents in the range for which the imported GIMPS lists have a factor, a test result, or the bounds
+	 * of an earlier factor search. Null if no list was imported.
 	 */
 	listed: s.objectOrNull({ factors: s.number(), tests: s.number(), bounds: s.number() }),
 });
@@ -275,7 +293,10 @@ const HUNT_STATE = s.object({
 	paused: s.textOrNull(),
 	/** The average working hours per day; less than 24 with --hours. */
 	hours_per_day: s.number(24),
-	/** The long tests that the node is going to finish, running or not. done: from 0 to 1. */
+	/**
+	 * The long tests that the node has started and will finish, including those not running now. `done` is the progress
+	 * from 0 to 1.
+	 */
 	begun: s.list(s.object({ exponent: s.number(), is_check: s.boolean(), done: s.number() })),
 	/** Whether the node will exit after its tests in progress. */
 	is_leaving: s.boolean(),
@@ -294,9 +315,9 @@ const HUNT_STATE = s.object({
 	/** The recent primes in the node's range that it has verified itself, by a test or by a proof. */
 	primes: s.list(s.number()),
 	/**
-	 * The primes that members claim and that this node has not refuted: at most 16, new ones first. Known primes are
-	 * listed only in its range. finder: null if the finder's results have not arrived yet. is_verified: by a test or a
-	 * proof check of this node, whatever others say.
+	 * Up to 16 primes that members have claimed and this node has not refuted, new discoveries first. Previously known
+	 * primes are listed only if they are in the search range. `finder` is null until the finder's results arrive.
+	 * `is_verified` means that this node itself has tested the prime or checked its proof.
 	 */
 	claims: s.list(
 		s.object({
@@ -354,9 +375,9 @@ export const NODE_FIELDS = {
 			way: s.oneOf(["tcp", "punched", "relayed"], "tcp"),
 			/** HOST:PORT of the other end, or of the relay. Starts with "udp:" if the link is not TCP. */
 			address: s.text(),
-			/** The key that the other end has proved to own. */
+			/** The public key that the peer has proved it owns. */
 			key: s.textOrNull(),
-			/** Milliseconds of the peer's fastest answer to a PING; null before the first. */
+			/** The shortest PING round-trip time to the peer, in milliseconds; null before its first answer. */
 			round_trip: s.numberOrNull(),
 			since: s.time(),
 			/** The name of the user if the peer is a browser, otherwise empty. */
@@ -378,7 +399,10 @@ export const NODE_FIELDS = {
 	unverified: s.list(s.object({ exponent: s.number(), originator: s.number() })),
 	/** The latest 64 primes that this node accepted, oldest first. timestamp: when this node accepted it. */
 	discoveries: s.list(DISCOVERY),
-	/** The latest 64 primes of other nodes that a test of this node confirmed, oldest first. finder: null if unknown. */
+	/**
+	 * The latest 64 primes that other nodes found and this node confirmed with its own test, oldest first. `finder` is
+	 * null if unknown.
+	 */
 	confirmations: s.list(CONFIRMATION),
 	/** Seconds of silence after which a peer is evicted. */
 	stale_after: s.number(10),

@@ -6,8 +6,8 @@ import type { NodeState } from "./node-state.ts";
 export interface NodeView {
 	state(): NodeState;
 	/**
-	 * Returns the latest primes and test broadcasts whose records have changed after the given revision; with 0 all of
-	 * them. With `sinceReset`, what happened before the last reset is omitted.
+	 * Returns the recent primes and test broadcasts whose records have changed since revision `after`; pass 0 to get all.
+	 * `sinceReset` omits everything before the node's last reset.
 	 */
 	finds(after: number, sinceReset?: boolean): SeenFinds;
 	/** Returns the latest 200 entries, preceded by up to 50 older PRIME messages. Oldest first. */

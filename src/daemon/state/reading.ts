@@ -82,7 +82,7 @@ function describeLink({ direction, way, round_trip: ms, key, name, since, addres
 		isFar: way !== "tcp",
 		/** The transport and the round-trip time, for example "relayed, 38 ms". */
 		text: ms === null ? way : `${way}, ${Math.ceil(ms)} ms`,
-		/** The peer's key. Empty if it has not proved one. */
+		/** The peer's public key; empty if the peer has not proved that it owns one. */
 		key: key ?? "",
 		/** The name of the user if the peer is a browser, otherwise empty. */
 		name,

@@ -6,6 +6,8 @@
 // While a program runs one test, its next one is factored and the proof of its previous one is verified. The search
 // learns from testsWanted() how many tests keep the pipeline full. This file has no I/O and no clock of its own, so the
 // simulator runs it unchanged.
+//
+// A slot holds the state of one external program. In identifiers, "card" means its GPU, and "processor" the CPU.
 import type { FactoredResult, TestResult } from "../../../engine/engine.ts";
 import { DAY_MS } from "../../../search/limits.ts";
 import type { Emit } from "../../logging/events.ts";
@@ -15,19 +17,24 @@ import { CardError, ProgramError } from "./program-error.ts";
 /** How many tests to hold per external program: one running, and the next being factored. */
 const TESTS_PER_PROGRAM = 2;
 /**
- * The node may hold this many tests that occupy no worker (such as those awaiting a proof check), plus one per program.
- * The limit exists because each test is a reservation that other nodes must respect.
+ * The limit on tests that are in progress but occupy no worker, such as those awaiting a proof check. One more is
+ * allowed per external program. There is a limit because each test reserves its exponent, which other nodes must then
+ * skip.
  */
 const MAX_SIDE_TESTS = 6;
 /**
- * While an external program is busy, its next exponent is factored as deeply as if a factor would save this many tests.
- * Factoring takes about 4 % of the time that a factor would save, so this costs less than half a test.
+ * The depth of the factor search that runs while a test waits for a busy external program: a factor is valued at this
+ * many tests instead of one. The search takes about 4 % of that time, which is less than half a test.
  */
 const DEEP_FACTORING_TESTS = 10;
-/** Factoring counts as late once it has taken this fraction of a program's test time. */
+/**
+ * The search for a factor counts as late once it has taken this fraction of the time that the external program needs
+ * for a test.
+ */
 const LATE_SHARE = 0.8;
 /**
- * Only tests at least this long can show that the CPU is too slow. In shorter ones, process startup causes the delays.
+ * Only tests at least this long can show that the CPU is too slow to keep the external programs busy. Delays in shorter
+ * tests come from process startup.
  */
 const MIN_JUDGED_SECONDS = 600;
 /** Added to retry timers, which may fire slightly before the clock reaches their deadline. */
@@ -90,7 +97,10 @@ interface Pause extends Wait {
 interface Waiting<Program extends Worker> {
 	readonly steps: Steps<Program>;
 	readonly since: number;
-	/** The factoring phase. A free program waits for quick factoring, but interrupts deep factoring. */
+	/**
+	 * How far the search for a factor has got. An idle external program waits for the "quick" phase to end, but
+	 * interrupts the "deep" phase.
+	 */
 	factoring: "quick" | "deep" | "done";
 	readonly onTurn: () => void;
 	place?: Slot<Program> | "processor";
@@ -117,7 +127,7 @@ export class Dispatcher<Program extends Worker> {
 		}));
 	}
 
-	/** How many long tests the search should have requested at this moment. */
+	/** How many long tests must be in progress to keep all workers and external programs busy. */
 	testsWanted(): number {
 		const sideTests = Math.min(this.#sideTests(), this.#maxSideTests);
 		return this.#dependencies.workers + TESTS_PER_PROGRAM * this.#working.length + sideTests;

@@ -55,7 +55,7 @@ export const PRMERS: ProgramKind = {
 	name: "PrMers",
 	help: /^Usage: .* <p> \[-d /m,
 	usesCard: true,
-	// PrMers supports exponents from 127, but nodes publish no proofs that low.
+	// PrMers supports exponents as low as 127, but nodes publish no proofs below MIN_SHARED_EXPONENT.
 	minExponent: MIN_SHARED_EXPONENT,
 	minPower: 1,
 	selfTest: 9_689,

@@ -39,8 +39,8 @@ export async function createProgramEngine(
 	const { dataDir } = options;
 	const { own, factoring, checking } = await createPools(options, programs.length);
 	const pools = [own, factoring, checking];
-	// Time estimates are for the CPU, not the programs: the search uses them to estimate the cost of checking a result,
-	// and to decide how long to wait for other nodes.
+	// Base time estimates on the CPU's speed, not on the external programs'. The search uses the estimates to predict the
+	// cost of checking a result, and to decide how long to wait for other nodes.
 	const measured = options.workers > 0 ? own : checking;
 	const estimateSeconds = (exponent: number): number => measured.estimateSeconds(exponent);
 	const processor = { ...checking, estimateSeconds };

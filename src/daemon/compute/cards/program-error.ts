@@ -13,7 +13,8 @@ export class CardError extends ProgramError {}
 /** A program has ended without a usable proof. */
 export class RunError extends ProgramError {
 	/**
-	 * How far the program got: no iteration, no further than its earlier runs, further than those runs, or to its result.
+	 * How far the external program got. "nothing": it reported no iteration. "same": no further than its earlier runs.
+	 * "further": beyond those runs. "result": it finished the test.
 	 */
 	readonly reached: "nothing" | "same" | "further" | "result";
 

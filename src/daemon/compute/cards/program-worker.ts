@@ -1,5 +1,8 @@
 // Drives one external program (--program): runs a test in the test's folder, measures the program's speed, and turns
 // its output files into a result. A result counts only once our own engine has verified its proof.
+//
+// program-engine.ts creates one ProgramWorker per program. In identifiers, "card" means the GPU, and "processor" the
+// built-in CPU engine.
 import { hash } from "node:crypto";
 import { statSync } from "node:fs";
 import { join } from "node:path";

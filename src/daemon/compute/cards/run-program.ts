@@ -21,7 +21,7 @@ const MAX_ROLLBACKS = 8;
 interface RunOptions {
 	readonly nice: number;
 	readonly signal: AbortSignal;
-	/** How long the program may take to get beyond this iteration. */
+	/** Returns how long the external program may stay at `iteration` before it counts as stalled. */
 	readonly timeoutMsAt: (iteration: number) => number;
 	/** Called whenever the program reports a new iteration number. The number decreases after a failed error check. */
 	readonly onIteration: (iteration: number) => void;

@@ -59,7 +59,8 @@ export function prpllSettings({ exponent, power, path, extraArguments }: Run): S
 		if (name === "-fft") return suits(exponent, largestExponentOf(value));
 		return name !== "-log" && !PRPLL_REFUSED.test(name);
 	};
-	// A line that starts with "!" holds definitions for one transform, and is kept unchanged.
+	// Remove the options that do not apply to this run. A line that starts with "!" holds definitions for one transform,
+	// and is kept unchanged.
 	const filter = (line: string): string =>
 		line.startsWith("!") ? line : optionsInLine(line).filter(applies).flat().join(" ");
 	const config = [...readLines(pools, "config.txt"), ...ownConfig].map(filter);
@@ -112,7 +113,8 @@ export function mprimeSettings({ exponent, power, folder, extraArguments, thread
 		ProofPower: power,
 		ProofPowerMult: 1,
 		AutoBench: 0,
-		// mprime inherits the priority of --nice, and must not bind itself to the cores of another mprime.
+		// Stop mprime from setting its own priority and CPU affinity. It inherits --nice, and might otherwise pin itself to
+		// the same cores as another mprime.
 		Nice: 0,
 		EnableSetPriority: 0,
 		EnableSetAffinity: 0,

@@ -15,8 +15,8 @@ import { lockWhenFree } from "./supervisor.ts";
 const MAX_UNREAD_BYTES = 1_048_576;
 
 const [nice, graceMs, path = "", ...args] = process.argv.slice(2);
-// If another host takes over the folder's lock, exit() kills the external program immediately, so that it cannot save
-// there.
+// Lock the test's folder. If another host takes the lock over, exit() kills the external program immediately, so that
+// it cannot write a save file there.
 const lock = await lockWhenFree(process.cwd(), exit);
 trySetPriority(Number(nice));
 // argv0 omits the path, because mprime would otherwise change to that folder and use its owner's settings.

@@ -25,8 +25,8 @@ interface SupervisorOptions {
 }
 
 /**
- * Runs a command under a supervisor process, and resolves when it has ended. Exit codes are ignored, since 0 may follow
- * a failure.
+ * Runs a command under a supervisor process, and resolves when it has ended. Exit codes are ignored, because a program
+ * may exit with 0 even after a failure.
  */
 export async function runSupervised(command: readonly string[], options: SupervisorOptions): Promise<void> {
 	const { folder, nice, signal, graceMs, onLine } = options;

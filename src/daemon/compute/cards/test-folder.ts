@@ -10,8 +10,8 @@ import { readTextSync } from "../../../platform/locked-files.ts";
 
 const STATE_FILE = "test.json";
 /**
- * The disk space needed to save a test, in residues of exponent / 8 bytes. A save holds up to three residues, and is
- * written before the previous one is deleted.
+ * The disk space needed to save a test, as a number of residues (values of exponent / 8 bytes). A save file holds up to
+ * three residues, and is written before the previous file is deleted.
  */
 const RESIDUES_TO_SAVE = 4;
 /** The disk space reserved for logs and settings, however small the exponent is. */
@@ -22,7 +22,7 @@ export interface TestState {
 	readonly saveFormat: string;
 	/** The proof power. It is fixed for the whole test, because it determines which residues the program stores. */
 	readonly power: number;
-	/** The share of the iterations that the program has reported. */
+	/** The test's progress from 0 to 1, as reported by the external program. */
 	readonly done: number;
 	readonly seconds: number;
 }

@@ -24,8 +24,8 @@ interface Dependencies {
 /** Placeholders for the progress fields that only our own engine reports. */
 const UNKNOWN = { roundOff: 0, transformLength: 0, errors: 0, resumedAt: 0 };
 /**
- * How many times in a row a program may be started on a test without reaching an iteration. PRPLL discards two damaged
- * saves per start, so a later start may find a good one.
+ * How many times in a row a test is started if the external program exits without reporting an iteration. Retrying
+ * helps because PRPLL discards two damaged save files per start, and may then find a good one.
  */
 const STARTS_ON_WORKING_CARD = 3;
 
@@ -72,8 +72,8 @@ export async function stepsOfTest(
 	}
 
 	/**
-	 * Sets up the folder for a new test. The proof is planned only now, when the previous test's residues have left the
-	 * disk.
+	 * Sets up the folder for a new test. The proof's size is chosen this late so that it can use the disk space freed by
+	 * the previous test.
 	 */
 	async function begin({ name, program: { minPower, saveFormat } }: ProgramWorker): Promise<void> {
 		await folder.remove();

@@ -13,7 +13,10 @@ const ESTIMATE_MARGIN = 1.01;
  * large as needed.
  */
 const MAX_EXCESS = 2.2;
-/** In a transform specification, the first number is the type if it is below this value, and otherwise the width. */
+/**
+ * The smallest FFT width. If a specification such as `[TYPE:]WIDTH:MIDDLE:HEIGHT` starts with a smaller number, that
+ * number is the TYPE.
+ */
 const MIN_WIDTH = 60;
 const UNITS: Readonly<Record<string, number>> = { k: 2 ** 10, m: 2 ** 20 };
 

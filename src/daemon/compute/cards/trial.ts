@@ -14,7 +14,10 @@ interface TrialOptions {
 	readonly signal: AbortSignal;
 }
 
-/** The first trial gets a long timeout, because a program compiles its kernels when it first starts. */
+/**
+ * The timeout for an external program's first trial run. It is long because the program compiles its kernels when it
+ * first starts.
+ */
 const FIRST_TRIAL_TIMEOUT_MS = 300_000;
 
 /**

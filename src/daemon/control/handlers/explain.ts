@@ -28,7 +28,8 @@ export function explainExponent(exponent: number, status: ExponentStatus, { isLi
 		return `${nameOf(key)}${isTrusted ? "" : ", not trusted yet,"} has published the ${kind} residue ${res64}`;
 	});
 	const hasResidue = state === "tested" || state === "double-checked" || state === "prime";
-	// Omit this remark if there are no published results, as for the smallest exponents, which every node tests itself.
+	// Add "not verified" only if there are published results. The smallest exponents have none, because every node tests
+	// them itself.
 	if (hasResidue && status.results.length > 0 && !status.isVerifiedHere) {
 		reasons.push("this node has not verified that");
 	}

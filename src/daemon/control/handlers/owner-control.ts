@@ -45,7 +45,8 @@ export class OwnerControl {
 		this.#pauses = createPauses(config, {
 			dataDir: this.#folder,
 			resumedBy: "gimps-node resume",
-			// Each external program adds up to two of our processes: one for factoring and one for checking a proof.
+			// Count this node's busy threads. Each external program adds up to two compute processes: one for factoring and
+			// one for checking a proof.
 			ownLoad: () => Math.min(gate.runningCount, config.workers + 2 * config.program.length) * config.threads,
 			onPause: async () => {
 				node.recorder.write("paused", { reason: this.pauseReason! });

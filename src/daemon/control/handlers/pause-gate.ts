@@ -5,13 +5,16 @@ import type { Engine } from "../../../engine/engine.ts";
 
 export class PauseGate {
 	#isPaused = false;
-	/** The number of calls of whileStopped() that have not ended. */
+	/** The number of whileStopped() calls in progress. */
 	#holds = 0;
 	readonly #tests = new Set<{ readonly exponent: number; readonly hasProof: boolean }>();
 	readonly #running = new Map<AbortController, Promise<unknown>>();
 	readonly #waiting = new Set<() => void>();
 
-	/** The number of engine requests in progress. During a pause, they are the requests still being saved. */
+	/**
+	 * The number of engine requests in progress. During a pause, this counts the requests that are still saving their
+	 * work.
+	 */
 	get runningCount(): number {
 		return this.#running.size;
 	}

@@ -1,6 +1,8 @@
-// Handles `drop --take-over`: this node tests exponents that a departed member still has reserved. No agreement is
-// needed, because other nodes skip reserved exponents anyway. If that member's folder is next to this node's, the tests
-// resume from its saves, even if this node has since started them itself.
+// Handles `drop --take-over`: this node takes over the long tests that a departed member of the search still has
+// reserved. It needs no agreement from other nodes, because they skip reserved exponents anyway.
+//
+// A "neighbour" is another node's folder in the same data folder. If the departed member is a neighbour, the tests
+// resume from ("adopt") its save files, even if this node has since started them itself.
 import { existsSync } from "node:fs";
 import { basename, dirname } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
@@ -35,7 +37,7 @@ interface Neighbour extends Occupant {
 }
 
 interface Start {
-	/** Whether the save of another node was copied. */
+	/** Whether the test resumes from a save file that was copied from another node's folder. */
 	readonly isAdopted: boolean;
 	readonly savedShare: number;
 	readonly description: string;
@@ -202,8 +204,8 @@ async function findNeighbours(ownFolder: string): Promise<Neighbour[]> {
 }
 
 /**
- * Finds a neighbouring node that is running or queued in Slurm. It waits for heartbeats, the only way to tell whether
- * another host has died.
+ * Returns one of `neighbours` that is running or queued in Slurm, if any. This can take seconds, because only a missed
+ * heartbeat shows that a node on another host has died.
  */
 async function findActive(neighbours: readonly Neighbour[]): Promise<Occupant | undefined> {
 	if (neighbours.length === 0) return undefined;

@@ -1,6 +1,6 @@
-// Lets users write their respond function and their routines (protocol/respond.ts) in Python. The interpreter is
-// Pyodide, which is CPython compiled to WebAssembly, so this works both in the daemon (--respond) and in a browser.
-// Each call goes to Python as JSON; gimps_node/ is the Python side.
+// Lets users write their `respond` function, which handles each incoming message, and their periodic routines
+// (protocol/respond.ts) in Python. The interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works
+// both in the daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python side.
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../../../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../../protocol/respond.ts";
@@ -17,7 +17,10 @@ export interface Pyodide {
 /** The options for loadPyodide(). A fixed hash seed makes the order of a set of strings reproducible. */
 export const PYODIDE_OPTIONS = { env: { PYTHONHASHSEED: "0" }, stdin: (): null => null };
 
-/** Copies the memory of an interpreter that was loaded with `_makeSnapshot`, for `_loadSnapshot`. */
+/**
+ * Returns a memory snapshot that Pyodide's `_loadSnapshot` option can restore. The interpreter must have been loaded
+ * with `_makeSnapshot`.
+ */
 export function takeSnapshot(interpreter: Pyodide): Uint8Array<ArrayBuffer> {
 	interpreter.runPython("import gimps_node.program, concurrent.futures.thread");
 	return interpreter.makeMemorySnapshot();
@@ -32,8 +35,8 @@ interface Dependencies extends TimeLimitDependencies {
 }
 
 /**
- * Describes a wrong value that the user's `respond` function stored or sent. It is reported separately because it has
- * no visible effect: the node keeps its own timestamps and peers, and corrects a forwarded msg_id.
+ * Describes a wrong value that the user's `respond` function stored or sent. The user would not notice the mistake
+ * otherwise: the node keeps its own timestamps and peers, and corrects a forwarded msg_id.
  */
 export type WrongValue =
 	| { readonly kind: "timestamp"; readonly peer: number; readonly value: string }
@@ -89,7 +92,9 @@ interface Effects {
 	readonly largest: readonly [exponent: number, sender: number] | null;
 	readonly evicted: readonly number[];
 	readonly wrongValues: readonly WrongValue[];
-	/** The messages that the call sent, with their recipients. `fields` is SentFields as JSON. */
+	/**
+	 * The messages that the user's function sent, with their recipients. `fields` is a SentFields tuple encoded as JSON.
+	 */
 	readonly sent: readonly (readonly [peer: number, fields: string])[];
 }
 type SentFields = readonly [msg_type: Message["msg_type"], originator: number | null, ttl: number, data: number | null];
@@ -287,8 +292,8 @@ function toSends(
 }
 
 /**
- * Builds a protocol message from the fields that Python sent. A forwarded message keeps its msg_id, and any fields that
- * Python does not see, although send_message_to of the original exercise overwrites the msg_id.
+ * Builds a protocol message from the fields that Python sent. A forwarded message keeps its msg_id and any fields that
+ * are hidden from Python. (In the original exercise, send_message_to overwrites the msg_id.)
  */
 function toMessage(
 	[msg_type, originator, ttl, data]: SentFields,

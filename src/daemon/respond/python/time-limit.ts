@@ -5,8 +5,8 @@ import { type ReadUsage, startWorkClock } from "../work-clock.ts";
 
 const SIGINT = 2;
 /**
- * With the real-time clock, gaps between two reads are capped at this value: after a longer gap, the process was
- * probably suspended or starved of CPU.
+ * The most wall-clock time that counts against the time limit between two polls. A longer gap probably means that the
+ * process was suspended or starved of CPU.
  */
 const MAX_COUNTED_GAP_MS = 50;
 /**

@@ -5,8 +5,8 @@ import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MIN_KEY_DERIVED_ID } from "../../../protocol/links/key-proof.ts";
 
 /**
- * Two run tokens for one node id must overlap this long to count as clones, because a stopped node's last messages may
- * be read after its successor's first.
+ * How long two processes with the same node id must be seen side by side to count as clones. A brief overlap is normal
+ * after a restart, when the old process's last messages may be read late.
  */
 const MIN_OVERLAP_MS = 2_000;
 /**
@@ -39,8 +39,8 @@ export class Clones {
 	}
 
 	onRunSeen(id: number, token: string, host: string): void {
-		// Skip ids that are not derived from a key: nodes with the same --id need not be clones.
-		// protocol/links/id-conflicts.ts reports those.
+		// Skip ids that are not derived from a key, because nodes with the same --id need not be clones. Such conflicts are
+		// reported by protocol/links/id-conflicts.ts.
 		if (id < MIN_KEY_DERIVED_ID) return;
 		const now = this.#now();
 		const runs = this.#runs.get(id) ?? new Map<string, Run>();

@@ -1,6 +1,9 @@
 // Tracks the machines of a shared search: which are online, and which range of exponents each is searching. A club is a
 // private network whose members joined with an invitation. This file supplies the field `club` of GET /state, and warns
 // if members are searching different ranges (roster.ts has the rules).
+//
+// Each machine is identified by its public key. It claims work with a lease (a short-lived claim on blocks of
+// exponents) or a reservation (a claim on one long test). The frontier is the lowest unresolved exponent.
 import { hoursPerDay } from "../../config/hours.ts";
 import type { NodeConfig } from "../../config/options.ts";
 import type { ClubState, NodeState, SearchState } from "../node-state.ts";
@@ -56,7 +59,7 @@ export class Club {
 	readonly #self: Pick<NodeState, "id" | "name">;
 	readonly #ownStatus: OwnStatus;
 	readonly #contacts = new Contacts();
-	/** The id that each key was last seen with. */
+	/** The last known node id of each member, by public key. */
 	#ids = new Map<string, number | null>();
 	/** The keys of the members already logged as searching a different range, so that each is logged only once. */
 	#reported = new Set<string>();
@@ -69,7 +72,8 @@ export class Club {
 	}
 
 	/**
-	 * Whether the node is in a club, whose invitations always have a network key. Other nodes need not agree on a range.
+	 * Whether the node is in a club (a private search), which always has a network key. Only club members are expected to
+	 * search the same range.
 	 */
 	get #isClub(): boolean {
 		return this.#config["network-key"] !== null;
@@ -93,7 +97,7 @@ export class Club {
 		return this.#isClub ? (this.observe()?.machines ?? []) : [];
 	}
 
-	/** Logs the members that are in another range, each once. */
+	/** Logs the members that are searching a different range from this node's. Each is logged only once. */
 	report({ machines, range }: ClubView): void {
 		if (!this.#isClub) return;
 		const { recorder } = this.#node;
@@ -137,7 +141,7 @@ export class Club {
 			.flatMap(({ exponent, key, done, expiresAt }) => {
 				const machine = byKey.get(key);
 				if (machine === undefined || machine.trust === "own") return [];
-				// Skip a reservation that this node has taken over.
+				// Skip an absent member's reservation if this node has taken over the test.
 				if (!machine.isPresent && ownExponents.has(exponent)) return [];
 				const expires = Math.round(expiresAt / 1_000);
 				return {
@@ -183,8 +187,8 @@ export class Club {
 			});
 		const presence = this.#contacts.update(now, sightings);
 		this.#updateIds([...trustByKey.keys()], peerIds);
-		// Detect work on small exponents indirectly. Every node tests the smallest exponents itself, and publishes neither
-		// leases nor results for them.
+		// Infer from our own progress and from recent finds whether members are still testing the smallest exponents. Every
+		// node tests those itself, and publishes neither leases nor results for them.
 		const hasSmallLeft = (shared.frontier ?? Infinity) < MIN_SHARED_EXPONENT;
 		const isAmongSmall = hasSmallLeft && largest.exponent < MIN_SHARED_EXPONENT;
 		const recentFinds = recorder.messageLog.acceptedPrimes.filter(

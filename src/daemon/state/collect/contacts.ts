@@ -13,9 +13,12 @@ const CATCH_UP_SECONDS = 15;
 export interface Sighting {
 	readonly key: string;
 	readonly isConnected: boolean;
-	/** The time of the key's latest message or batch; 0 if there is none. */
+	/** When the member last sent a message or signed a batch of results; 0 if unknown. */
 	readonly lastSign: number;
-	/** When the key's lease ends, which changes with each renewal; undefined if it holds none. */
+	/**
+	 * When the member's lease on its exponents expires; undefined if it has none. A changed value shows that the lease
+	 * was renewed.
+	 */
 	readonly leaseEnd: number | undefined;
 }
 
@@ -23,7 +26,10 @@ type Presence = Pick<Machine, "isConnected" | "isPresent" | "idleSeconds" | "las
 
 interface Contact extends Sighting {
 	readonly idleSince: number | null;
-	/** The expiry time of a lease that may predate the last connection, and so does not show that its holder is alive. */
+	/**
+	 * The expiry time of a lease that the member may have taken before it disconnected. Such a lease does not show that
+	 * the member is still online.
+	 */
 	readonly staleLeaseEnd: number | undefined;
 }
 
@@ -37,8 +43,8 @@ export class Contacts {
 		const indirect = sightings.filter(({ isConnected, leaseEnd }) => !isConnected && leaseEnd !== undefined).length;
 		this.#onlineSince = connected === 0 ? null : (this.#onlineSince ?? now);
 		const isCatchingUp = now - (this.#onlineSince ?? now) < CATCH_UP_SECONDS;
-		// Just after connecting, distrust the leases of unconnected members if the club is small, since all its online
-		// members would be connected.
+		// Just after connecting, we may receive leases from members that have since gone offline. Ignore them in a small
+		// club, where all online members would be directly connected.
 		const doubtsLeases = connected > 0 && isCatchingUp && indirect <= connected;
 		const next = (sighting: Sighting): Contact => {
 			const { key, isConnected, leaseEnd } = sighting;

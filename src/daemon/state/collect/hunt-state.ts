@@ -28,7 +28,8 @@ export function huntState(
 		return status?.state === "prime" && status.isInRange && status.isVerifiedHere;
 	};
 	const isLong = (exponent: number): boolean => node.secondsPerTest(exponent) > LONG_TEST_SECONDS;
-	// Consider the running tests too, because a node finishes them even if its range has changed since.
+	// Check the exponents of the running tests as well as the next one in the range, because a node finishes its tests
+	// even after its range has changed.
 	const hasLongTests = mode === "shared" && [frontier ?? from, ...testing.map(({ exponent }) => exponent)].some(isLong);
 	const wasApart = recent.latest("range-apart") !== undefined;
 	const shared = hasLongTests || wasApart ? core.sharedStatus(clock.now()) : null;

@@ -1,5 +1,8 @@
 // Collects what this node knows about the names and addresses of others, so that the log, `status` and the dashboard
 // all use the same label, such as "5001 Cole", for a node. Labels are only displayed: no decision may depend on them.
+//
+// A label uses the name that the node has signed and published. Failing that, it uses an "alias", such as the node's
+// host name or address.
 import { formatAddress, isLoopback, isName, parseAddress } from "../../../common/address.ts";
 import type { LinkInfo } from "../../../common/connection.ts";
 import { dropOldest } from "../../../common/drop-oldest.ts";
@@ -62,7 +65,7 @@ export class Labels {
 	}
 
 	ofId(id: number): string {
-		// The id derived from our key also means this node: it had that id in any earlier run with --lan or --join.
+		// Treat the id derived from our own key as this node, which used that id in any earlier run with --lan or --join.
 		if (id !== this.#self.id && id === this.#derivedId) return this.ofId(this.#self.id);
 		const key = this.#keyOf(id);
 		const alias = this.aliasOf(id, key);
@@ -74,7 +77,7 @@ export class Labels {
 		return memberLabel(key, id, this.#index.nameOf(key), this.aliasOf(id, key));
 	}
 
-	/** The id derived from this key, if a node has been seen with it. */
+	/** Returns the node id derived from `key`; undefined unless a node with that id has been seen. */
 	idOf(key: string): number | undefined {
 		const id = idOfKey(key);
 		return this.#others.has(id) ? id : undefined;

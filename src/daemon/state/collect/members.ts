@@ -19,7 +19,10 @@ const MAX_MEMBERS = 64;
  * The order in which members are listed. Anybody can create untrusted keys, so they must not crowd out trusted ones.
  */
 const ORDER: readonly KeyStatus["trust"][] = ["own", "trusted", "untrusted", "rejected", "forked"];
-/** An open-ended search is assumed to reach at least this exponent soon. */
+/**
+ * When ranges are compared, a search without --to is treated as extending at least to this exponent, which it soon
+ * reaches.
+ */
 const SOON_REACHED = 500_000;
 
 type Range = Pick<NodeConfig, "from" | "to">;

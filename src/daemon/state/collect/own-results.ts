@@ -9,8 +9,8 @@ import type { NodeDatabase } from "../../../storage/node-database.ts";
 type OwnResult = HuntState["results"][number];
 
 /**
- * Limits how many batches are read at startup. Many hold no result, because renewing the reservation of one long test
- * adds a few dozen batches.
+ * The most batches of this node's journal to scan for recent results at startup. Many batches contain no result: one
+ * long test adds a few dozen just to renew its reservation.
  */
 const MAX_BATCHES_READ = 1_000;
 

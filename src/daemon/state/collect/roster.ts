@@ -8,11 +8,14 @@ import type { MemberStatus } from "../../../search/member-status.ts";
 import type { KeyStatus } from "../../../search/shared/status.ts";
 
 /**
- * A member on an earlier release counts as idle only after this long, because it may be between leases or have just
- * started.
+ * How long a member that publishes no status (an earlier release) must go without a lease to count as idle. Short gaps
+ * are normal at startup and between leases.
  */
 const IDLE_AFTER_SECONDS = 60;
-/** With fewer exponents left than this, there may not be enough work for every member. */
+/**
+ * With fewer exponents left than this, an idle member is not suspected of having a different range, because there may
+ * not be enough work for everyone.
+ */
 const PLENTY_OF_EXPONENTS = 100;
 /** The name of the row in the member table that combines all compute cluster jobs. */
 const ALL_JOBS = "job-*";
@@ -91,7 +94,10 @@ export function machineLabels(machines: readonly Machine[]): (machine: Machine) 
 	return (machine) => memberLabel(machine.key, machine.id, nameOf(machine), machine.alias);
 }
 
-/** One row for the machines of each name and range: this node's first, then the most active. */
+/**
+ * Returns the rows of the member table. Machines with the same name and range share a row. This node's row comes first,
+ * then the most active.
+ */
 export function memberRows(machines: readonly Machine[], own: OwnRange): ClubMember[] {
 	const nameOf = machineNames(machines);
 	const labelOf = machineLabels(machines);

@@ -2,6 +2,9 @@
 // works where, and which keys are trusted. ../node-state.ts defines the fields. Nodes divide the exponents into blocks
 // of consecutive exponents, each named by its lowest exponent ("cells" in the API), and reserve blocks by announcing a
 // lease.
+//
+// A reservation claims a single exponent for a long test. Each node is identified by the public key that signs its
+// results. The frontier is the lowest unresolved exponent.
 import { sum } from "../../../common/sum.ts";
 import { NO_SEARCH, type SearchState, type Standing, type StandingState } from "../node-state.ts";
 import { CONFIRMATIONS_FOR_TRUST } from "../../../search/limits.ts";
@@ -79,7 +82,8 @@ function computeState(now: number, options: SearchReportOptions): SearchState {
 /** The search state with --search alone, which has no leases and lists only the node's own key. */
 function soloState({ core, from, to, key }: SearchReportOptions): Partial<SearchState> {
 	const { searchedAbove, largest } = core.status();
-	// Without an upper bound, the next search begins above the largest prime.
+	// Between two searches, a node without --to continues above its largest known prime. Otherwise the search begins at
+	// --from.
 	const nextStart = searchedAbove === null && to === null ? largest.exponent : from - 1;
 	const searchedUpTo = Math.max(core.passedUpTo ?? 0, nextStart);
 	const standing = [{ key: shortKey(key), pages: 0, records: 0, state: "own" } as const];
@@ -92,8 +96,8 @@ function sharedState(status: SharedStatus, { core, key: ownKey, from, to }: Sear
 	const held = [...leasedBlocks, ...reservations.map(({ exponent }) => exponent)];
 	const shownLeases = leases.slice(0, MAX_LEASES);
 
-	// The strip is the dashboard's bar chart: the search range divided into columns, each with the number of its
-	// exponents in each state. reduce() is used because `held` may be too long to spread into Math.max().
+	// Find the highest leased or reserved exponent in the range, to size the dashboard's bar chart. `held` may be too
+	// long to spread into Math.max().
 	const highestHeld = held.reduce((max, at) => (to === null || at <= to ? Math.max(max, at) : max), from);
 	const highest = Math.max(frontier ?? from, status.highest ?? from, highestHeld);
 	const layout = stripBounds({ from, to, frontier, highest });

@@ -11,8 +11,8 @@ const COLUMNS = 120;
  */
 const HEADROOM = 1.05;
 /**
- * The bar chart's scale is logarithmic if it ends more than this factor above both the lowest unresolved exponent and
- * LOG_SCALE_START. Otherwise the finished part would be tiny.
+ * The bar chart switches to a logarithmic scale when its upper end is more than this many times the lowest unresolved
+ * exponent (or LOG_SCALE_START, if higher). On a linear scale, the finished part would be tiny.
  */
 const MAX_LINEAR_RATIO = 10;
 /** On the logarithmic scale all exponents below this share the first column, since a search soon passes them. */

@@ -3,7 +3,7 @@
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { MAX_PEERS } from "../../../protocol/base/limits.ts";
 
-/** A series of failures ends when the peer has been connected, or absent, for this long. */
+/** A peer's count of broken connections is reset once the peer has stayed connected, or disconnected, for this long. */
 const STABLE_MS = 45_000;
 /** Reasons for the end of a link that point to the network: silence, or an error code such as ETIMEDOUT. */
 const FAILURE = /^(stale|E[A-Z]+)$/;

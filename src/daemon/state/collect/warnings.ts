@@ -33,7 +33,9 @@ export interface Observations {
 	 * Warnings about club members that search a different range. They replace the less specific `distantWork` warning.
 	 */
 	readonly ofClub: readonly string[];
-	/** First-time tests in progress for which an imported list already has a result. */
+	/**
+	 * The exponents that this node is testing as new, although an imported GIMPS list already marks them as composite.
+	 */
 	readonly listedTests: readonly number[];
 	/** The warnings about --program. */
 	readonly ofPrograms: readonly string[];

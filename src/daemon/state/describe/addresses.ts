@@ -4,8 +4,8 @@ import { formatTime, type OverviewTable } from "./overview-parts.ts";
 
 /** One line for each entry of --peers that is not connected, with its diagnosis. */
 export function describeMissingPeers({ addresses = [], awake, linked, name }: ShownState): string[] {
-	// If all machines share one --peers list, the seed node finds its own address there. Report that only if the node has
-	// no peers and a different host name.
+	// Finding our own address in --peers is normal if all machines share one list. Report it only if this node has no
+	// peers and the address does not match the node's name.
 	const isSeed = (address: string): boolean => linked.length > 0 || address.split(/[.:]/)[0] === name.toLowerCase();
 	return addresses
 		.filter(({ source, state }) => source === "configured" && state !== "connected")

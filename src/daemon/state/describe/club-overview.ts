@@ -69,7 +69,8 @@ function primesFact({ hunt, search }: ShownState): Fact {
 }
 
 /**
- * Describes how many results this node has not exported. It cannot know what other members have reported themselves.
+ * Describes how many results have not been exported for GIMPS from this node. Other members may have reported some of
+ * them, which this node cannot know.
  */
 function unreportedFact({ hunt }: ShownState): Fact {
 	const label = "Not yet reported";
@@ -127,8 +128,8 @@ function describeContact(member: ClubMember, startedAt: number, now: number | nu
 	if (isOwn) return "this node";
 	if (isConnected && now !== null) return "connected";
 	if (lastContact === null) return "unknown";
-	// Add "or later" to a time before this node started. Contact times are not stored, so it is only when the member last
-	// published.
+	// Add "or later" to a time before this node started. Contact times do not survive a restart, so such a time shows
+	// only when the member last published something.
 	return `${formatTime(lastContact)}${lastContact < startedAt ? " or later" : ""}`;
 }
 

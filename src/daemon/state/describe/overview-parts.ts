@@ -6,7 +6,7 @@ export type Tone = "good" | "idle" | "bad";
 
 export interface OverviewRow {
 	readonly cells: readonly string[];
-	/** The progress that one of the cells states, from 0 to 1. */
+	/** The row's progress from 0 to 1, if one of its cells shows a progress value. */
 	readonly share?: number;
 	readonly tone?: Tone;
 }

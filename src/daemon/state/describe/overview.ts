@@ -12,12 +12,15 @@ import type { ShownState, ShownTest } from "../reading.ts";
 /** The row limit for the table of tests, since each worker may run several short tests concurrently. */
 const MAX_TEST_ROWS = 16;
 /**
- * Only a claimed prime above this exponent switches the dashboard to the overview. Classes make smaller false claims as
- * an exercise.
+ * A claimed new prime switches the dashboard to the search overview only if its exponent is above this value. Students
+ * announce smaller false primes as an exercise.
  */
 const MIN_RECORD_EXPONENT = 100_000_000;
 
-/** Whether to show the node in the club overview, rather than in the learner's view of links and messages. */
+/**
+ * Whether to display the node with the search overview, rather than with the view of links and messages that is meant
+ * for students.
+ */
 export function isClubMember({ club, hunt, search }: ShownState): boolean {
 	if (club == null) return false;
 	if (hunt?.claims.some(({ is_new: isNew, exponent }) => isNew && exponent > MIN_RECORD_EXPONENT) === true) return true;
@@ -25,8 +28,8 @@ export function isClubMember({ club, hunt, search }: ShownState): boolean {
 }
 
 /**
- * Builds a node's overview. `now` is in Unix seconds. It is null if the node no longer answers, and `state` is
- * outdated.
+ * Builds a node's overview. `now` is the time in Unix seconds, or null if the node has stopped answering and `state` is
+ * therefore outdated.
  */
 export function overviewOf(state: ShownState, now: number | null) {
 	const { hunt } = state;

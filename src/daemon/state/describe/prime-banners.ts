@@ -19,7 +19,8 @@ export function primeBanners(state: ShownState): PrimeBanner[] {
 	const { claims = [], claims_omitted: omitted = 0 } = state.hunt ?? {};
 	const fresh = claims.filter((claim) => claim.is_new);
 	const shown = fresh.slice(0, MAX_BANNERS);
-	// Count the omitted claims as new only if all listed claims are new, since new primes are sorted first.
+	// Count the new primes that get no banner. New primes are sorted first, so the claims omitted from the list can be
+	// new only if all listed ones are.
 	const more = fresh.length - shown.length + (fresh.length === claims.length ? omitted : 0);
 	return shown.map((claim, index) => {
 		const rest = index === shown.length - 1 && more > 0 ? ` gimps-node results --all lists ${more} more.` : "";

@@ -5,8 +5,7 @@ import { asShare, type ShownState, type ShownTest } from "../reading.ts";
 const LONG_TEST_SECONDS = 15;
 
 /**
- * The running tests that are long enough to be shown. `to_go` seconds remain for the share 1 - done, which gives the
- * total duration.
+ * Returns the running tests whose estimated total duration, to_go / (1 - done), is long enough for them to be shown.
  */
 export function longTests({ search: { testing } }: ShownState): ShownTest[] {
 	return testing.filter(({ done, to_go }) => to_go >= LONG_TEST_SECONDS * (1 - done) && to_go > 0);

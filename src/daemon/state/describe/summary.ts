@@ -41,7 +41,7 @@ export function describeActivity(
 	if (hunt?.is_leaving === true) return says("will leave once its current tests finish", "leaving");
 	if (!reported.has("search.workers")) return says("is awake", "not reported");
 	if (search.workers === 0) {
-		// An empty key identifies a user's own program in a cluster, whose search cannot be observed.
+		// A node without a key is a user's own program in a cluster, so we cannot tell whether it is searching.
 		return key === ""
 			? says("is awake", "not reported")
 			: says("is not searching, but relays results", "not searching");
