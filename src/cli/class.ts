@@ -1,5 +1,8 @@
 // The `class` command: a lesson on a LAN. The teacher's machine runs a network and its dashboard; every student's
 // machine adds a node of its own.
+//
+// Without --join, the command runs the teacher's side (teach()); with it, a student's side (attend()). A "built-in"
+// node runs gimps-node itself instead of a student's code.
 import { hostname, userInfo } from "node:os";
 import { parseAddress } from "../common/address.ts";
 import { attempt } from "../common/attempt.ts";
@@ -77,8 +80,8 @@ export const classCommand = defineCommand(CLASS_OPTIONS, {
 	handler: (config, argv) => {
 		const command = nodeCommand(argv);
 		const isDefaultPort = argv["visitors"] === undefined && process.env[environmentName("visitors")] === undefined;
-		// Remove the class's environment variables, so that child nodes don't inherit them. There the same names mean
-		// something else.
+		// Unset the environment variables for this command's options. Child nodes would inherit them, and give the same
+		// names a different meaning.
 		for (const name of Object.keys(CLASS_OPTIONS)) delete process.env[environmentName(name)];
 		return config.join === null ? teach(config, isDefaultPort) : attend(config, config.join, command);
 	},
@@ -133,7 +136,7 @@ async function teach(config: ClassConfig, isDefaultPort: boolean): Promise<void>
 		});
 		cluster.lesson = () => ({ invitation: invitation.command, students: classroom.students });
 		invitation.onChange = () => cluster.notify();
-		// The students of an earlier run keep their node ids.
+		// Restore the students from an earlier run of the class, so that they keep their node ids.
 		const earlierIds = await classroom.restore();
 		const lastIndex = ids.findLastIndex((id) => earlierIds.includes(id));
 		for (let index = BUILT_IN_NODES; index <= lastIndex; index++) cluster.addStopped();

@@ -18,8 +18,8 @@ import { createPaint, type Paint } from "./terminal/style.ts";
 const MIN_ROWS_FOR_RULES = 32;
 
 /**
- * Writes the starter code if needed, and returns extra options for the nodes. Their data folder is temporary: with the
- * primes of an earlier run they would need minutes for the next one, and have nothing to gossip about.
+ * Writes the starter code if needed, and returns extra options for the nodes. The nodes get a temporary data folder: if
+ * they resumed an earlier run, the next prime would take minutes to find, leaving nothing to gossip about.
  */
 export function prepareAssignment(file: string): Readonly<Record<"respond" | "search" | "data-dir", string>> {
 	if (!/\.(py|[cm]?[jt]s)$/i.test(file)) {

@@ -13,7 +13,8 @@ export function noteDashboard(dataDir: string, basePort: number, url: string): v
 	const file = join(dataDir, `cluster-${basePort}.json`);
 	attempt(() => {
 		makeFolder(dataDir);
-		// Keep the file of a running cluster. This second cluster on the same ports is about to fail anyway.
+		// Don't overwrite the file of a cluster that is still running. The new cluster wants the same ports, so it is about
+		// to fail anyway.
 		if (dashboardIn(file) !== undefined) return;
 		writeFileSync(file, `${JSON.stringify({ pid: process.pid, dashboard: url })}\n`);
 		atExit(() => attempt(() => rmSync(file), undefined));

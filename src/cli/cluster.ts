@@ -333,8 +333,8 @@ async function reserveSlots(ids: readonly number[]): Promise<Slot[]> {
 	const ports: number[] = [];
 	while (ports.length < ids.length) {
 		const first = await allocator.row();
-		// Skip a range that overlaps the ports of the nodes or their programs. Those look free only because nothing has
-		// started yet.
+		// Skip a port range that overlaps the ports planned for the nodes or the users' programs. Those ports look free
+		// only because nothing has started yet.
 		if (first <= ids.at(-1)! + PORT_OFFSET && first + MAX_CLUSTER_NODES >= ids[0]!) continue;
 		ports.push(...Array.from({ length: MAX_CLUSTER_NODES }, (_, index) => first + index));
 	}

@@ -59,7 +59,10 @@ export function withoutFeedback(downloads: readonly Download[], wanted: string):
 	return downloads.filter(({ tree }) => !isFeedback(tree)).map((each) => ({ ...each, tree: prune(each.tree) }));
 }
 
-/** The base path of the numbered feedback folders (PATH-2, PATH-3). For the working directory, it is a subfolder. */
+/**
+ * Returns the base PATH of the numbered feedback folders (PATH-2, PATH-3). If `wanted` is the working directory, PATH
+ * is its subfolder "feedback".
+ */
 function stemOf(wanted: string): string {
 	const hasNoName = /^\.{0,2}$/.test(basename(wanted)) || resolve(wanted) === process.cwd();
 	return hasNoName ? join(wanted, "feedback") : join(dirname(wanted), basename(wanted));

@@ -34,7 +34,7 @@ const paint = createPaint(chooseStyle("pretty", { isTerminal: process.stdout.isT
 
 const JUDGE_OPTIONS = {
 	...optionGroup("Judge:", {
-		// Level 7 was added later. It is off by default, so that nodes that have passed before still pass.
+		// The default stops at level 6, so that nodes that passed before level 7 was added still pass.
 		level: {
 			help: `highest level to test, from 1 to ${MAX_LEVEL}; level 5 consists of 5a and 5b`,
 			fallback: "6",
@@ -237,8 +237,8 @@ function textReport({ checks, failedNodes }: Verdict, seconds: number, isTermina
 		if (isFolded) return `${title}  ${paint.green("ok")}, all ${partChecks.length} checks\n`;
 		return `${title}\n${partChecks.map(checkReport).join("")}`;
 	});
-	// Crashes with the same stderr are shown once. All nodes that did not crash run the same program, so the output of
-	// one of them is enough.
+	// Avoid repeating output: show each distinct stderr of the crashed nodes once, and only one of the other nodes, since
+	// all run the same program.
 	const withOutput = failedNodes.filter(
 		({ isCrashed, stdout, stderr }) => isCrashed || (stdout + stderr).trim() !== "",
 	);

@@ -114,7 +114,7 @@ export async function askNodes(selection: Selection, request: Request): Promise<
 	);
 }
 
-/** Makes the answer safe to print, with the name of its folder before each line if one is given. */
+/** Sanitizes a node's answer for printing, and prefixes each line with `name` if it is given. */
 export function labelled(answer: Answer, name: string | undefined): Answer {
 	const prefix = name === undefined ? "" : `${name}: `;
 	return { ...answer, lines: answer.lines.map((line) => sanitize(prefix + line)) };

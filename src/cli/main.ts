@@ -38,8 +38,8 @@ const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 const guessed = await loadCommands(guessCommand());
 const guessedOptions = guessed.flatMap((command) => Object.keys(command.options));
-// If a GIMPS_NODE_ variable is not an option of the guessed command, load all commands to see whether it belongs to
-// another.
+// If the environment has a GIMPS_NODE_ variable that the loaded command does not know, load all commands to see whether
+// another one uses it.
 const commands = hasOtherVariables(process.env, guessedOptions) ? await loadCommands(undefined) : guessed;
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
@@ -109,7 +109,8 @@ async function bypassProxyForLocalhost(): Promise<void> {
 	const excluded = process.env["no_proxy"] ?? process.env["NO_PROXY"] ?? "";
 	if (excluded !== "*") process.env["no_proxy"] = `${excluded},localhost,127.0.0.1,::1,[::1]`;
 	if (process.env["NODE_USE_ENV_PROXY"] !== "1") return;
-	// fetch() reads no_proxy for each request, but Node's http module has read it already, so it needs a new agent.
+	// Replace the global HTTP agent, which read no_proxy before the change above. fetch() rereads the variable for each
+	// request.
 	const { default: http } = await import("node:http");
 	http.globalAgent = new http.Agent({ keepAlive: true, proxyEnv: process.env });
 }
@@ -164,8 +165,8 @@ function takesValue(arg = ""): boolean {
 }
 
 /**
- * Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Spells out the file "-", which yargs
- * would drop.
+ * Turns --pingEvery=2 into --ping-every=2, because earlier releases accepted both. Also replaces the file name "-",
+ * which yargs would drop, with /dev/stdin.
  */
 function normalizeArgument(arg: string): string {
 	if (arg === "-" && commandArg[0] === "known") return "/dev/stdin";

@@ -101,7 +101,8 @@ async function openBootstrapNode(host: string, port: number, isDetected: boolean
 			);
 		}
 		if (error.code !== "EADDRINUSE") throw error;
-		// An error without a port comes from hyperdht's own sockets. The chosen ports were already found to be free.
+		// An error without a `port` field means that hyperdht could not open its additional sockets. The ports from --port
+		// were already found to be free.
 		if (!("port" in error)) {
 			throw new CommandError("cannot get enough UDP ports: stop a program that is using many of them");
 		}

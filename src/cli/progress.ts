@@ -13,8 +13,8 @@ import { isBacklogged } from "../platform/output.ts";
 const LINE_INTERVAL_MS = 30_000;
 const FIRST_LINE_DELAY_MS = 5_000;
 /**
- * The tuning and GCD steps of a test estimate their progress from elapsed time. Beyond this fraction they are overdue,
- * and the remaining time is unknown.
+ * The progress beyond which a test's tuning or GCD step counts as overdue, and shows no remaining time. These steps
+ * only guess their progress from the elapsed time.
  */
 const MAX_GUESSED_SHARE = 0.9;
 const CLEAR_LINE = "\r\u001B[K";

@@ -27,7 +27,7 @@ interface ProofRequest {
 	/** Returns the path of the proof file. */
 	readonly file: (power: number) => string;
 	readonly dataDir: string;
-	/** How many tests share the disk. Default: 1. */
+	/** The number of concurrent tests, which share the disk space for proofs. Default: 1. */
 	readonly workers?: number;
 	readonly patience?: Patience;
 }

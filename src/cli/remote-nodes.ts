@@ -69,7 +69,7 @@ async function fetchJson(url: string, password: Password | null, isList = false)
 	}
 	const value = attempt((): unknown => {
 		const parsed: unknown = JSON.parse(Buffer.concat(chunks).toString());
-		// Throws if the value is nested too deeply to be printed.
+		// Serialize the response only to reject one that is nested too deeply to print: stringify() then throws.
 		JSON.stringify(parsed, null, 1);
 		return parsed;
 	}, null);

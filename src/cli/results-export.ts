@@ -1,5 +1,6 @@
 // `gimps-node results --export`: writes the results that a node computed itself, with their proofs, into a folder for
-// GIMPS; with --all, those of the other members too. With --primenet it also has AutoPrimeNet upload that folder.
+// GIMPS; with --all, those of the other members too. With --primenet it also has AutoPrimeNet, a client for GIMPS's
+// server, upload that folder.
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { plural } from "../common/plural.ts";

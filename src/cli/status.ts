@@ -129,7 +129,10 @@ function ifNoAnswer<Result>(report: (message: string) => Result): (error: unknow
 
 interface Query {
 	readonly config: Config<typeof STATUS_OPTIONS>;
-	/** The argument of `status NUMBER`: a node of the folder if there is one, and otherwise an HTTP port. */
+	/**
+	 * The argument of `status NUMBER`. It selects the data folder's node with that number or, if there is none, an HTTP
+	 * port.
+	 */
 	readonly number: number | null;
 	readonly isJson: boolean;
 	readonly isFolderNamed: boolean;
@@ -152,7 +155,8 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	// The nodes of a cluster have no control channel, and are shown by its dashboard.
+	// If some nodes have no control channel, look for a cluster's dashboard, through which a cluster's nodes must be
+	// queried.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
 	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);

@@ -24,7 +24,9 @@ const MAX_JSON_MIB = 64;
 export const MAX_FACTS = 300_000;
 const MAX_FIELDS_PER_FACT = 8;
 export const MAX_ADDRESSES = 64;
-/** An upper bound on the JSON arrays and values in an invitation, apart from its `facts`. */
+/**
+ * The limit on JSON arrays and values in an invitation, not counting its `facts` field (the imported GIMPS results).
+ */
 const MAX_OTHER_VALUES = 1_000;
 /** How many copies of an invitation a file may contain, since an email thread quotes it repeatedly. */
 const MAX_COPIES = 64;
@@ -94,7 +96,7 @@ export function parseInvitation(text: string, remedyIfDamaged = "ask for it agai
 	}
 }
 
-/** The base64 of each invitation in the text, the longest first. */
+/** Returns the base64 body of each invitation in the text, longest first. */
 function bodiesIn(text: string): string[] {
 	const bodies: string[] = [];
 	for (const { 0: marker, 1: version, index } of text.matchAll(BEGIN_MARKER)) {
@@ -103,7 +105,7 @@ function bodiesIn(text: string): string[] {
 			throw new CommandError(`this file has more than ${MAX_COPIES} invitations: delete all but one`);
 		}
 		const [body = ""] = text.slice(index + marker.length).split(END_MARKER, 1);
-		// This removes what mail adds: quoting, spaces, and the escapes of quoted-printable.
+		// Strip what email adds: quote markers, whitespace and quoted-printable escapes.
 		bodies.push(body.replaceAll(/=(?:3D|20)?|[^A-Za-z\d+/=]+/g, ""));
 	}
 	return bodies.sort((a, b) => b.length - a.length);

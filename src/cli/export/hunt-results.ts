@@ -34,7 +34,8 @@ export async function readHuntResults(
 		{ only: ({ kind }) => kind === "node" },
 	);
 	const byFolder = new Map(nodes.map((node) => [node.folder, node]));
-	// Prefer running nodes, which can fetch proofs, and among those an always-on member, which has the most peers.
+	// Sort the folders so that running nodes come first, since they can fetch missing proofs. Prefer a permanent node to
+	// a Slurm job, because it has more peers.
 	const rankOf = (folder: string): number => {
 		const node = byFolder.get(resolve(folder));
 		if (node === undefined || !isRunning(node)) return 2;
@@ -77,7 +78,8 @@ async function merge(
 				const known = others.get(idOf(result));
 				if (known !== undefined && (known.proof !== undefined || result.proof === undefined)) continue;
 				others.set(idOf(result), result);
-				// Don't treat the exponent as verified, because the first folder's node has never seen this additional proof.
+				// This folder adds a result that the first folder lacks, so the first node's proof check no longer counts for
+				// the exponent.
 				first?.proved.delete(result.record.exponent);
 			}
 			first ??= {

@@ -1,6 +1,6 @@
-// The part of `results --export --all` that exports the results of the other members. It trusts nobody: a factor is
-// verified by division, and a test by its proof. Each result is written as soon as it is verified, so an interrupted
-// export loses no work. Skipped results are reported with the reason.
+// The part of `results --export --all` that exports the results of the shared search's other members for GIMPS. It
+// trusts nobody: a factor is verified by division, and a test by its proof. Each result is written as soon as it is
+// verified, so an interrupted export loses no work. Skipped results are reported with the reason.
 import { join } from "node:path";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -117,8 +117,8 @@ function withMember(result: StoredResult): StoredResult {
 }
 
 /**
- * Returns the result with the name of the program that ran the test, as its author published it. Returns null if the
- * program is unknown and may not be gimps-node.
+ * Adds to a result the name of the program that ran the test, as published by the member. Returns null if no name was
+ * published and an external program may have run the test.
  */
 function withProgram(result: StoredResult, user: string | undefined): ExportedResult | null {
 	const { record, provenance } = result;
@@ -136,8 +136,8 @@ function withProgram(result: StoredResult, user: string | undefined): ExportedRe
 }
 
 /**
- * Whether an external program may have run the test, which release 1.1.0 did not record. The built-in engine always
- * uses a shift, and GPU programs never do.
+ * Whether an external program may have run the test. Release 1.1.0 did not record the program, so this is inferred: for
+ * example, GPU programs always have a shift count of 0, and the built-in engine never does.
  */
 function mayBeByOtherProgram({ record, proof }: StoredResult): boolean {
 	if (record.kind === "factor" || proof === undefined) return false;

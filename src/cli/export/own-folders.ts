@@ -31,8 +31,8 @@ export function sortByOwner(chosen: readonly Occupant[], all: readonly Occupant[
 	const isOwn = (node: Occupant): boolean => {
 		if (node.number !== null || numbered.length === 0) return true;
 		if (numbered.some((each) => memberIn(each).label === memberIn(node).label)) return true;
-		// A folder without a member name counts as the user's, unless the user has joined a club, where it could be
-		// anyone's.
+		// A folder without a member name counts as the user's own. The exception is when the user has joined a club, since
+		// any member could then have supplied the folder.
 		return !memberIn(node).isNamed && !existsSync(join(node.folder, "..", COPY_FILE));
 	};
 	const own = chosen.filter(isOwn);

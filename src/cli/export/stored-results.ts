@@ -27,7 +27,10 @@ export interface StoredResults {
 	readonly own: readonly StoredResult[];
 	/** The other members' results in order of arrival, with results of rejected keys last. */
 	readonly others: readonly StoredResult[];
-	/** The residues that the node has verified by proof, by exponent. Omits exponents with several offered proofs. */
+	/**
+	 * The test residues whose proofs the node has verified, by exponent. An exponent with several published proofs is
+	 * omitted, because it is unknown which one was checked.
+	 */
 	readonly proved: ReadonlyMap<number, string>;
 	/** How many exponents have a factor only from an imported list. */
 	readonly listedFactors: number;
@@ -59,8 +62,8 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 		(key) => selection.all || isOwn(key),
 	);
 	const detailsOf = await readRunDetails(nodeFolder);
-	// From the node's former keys, accept only factors and tests with a proof, because a key may have been retired for a
-	// wrong residue.
+	// Accept a result signed with one of the node's former keys only if it is a factor or has a proof, because that key
+	// may have been retired for publishing a wrong result.
 	const isReliable = ({ key, record, proof }: StoredResult): boolean =>
 		key === ownKey || record.kind === "factor" || proof !== undefined;
 	const withDetails = (result: StoredResult): StoredResult => ({
@@ -78,7 +81,10 @@ export async function readStoredResults(nodeFolder: string, selection: Selection
 	};
 }
 
-/** Reconstructs the details of a result that runs.jsonl lacks. An empty `programLine` means an external program. */
+/**
+ * Infers which program produced a result that has no entry in runs.jsonl. An empty `programLine` stands for an unknown
+ * external program.
+ */
 function detailsWithoutFile({ record, proof, provenance }: StoredResult): ExportedResult["details"] {
 	if (provenance !== undefined) return provenance;
 	// A shift of 0 means that an external program ran the test, because the built-in engine always uses a nonzero shift.

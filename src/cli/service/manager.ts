@@ -31,15 +31,18 @@ export interface ServiceManager {
 	readonly log: string;
 	/** Tells the user how to restart the service. */
 	readonly howToRestart: string;
-	/** The contents of the definition file. Throws CommandError if the system cannot use one of the paths. */
+	/**
+	 * Returns the text of the service's definition file, such as a systemd unit. Throws CommandError if the system cannot
+	 * use one of the paths.
+	 */
 	definitionOf(program: Program): string;
 	/** Makes sure that this user can have a service, before anything is written. */
 	prepare?(): void | Promise<void>;
 	/** Registers the definition file, and asks the system to start the service. */
 	register(): void;
-	/** Stops the service if it runs, waits for its end, and deletes the definition file. */
+	/** Stops the service if it is running, waits for it to exit, and deletes its definition file. */
 	remove(): void | Promise<void>;
-	/** A sentence on when the system starts the service. */
+	/** Returns a sentence that tells the user when the system starts the service. */
 	describeStart(): string;
 	/** Any reason why the system will not start the service as it should. Completes the sentence "The service ...". */
 	findStartProblem?(): string | undefined;

@@ -11,7 +11,10 @@ import { DATA_DIR } from "../../daemon/control/work-files.ts";
 import type { ServiceKind } from "./manager.ts";
 import type { Report } from "./report.ts";
 
-/** The fingerprint of a service that has run, but has no key or has not recorded it. It matches any data. */
+/**
+ * A wildcard fingerprint that matches any data folder. It is used for a service that has run, but has no key file or
+ * never recorded that file's hash.
+ */
 export const ANY_DATA = "any";
 const KEY_FILE = "identity.pem";
 
@@ -20,7 +23,10 @@ export function markOf(nodeFolder: string | undefined): string {
 	return (nodeFolder === undefined ? undefined : hashOf(join(nodeFolder, KEY_FILE))) ?? ANY_DATA;
 }
 
-/** The data fingerprint in a report; undefined if the service has never run. Reports of version 1.1.0 store none. */
+/**
+ * Returns the data folder's fingerprint from a service's report; undefined if the service has never run. Version 1.1.0
+ * stored no fingerprint, so its reports give ANY_DATA.
+ */
 export function recordedMark({ mark, state }: Report): string | undefined {
 	return mark ?? (state === "running" || state === "ended" ? ANY_DATA : undefined);
 }

@@ -17,7 +17,7 @@ const MIN_FREE_BYTES = 65_536;
 
 /**
  * Appends any problems of the user's services to the output of `status`, or prepends them to its error message. With
- * `folder`, only the service that has this folder is considered.
+ * `folder`, only the service that uses that data folder is considered.
  */
 export async function withServiceProblems(
 	output: Promise<string>,

@@ -8,7 +8,7 @@ import { waitUntil } from "../../platform/wait-until.ts";
 import { STOP_TIMEOUT_SECONDS } from "./manager.ts";
 
 const POLL_INTERVAL_MS = 250;
-/** If a stop request is not picked up within this time, the service is not running. */
+/** How long to wait for the service to pick up a stop request before concluding that it is not running. */
 const STOP_REQUEST_SECONDS = 10;
 
 export interface Report {

@@ -57,8 +57,8 @@ export function isWatched(): boolean {
 /** Runs Node with these arguments until it ends without a failure, or is asked to stop. */
 export async function restartAfterCrashes(args: readonly string[], delayMs = 1_000 * RESTART_SECONDS): Promise<void> {
 	const stop = new AbortController();
-	// Only stop restarting. Signals need no forwarding, because the child shares this console window and receives them
-	// too.
+	// On a stop signal, just end the restart loop. The child shares this console window, so it receives the signal
+	// directly.
 	onStopSignal(() => stop.abort());
 	while (!stop.signal.aborted) {
 		// The IPC channel makes the child exit when this process does.

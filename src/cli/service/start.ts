@@ -29,8 +29,8 @@ export async function runAsService(service: Service, reportFile: string, run: Ru
 	// Keep the previous run's data fingerprint only if the data folder is the same. An edited --config file may name a
 	// different one.
 	let mark = earlier !== undefined && earlier.folder === folder ? recordedMark(earlier) : undefined;
-	// Use argv0 instead of execPath, because the service definition may start Node through a symlink, which must exist
-	// too.
+	// List the paths that the service needs to start. Use argv0 instead of execPath, because the service may start Node
+	// through a symlink, which must exist too.
 	const needed = [process.argv0, resolve(process.argv[1]!), process.cwd(), ...(service.files ?? [])];
 	const paths = needed.filter((path) => existsSync(path));
 	let lastState: Report["state"];

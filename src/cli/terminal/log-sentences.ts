@@ -88,8 +88,8 @@ export function describeEvent({ nodes, tone, text }: LogEvent, names: NamesById,
 }
 
 /**
- * Joins node labels into the subject of `text`. Sentences are written for one node, so several need "Each of" unless
- * the verb also fits a plural.
+ * Builds the grammatical subject for `text` from node labels. `text` is written for a single node, so a list of nodes
+ * is prefixed with "Each of" unless the wording also fits a plural.
  */
 function subjectOf(labels: readonly string[], text: string, isEveryNode: boolean): string {
 	if (labels.length < 2) return labels.join("");

@@ -39,7 +39,10 @@ export function clubLines(state: ShownState): string[] {
 	];
 }
 
-/** The part of the overview that also matters for a node that is not in a club. */
+/**
+ * Renders the short overview for a node that is not in a club: warnings, connections and, if work is shared, the
+ * members.
+ */
 export function briefOverviewLines(state: ShownState): string[] {
 	const { warnings, members } = current(state);
 	// Show the member table only once a result has been published. Until then, each node is testing the small exponents

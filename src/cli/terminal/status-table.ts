@@ -1,5 +1,8 @@
 // Lays out the states of nodes for `gimps-node status`. Values that a node does not report, because it is an older
 // release or another program, are shown as "?".
+//
+// The lines about the whole search come from the node that has the most results. A club is the group of nodes that
+// share a search; overview-lines.ts lays out its overview.
 import stringWidth from "string-width";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
@@ -115,7 +118,10 @@ function activityOf(state: ShownState): string {
 	return `${activity}: ${parts.join(", ")}`;
 }
 
-/** Lists the long tests for which the table has no room, and the checks of proofs. */
+/**
+ * Returns extra lines for nodes that are running several long tests, which do not fit in the status table, and for
+ * proof checks in progress.
+ */
 function testLines(states: readonly ShownState[]): string[] {
 	const running = states.flatMap((state) => {
 		const tests = state.hunt?.paused == null ? longTests(state).slice(0, state.search.workers) : [];
@@ -170,7 +176,8 @@ function searchSummary(states: readonly ShownState[]): string[] {
 		rejected: keys.wrong + keys.forked,
 	});
 	const others = trust.flatMap(([level, count]) => (count === 0 ? [] : `${count} ${level}`));
-	// Hide the gaps if tests are long. Their exponents are chosen at random from a wide window, so gaps are normal.
+	// Don't list the untested gaps if tests take long. Exponents are then chosen at random from a wide window, so gaps
+	// are normal.
 	const hasLongTests = best.hunt?.has_long_tests === true || best.search.reservations.length > 0;
 	const open = hasLongTests
 		? []

@@ -1,6 +1,6 @@
-// The report of `gimps-node status` about a folder with work for GIMPS. It is compiled from the files in the folder, so
-// it also works while `gimps-node work` is not running. A process on this host is also queried directly, since on a
-// full disk its status file goes stale.
+// Builds the `gimps-node status` report for a folder in which `gimps-node work` processes GIMPS assignments (the lines
+// of worktodo.txt). It is compiled from the files in the folder, so it also works while `gimps-node work` is not
+// running. A process on this host is also queried directly, since on a full disk its status file goes stale.
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { attempt } from "../../common/attempt.ts";
@@ -31,7 +31,7 @@ import { isStillRunning, type WorkStatus } from "./status-file.ts";
 /** Unsent results are pointed out only after this long, since an upload may be in progress. */
 const MIN_SHOWN_WAIT_SECONDS = 60;
 
-/** Limits the lists in the text report. The JSON report is complete. */
+/** The most entries per list in the text report. The JSON report lists everything. */
 const MAX_SHOWN_LINES = 50;
 /** The length at which the reason for skipping a worktodo.txt line is truncated. It leaves room for the remedy. */
 const MAX_REASON_LENGTH = 500;

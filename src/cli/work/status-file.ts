@@ -16,7 +16,10 @@ import type { WorkProgress } from "./work-progress.ts";
 const WRITE_INTERVAL_MS = 5_000;
 /** The age at which a status file is assumed to be left over from a process that no longer runs. */
 const STALE_AFTER_MS = 4 * WRITE_INTERVAL_MS;
-/** How long a failure is shown, the same as in a node. A persistent save failure recurs sooner, so it stays visible. */
+/**
+ * How long a failure stays among the warnings, as for a node. A save that keeps failing is retried within this time, so
+ * its warning stays visible.
+ */
 const FAILURE_SHOWN_MS = 3_600_000;
 
 /** The latest failure of each kind, with its performance.now() timestamp. */
@@ -32,7 +35,10 @@ interface StatusFileOptions {
 	readonly pauses: { readonly reason: string | undefined };
 	readonly resultCount: () => number;
 	readonly isComputing: () => boolean;
-	/** The worktodo.txt lines that have failed or must wait. Refused lines can be found by parsing that file. */
+	/**
+	 * Returns the worktodo.txt lines that have failed or must wait. Lines that the parser refuses are omitted, since
+	 * readers can find them in worktodo.txt itself.
+	 */
 	readonly setAside: () => readonly UnusableLine[];
 	/** The exponents of the assignments that are waiting for disk space. */
 	readonly waitingForDisk?: () => readonly number[];
@@ -134,9 +140,9 @@ const NO_SQUARINGS_YET = {
 } as const;
 
 /**
- * A worker's entry in the status file; empty if the worker is idle, or has not reported any progress yet. `squarings`
- * is the worker's latest report with iteration counts. Monitoring programs expect its fields in every stage but trial
- * factoring, and divide by `iterations`.
+ * Returns a worker's entry in the status file; empty if the worker is idle or has reported no progress yet. Monitoring
+ * programs expect iteration counts in every stage but trial factoring, and divide by `iterations`. Stages without
+ * counts therefore reuse those in `squarings`, the latest report that had any.
  */
 function describe(progress: Progress | undefined, squarings: TestProgress | undefined): ShownProgress {
 	if (progress === undefined) return {};

@@ -12,8 +12,8 @@ const P_MINUS_1_SHARE = 0.03;
 /** Both stages of P-1 together take about as long as this many squarings for each unit of the bound B1. */
 const SQUARINGS_PER_B1 = 3.6;
 /**
- * With more worktodo.txt lines than this, the time estimate is cached (for 1 ms per line), because computing it visits
- * every line.
+ * If more worktodo.txt lines than this are waiting, the estimate of the total time is cached, because computing it
+ * visits every line. The cache lasts 1 ms per line.
  */
 const MAX_LINES_ESTIMATED_EACH_TIME = 200;
 
@@ -28,8 +28,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	);
 	const latestByWorker = new Map<number, Progress>();
 	const squaringsByWorker = new Map<number, TestProgress>();
-	// `queue` and `testSeconds` are set by track(), because messages must be printed before the workers and the engine
-	// exist.
+	// Placeholders that track() replaces later, because this display must print messages before the workers and the
+	// engine exist.
 	let queue = (): QueueState => ({ started: 0, running: new Map(), waiting: [] });
 	let testSeconds = (_exponent: number): number => Number.POSITIVE_INFINITY;
 
@@ -66,8 +66,8 @@ export function workProgress({ workers, stream, now }: { readonly workers: numbe
 	}
 
 	/**
-	 * Returns "line 2 of 4" and "all done in ...", where they add anything. The latter is never less than the worker's
-	 * own remaining time.
+	 * Returns the parts of a progress line that describe the queue, such as "line 2 of 4" and "all done in 4 min", unless
+	 * they are redundant. The total time is never less than `workerSeconds`.
 	 */
 	function describeQueue(worker: number, workerSeconds: number | undefined): readonly string[] {
 		const { started, running, waiting } = queue();

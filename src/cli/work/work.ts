@@ -43,7 +43,7 @@ type WorkConfig = Config<typeof WORK_OPTIONS>;
 type Log = (line: string) => void;
 
 interface Problems {
-	/** The engine's latest message about work that it could not save since a pause began. */
+	/** The latest engine message about a failed save since the current pause began. */
 	unsaved: string | undefined;
 	readonly failures: Failures;
 	/** The exponents of the tests that need disk space, either to start or to write their proof. */
@@ -261,7 +261,7 @@ async function work(
 		signal.addEventListener("abort", () => void client.stop());
 		for (;;) {
 			// With --exit-when-done the workers stop as soon as no line is left, so work must be fetched before they start.
-			// Without it they never stop, and the client fetches work in the background.
+			// Otherwise they keep running, and AutoPrimeNet fetches work in the background.
 			const hasReachedServer = !exitWhenDone || (await client.exchange());
 			signal.throwIfAborted();
 			const countBefore = resultCount;
