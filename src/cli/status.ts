@@ -155,8 +155,7 @@ async function findStates({ config, number, isJson, isFolderNamed }: Query, sele
 		const report = askOverHttp(config.http, config.node, config["http-password-file"]);
 		return number !== null && occupants.length > 0 ? report.catch(ifNoAnswer(explainNoNode)) : report;
 	}
-	// If some nodes have no control channel, look for a cluster's dashboard, through which a cluster's nodes must be
-	// queried.
+	// A node without a control channel may belong to a cluster, and must then be queried through the cluster's dashboard.
 	const haveChannels = runningNodes.every(({ folder }) => hasChannel(folder));
 	const dashboards = haveChannels ? [] : findDashboards(selection["data-dir"]);
 	const defaultRoot = httpRoot(STATUS_OPTIONS.http.fallback);

@@ -4,8 +4,8 @@
 // implement this interface for the different tests.
 
 /**
- * A run of candidate factors: first + distance * j, up to `last`. The sieve lists each surviving candidate as the
- * double 2^52 + j.
+ * The candidate factors first + distance * j, for j = 0, 1, 2 and so on, ending at `last`. The sieve stores the index
+ * of each survivor as the double 2^52 + j, whose low bits are the integer j.
  */
 export interface Candidates {
 	readonly first: bigint;

@@ -10,20 +10,27 @@ const LATER_STEPS = [
 	{ label: "Optional", text: "Write your own node, in any language: see docs/course/README.md." },
 ];
 
+/**
+ * Turns a report into advice. Two things are optional: the bonus rule, and hard mode, in which the student also writes
+ * the routines that ping and evict. Until the required rules pass, the report is shown unchanged. After that, an error
+ * or a problem in hard mode is shown in full. Otherwise the advice suggests further projects.
+ */
 export function adviceOf(report: Report): Advice {
 	const { file, statuses, isError, details, hints } = report;
 	if (!isFinished(statuses)) return { heading: headingOf(report), isError, details, hints };
 	const done = { heading: `${DONE} Hand in ${file}.`, isError: false };
 	const next = firstFailing(statuses);
 	const status = { label: "Optional", text: headingOf(report) };
-	const isInHardMode = next?.routine !== undefined || report.title.startsWith("Hard mode");
-	if (isError || isInHardMode) return { ...done, details: [status, ...details], hints };
+	const failsInHardMode = next?.routine !== undefined || report.title.startsWith("Hard mode");
+	if (isError || failsInHardMode) return { ...done, details: [status, ...details], hints };
 
 	const printed = details.filter(({ label }) => label === "Printed");
 	const rest = details.filter((detail) => !printed.includes(detail));
 	if (next === undefined) {
-		const hasHardMode = HARD_RULES.every(({ id }) => statuses[id] === "holds");
-		const bonus = hasHardMode ? [{ ...status, label: "Bonus" }] : rest.map(({ text }) => ({ label: "Optional", text }));
+		const passesHardMode = HARD_RULES.every(({ id }) => statuses[id] === "holds");
+		const bonus = passesHardMode
+			? [{ ...status, label: "Bonus" }]
+			: rest.map(({ text }) => ({ label: "Optional", text }));
 		return { ...done, details: [...bonus, ...LATER_STEPS, ...printed], hints };
 	}
 	// Put the failing call for the bonus rule into the first hint. Shown up front, it would suggest that the student has

@@ -74,8 +74,8 @@ const MAX_ANNOUNCE_DELAY_SECONDS = 2;
 const MAX_GAP_FACTOR = 25;
 
 /**
- * Builds a broadcast's timeline. `find.finder` started the broadcast at the time `find.found`, and each of `find.hops`
- * is one copy. All times in it, and `now`, are Unix seconds.
+ * Builds a broadcast's timeline. Node `find.finder` started it at `find.found`, and each entry of `find.hops` is one
+ * transmission of the message over a link. `now` and the times in `find` are Unix seconds.
  */
 export function broadcastOf(find: Find, network: Pick<Network, "watchedIds" | "isCut" | "pausedUntil">, now: number) {
 	const { watchedIds, pausedUntil } = network;

@@ -1,6 +1,6 @@
-// The open exponents for which an untrusted key has published a residue. This node postpones its own tests of them,
-// because the key may become trusted in the meantime, which would make the tests unnecessary. While it is open, an
-// exponent is postponed only once, so that new keys cannot delay its test forever.
+// Tracks the unresolved exponents for which an untrusted node, identified by its key, has published a residue. This
+// node postpones its own tests of them, because the key may become trusted in the meantime, which would make the tests
+// unnecessary. An unresolved exponent is postponed only once, so that new keys cannot delay its test forever.
 import { isLongTest } from "../../limits.ts";
 import type { PartDependencies } from "../part-dependencies.ts";
 import type { Postponement } from "../stored-agenda.ts";
@@ -73,11 +73,13 @@ export class Postponed {
 		this.#restored = new Map(stored.map(({ exponent, until }) => [exponent, until]));
 	}
 
+	/** Whether the exponent's test is still postponed. An entry stays in the map after its deadline. */
 	has(now: number, exponent: number): boolean {
 		const postponed = this.#byExponent.get(exponent);
 		return postponed !== undefined && this.#unixMs(now) < postponed.until && now < postponed.endsAt;
 	}
 
+	/** Like has(), with the shorter delay for the end of the range. A later `now` acts as an earlier deadline. */
 	hasInEndgame(now: number, exponent: number): boolean {
 		return this.has(now + POSTPONE_MS - ENDGAME_POSTPONE_MS, exponent);
 	}
@@ -89,6 +91,7 @@ export class Postponed {
 		if (this.#long.delete(exponent)) this.#lowestLong = null;
 	}
 
+	/** Forgets the exponent. Unlike end(), this allows it to be postponed again. */
 	delete(exponent: number): void {
 		this.end(exponent);
 		this.#byExponent.delete(exponent);
