@@ -41,6 +41,11 @@ test("only live tests use processes, sockets, browsers and timers", () => {
 	expect(others.flatMap((file) => liveImportsOf(`test/${file}`)).join("\n")).toBe("");
 });
 
+test("no live test has the tag quick, which would exclude it from both npm test and the long tests", () => {
+	const live = typeScriptFiles(`${root}test`).filter((file) => file.endsWith(".live.test.ts"));
+	expect(live.filter((file) => /tags:.*"quick"/.test(readFileSync(`${root}test/${file}`, "utf8")))).toEqual([]);
+});
+
 test("the rule follows helpers, and names modules that exist", () => {
 	expect(liveImportsOf("test/end-to-end/network/chain.live.test.ts").join()).toContain(
 		"node:child_process in test/helpers/daemon-process.ts",
