@@ -105,9 +105,10 @@ describe("the page of a running cluster", skipFor(noBrowser), () => {
 					continue;
 				}
 				const key = received === true ? `${msg_forwarder}>${node} ${ttl}` : `${node}>${peer} ${ttl}`;
+				// A node may send the same copy again, on a new link. The page shows the first.
 				hops.set(key, {
-					...hops.get(key),
 					...(received === true ? { received: timestamp, news: duplicate !== true } : { sent: timestamp }),
+					...hops.get(key),
 				});
 			}
 		}
