@@ -1,5 +1,5 @@
-// Lets end-to-end tests shorten long timers that have no command-line option, such as those for leases, proof checks
-// and recovery. One factor scales them all, so they keep their ratios. In production the factor is always 1.
+// Lets the tests of real processes shorten long timers that have no option, such as leases. One factor applies to every
+// duration that is passed to scaled(). It is 1 unless the variable GIMPS_TEST_TIMER_SCALE is set (cli/main.ts).
 
 let scale = 1;
 
