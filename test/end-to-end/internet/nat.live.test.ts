@@ -20,7 +20,8 @@ const skipReason = natSkipReason();
 const TIMEOUT_MS = 200_000;
 const STALE_AFTER_SECONDS = 4;
 const TIMING = ["--ping-every", "1", "--stale-after", String(STALE_AFTER_SECONDS)];
-const SEARCH = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
+/** The search never ends, so that every node has results of its own. A few of them are enough. */
+const SEARCH = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "3"];
 
 const bed = new TestBed();
 let lab: NetworkLab | undefined;

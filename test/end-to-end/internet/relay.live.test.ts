@@ -52,7 +52,7 @@ test(
 		const dht = await openDht(...dhtCommand);
 		const networkKey = join(bed.folder(), "network.key");
 		writeFileSync(networkKey, formatNetworkKey(randomBytes(32)));
-		const search = ["--workers", "1", "--from", "20000", "--generate-every", "0"];
+		const search = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "3"];
 		const nodes = ["anna", "bela"].map((host) =>
 			startNode(host, "--join", "lab", "--network-key", networkKey, ...search),
 		);
