@@ -25,8 +25,8 @@ const ENTRY_POINTS = [
 /** The entry points of the package. They are bundled together, so that they share their common code. */
 const LIBRARY = ["library/node.ts", "library/engine.ts", "library/protocol.ts", "library/simulation.ts"];
 /**
- * Matches the full-screen terminal code, which is kept out of the shared bundles. It needs three packages, and one of
- * them, ansi-escapes, opens stdin as it loads.
+ * Matches the full-screen terminal code, which is kept out of the shared bundles. Its package ansi-escapes
+ * opens stdin as it loads.
  */
 const FULL_SCREEN = /[\\/](terminal[\\/]screen\.ts$|ansi-escapes[\\/])/;
 /**

@@ -12,7 +12,8 @@ import { isFinished } from "../teaching/exercise/rules.ts";
 import type { Report } from "../teaching/grading/report.ts";
 import type { AssignmentView } from "./terminal/cluster-picture.ts";
 import { adviceLines, ruleLines, ruleSummary } from "./terminal/report-lines.ts";
-import { type Size, wrap } from "./terminal/screen.ts";
+import type { Size } from "./terminal/screen.ts";
+import { wrap } from "./terminal/text-width.ts";
 import { createPaint, type Paint } from "./terminal/style.ts";
 
 const MIN_ROWS_FOR_RULES = 32;

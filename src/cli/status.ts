@@ -29,7 +29,8 @@ import { fetchStates, PasswordError } from "./remote-nodes.ts";
 import { withServiceProblems } from "./service/problems.ts";
 import { statusTable } from "./terminal/status-table.ts";
 import { canUseFullScreen } from "./terminal/style.ts";
-import { truncate, openScreen } from "./terminal/screen.ts";
+import { openScreen } from "./terminal/screen.ts";
+import { truncate } from "./terminal/text-width.ts";
 import { defineCommand, parseFileArgument, switchOption } from "./command.ts";
 import { checkFolder, workReports } from "./work/folder-report.ts";
 

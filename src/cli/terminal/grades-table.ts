@@ -1,11 +1,10 @@
 // The table that `gimps-node judge` prints for a class: a row for each student, and the totals.
-import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import { isFinished } from "../../teaching/exercise/rules.ts";
 import { countOutcomes } from "../../teaching/grading/grade-class.ts";
 import { formatIdentity } from "../../teaching/grading/identity.ts";
 import { remarkOf, type Row, scoreCells } from "../../teaching/grading/report.ts";
-import { pad, wrap } from "./screen.ts";
+import { pad, stringWidth, wrap } from "./text-width.ts";
 import type { Paint } from "./style.ts";
 
 const SCORES_HEADING = "finished  rules   bonus ";

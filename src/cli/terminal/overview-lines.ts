@@ -1,12 +1,11 @@
 // Lays out the overview of a shared search (its progress, members and tests) as text for `gimps-node status`.
 // daemon/state/describe/overview.ts supplies the content. A club is the group of nodes that share the search.
-import stringWidth from "string-width";
 import { sanitize } from "../../common/printable-name.ts";
 import type { OverviewTable } from "../../daemon/state/describe/overview-parts.ts";
 import { overviewOf } from "../../daemon/state/describe/overview.ts";
 import { connectionTable } from "../../daemon/state/describe/summary.ts";
 import type { ShownState } from "../../daemon/state/reading.ts";
-import { pad } from "./screen.ts";
+import { pad, stringWidth } from "./text-width.ts";
 
 type Overview = ReturnType<typeof overviewOf>;
 

@@ -5,7 +5,7 @@ import { ALL_RULES, isFinished, REQUIRED_RULES, type Status } from "../../teachi
 import { adviceOf } from "../../teaching/grading/advice.ts";
 import { labelOf, OPEN_MARK, TICKS } from "../../teaching/grading/feedback-text.ts";
 import { type Report, verdictOf } from "../../teaching/grading/report.ts";
-import { wrap } from "./screen.ts";
+import { wrap } from "./text-width.ts";
 import type { Paint } from "./style.ts";
 
 const LABEL_COLUMNS = 11;

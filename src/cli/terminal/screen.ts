@@ -1,9 +1,6 @@
 // Draws full-screen output on a terminal. Uses the terminal's alternate screen, redraws only the lines that have
 // changed, and restores the terminal when the process ends, even after an error.
 import ansiEscapes from "ansi-escapes";
-import sliceAnsi from "slice-ansi";
-import stringWidth from "string-width";
-import wrapAnsi from "wrap-ansi";
 import { isBacklogged } from "../../platform/output.ts";
 
 export interface Size {
@@ -82,27 +79,4 @@ export function openScreen({ onRedraw, onQuit }: ScreenEvents) {
 		/** Restores the terminal. Can be called repeatedly. */
 		close,
 	};
-}
-
-/**
- * Truncates or pads a text to this width on the terminal, where colour codes take no columns and wide characters take
- * two.
- */
-export function pad(text: string, columns: number): string {
-	return truncate(text, columns) + " ".repeat(Math.max(0, columns - stringWidth(text)));
-}
-
-/** Breaks a text between words. The first line begins with `start`, and the others are indented as far. */
-export function wrap(text: string, columns: number, start = ""): string[] {
-	const indent = stringWidth(start);
-	const lines = wrapAnsi(text, Math.max(1, columns - indent), { hard: true }).split("\n");
-	return lines.map((line, index) => (index === 0 ? start : " ".repeat(indent)) + line);
-}
-
-/**
- * Cuts a line to this width. slice-ansi and string-width disagree about some emoji, so a line that is still too wide is
- * cut again, at an earlier `end`.
- */
-export function truncate(line: string, columns: number, end = columns): string {
-	return stringWidth(line) <= columns ? line : truncate(sliceAnsi(line, 0, end), columns, end - 1);
 }

@@ -3,7 +3,6 @@
 //
 // The lines about the whole search come from the node that has the most results. A club is the group of nodes that
 // share a search; overview-lines.ts lays out its overview.
-import stringWidth from "string-width";
 import { plural } from "../../common/plural.ts";
 import { sanitize } from "../../common/printable-name.ts";
 import { addressTable, describeMissingPeers } from "../../daemon/state/describe/addresses.ts";
@@ -15,7 +14,7 @@ import { describeActivity, describeLargest, describePeers, finderLabel } from ".
 import { readState, type ShownState } from "../../daemon/state/reading.ts";
 import { duration, timeToGo } from "./format.ts";
 import { briefOverviewLines, clubLines, overviewLines, primeLines, tableLines } from "./overview-lines.ts";
-import { pad, truncate } from "./screen.ts";
+import { pad, stringWidth, truncate } from "./text-width.ts";
 
 const COLUMNS = ["Node", "Largest", "Found by", "Tests", "Peers", "Activity"];
 /** If the table is wider than the terminal, these columns are left out one by one, in this order. */
