@@ -5,7 +5,7 @@ import type { Argv } from "yargs";
 import { excerpt } from "../common/printable-name.ts";
 import { closestMatch } from "../common/closest-match.ts";
 import { setTimerScale } from "../common/timer-scale.ts";
-import { IN_CLUSTER_VARIABLE } from "../daemon/config/options.ts";
+import { IN_CLUSTER_VARIABLE, NODE_OPTIONS } from "../daemon/config/options.ts";
 import { hasOtherVariables, ignoredVariables, parseOption, toKebabCase, UsageError } from "../daemon/config/reading.ts";
 import { flag } from "../daemon/config/values.ts";
 import { warnIfBuildIsStale } from "../platform/build-stamp.ts";
@@ -37,10 +37,11 @@ const args = process.argv.slice(2).map(decodeArgument);
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 const guessed = await loadCommands(guessCommand());
-const guessedOptions = guessed.flatMap((command) => Object.keys(command.options));
-// If the environment has a GIMPS_NODE_ variable that the loaded command does not know, load all commands to see whether
-// another one uses it.
-const commands = hasOtherVariables(process.env, guessedOptions) ? await loadCommands(undefined) : guessed;
+// Containers and services set a node's options in the environment of every command. Only for any other GIMPS_NODE_
+// variable must all commands be loaded, to see whether one of them uses it.
+const nodeOptionNames = Object.keys(NODE_OPTIONS);
+const expectedNames = [...guessed.flatMap((command) => Object.keys(command.options)), ...nodeOptionNames];
+const commands = hasOtherVariables(process.env, expectedNames) ? await loadCommands(undefined) : guessed;
 const options = commands.flatMap((command) => Object.entries(command.options));
 const optionNames = options.map(([name]) => name);
 // Drop a trailing "# comment" from a pasted command line. Interactive zsh and cmd.exe pass it on as arguments.
@@ -187,7 +188,7 @@ function checkArguments(argv: Parsed["argv"]): void {
 			argv[toKebabCase(name)] = parseOption(flag, { source: `--${name}`, text });
 		}
 	}
-	const ignored = ignoredVariables(process.env, optionNames);
+	const ignored = ignoredVariables(process.env, [...optionNames, ...nodeOptionNames]);
 	if (ignored.length > 0) {
 		process.stderr.write(`ignored environment variables that are not options: ${ignored.join(", ")}\n`);
 	}
