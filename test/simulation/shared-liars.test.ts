@@ -194,11 +194,9 @@ describe("one dishonest node among eight honest ones", () => {
 			network.run(60_000);
 			network.expectCorrectResults(honest);
 			for (const { core } of honest) {
-				expect(seed).toEqual(seed);
-				expect([...core.shared!.journals.forks.keys()]).toEqual([key]);
+				expect([...core.shared!.journals.forks.keys()], `seed ${seed}`).toEqual([key]);
 			}
-			expect(seed).toEqual(seed);
-			expect(events).toHaveLength(2);
+			expect(events, `seed ${seed}`).toHaveLength(2);
 			return time;
 		});
 		expectLittleSlowdown(SEEDS, times);
