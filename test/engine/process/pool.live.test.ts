@@ -1,11 +1,11 @@
 // The engine with real compute processes: results, progress, aborts, saves, and processes that are
 // killed or crash.
-import { type ChildProcess, execFileSync } from "node:child_process";
+import type { ChildProcess } from "node:child_process";
 import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import { mkdtemp, readdir, rm, writeFile } from "node:fs/promises";
 import { constants, getPriority, tmpdir } from "node:os";
 import { join } from "node:path";
-import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it, vi } from "vitest";
+import { afterAll, afterEach, beforeAll, beforeEach, describe, expect, it } from "vitest";
 import { createEngine } from "../../../src/engine/create-engine.ts";
 import {
 	type Engine,
@@ -62,18 +62,6 @@ describe("the pool", () => {
 		return pool;
 	};
 
-	// Without this cache, each compute process would strip the types from the engine's sources again.
-	beforeAll(async () => {
-		const cache = await mkdtemp(join(tmpdir(), "compile-cache-"));
-		vi.stubEnv("NODE_COMPILE_CACHE", cache);
-		// A process fills the cache only if it exits normally, which this one does at once, because it
-		// has no parent to give it orders.
-		execFileSync(process.execPath, [join(import.meta.dirname, "../../../src/engine/process/compute-main.ts")]);
-		return async () => {
-			vi.unstubAllEnvs();
-			await rm(cache, { recursive: true });
-		};
-	});
 	beforeEach(async () => {
 		dataDir = await mkdtemp(join(tmpdir(), "engine-"));
 		log.length = 0;
