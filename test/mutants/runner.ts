@@ -59,17 +59,21 @@ export default class MutantRunner extends TestRunner {
 		const passesWith = async (active: number): Promise<boolean> => {
 			Object.assign(run, { active, steps: 0 });
 			try {
+				await reset(test);
 				await body();
-				return true;
+				// expect.soft() records a failure instead of throwing it.
+				return test.result!.state !== "fail";
 			} catch {
 				return false;
 			} finally {
 				run.active = -1;
+				Object.assign(test.result!, { state: "run", errors: undefined });
 			}
 		};
 		const startedAt = processorMs();
 		Object.assign(run, { steps: 0, maxSteps: Infinity }).differs.fill(0);
 		await body();
+		if (test.result!.state === "fail") return;
 		const isCheap = processorMs() - startedAt < run.maxTestMs;
 		run.maxSteps = 20 * run.steps + 100_000;
 		const failing: string[] = [];
@@ -90,6 +94,12 @@ export default class MutantRunner extends TestRunner {
 		super.onAfterRunFiles();
 		writeReport();
 	}
+}
+
+/** Vitest calls a test's hooks only once, so each further run needs its own clean-up and its file's set-up. */
+async function reset({ onFinished = [], context, file }: RunnerTestCase): Promise<void> {
+	for (const cleanUp of onFinished.splice(0).toReversed()) await cleanUp(context);
+	for (const setUp of TestRunner.getSuiteHooks(file).beforeEach) await setUp(context, file);
 }
 
 function writeReport(): void {
