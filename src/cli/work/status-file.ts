@@ -3,6 +3,7 @@
 import { readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { attempt } from "../../common/attempt.ts";
+import { scaled } from "../../common/timer-scale.ts";
 import type { TestProgress } from "../../engine/engine.ts";
 import type { Held } from "../../gimps/primenet-rules.ts";
 import type { UnusableLine } from "../../gimps/worktodo.ts";
@@ -75,7 +76,7 @@ export function startStatusFile(options: StatusFileOptions): (isRunning: boolean
 			return { ...status, warnings: [...status.warnings, failure] };
 		}
 	};
-	const timer = setInterval(() => write(true), WRITE_INTERVAL_MS).unref();
+	const timer = setInterval(() => write(true), scaled(WRITE_INTERVAL_MS)).unref();
 	write(true);
 	return write;
 }
