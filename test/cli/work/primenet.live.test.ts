@@ -1,7 +1,7 @@
 // work --primenet, with a fake AutoPrimeNet. If the variable AUTOPRIMENET names the real
 // autoprimenet.py (or several versions, separated as in PATH), further tests run that too, and
 // redirect all its requests to a fake server on this machine.
-import { type ChildProcess, execFile, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, execFile, spawn } from "node:child_process";
 import {
 	existsSync,
 	mkdirSync,
@@ -33,8 +33,7 @@ import {
 	startFakeServer,
 } from "../../gimps/primenet-server.ts";
 import { skipIf } from "../../helpers/skip.ts";
-
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
+import { hasPython, WITH_PYTHON } from "./python.ts";
 
 /**
  * Has the parts of AutoPrimeNet that gimps-node relies on when it starts it, and logs in the same
@@ -101,7 +100,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 			process.execPath,
 			[CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args],
 			{
-				env: { ...process.env, ...environment },
+				env: { ...WITH_PYTHON, ...environment },
 			},
 		);
 		for (const stream of [started.stdout, started.stderr]) {
@@ -212,7 +211,7 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 	});
 
 	function runInFolder(args: string, refused = ""): Promise<{ code: unknown; stderr: string }> {
-		const options = { cwd: folder, env: { ...process.env, REFUSED: refused } };
+		const options = { cwd: folder, env: { ...WITH_PYTHON, REFUSED: refused } };
 		return new Promise((resolve) => {
 			execFile(process.execPath, [CLI, ...args.split(" ")], options, (error, _, stderr) =>
 				resolve({ code: error?.code ?? 0, stderr }),

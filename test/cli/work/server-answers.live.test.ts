@@ -1,7 +1,7 @@
 // How work --primenet follows the answers of GIMPS's server. A small client of our own stands in for
 // AutoPrimeNet. If the variable AUTOPRIMENET names the real one, that also lives through a random series
 // of events. The server is a fake on this machine.
-import { type ChildProcess, spawn, spawnSync } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { cpSync, existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -19,12 +19,12 @@ import {
 } from "../../gimps/primenet-server.ts";
 import { spoolFile } from "../../gimps/prime95-spool.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { SEED } from "../../helpers/seed.ts";
 import { until } from "../../helpers/until.ts";
 import { runGimpsNode } from "../gimps-node.ts";
 import { skipIf } from "../../helpers/skip.ts";
-
-const hasPython = spawnSync("python3", ["--version"]).status === 0;
+import { hasPython, WITH_PYTHON } from "./python.ts";
 
 /** The part of the Python package Requests in which the wrapper sees each request. */
 const SMALL_REQUESTS = `
@@ -127,7 +127,8 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 
 	function start(...args: readonly string[]): void {
 		const command = [CLI, "work", "--dir", folder, "--user", "me", "--nice", "0", "--primenet", ...args];
-		const started = spawn(process.execPath, command, { env: { ...process.env, PYTHONPATH: join(folder, "library") } });
+		const env = { ...WITH_PYTHON, ...FAST_TIMERS, PYTHONPATH: join(folder, "library") };
+		const started = spawn(process.execPath, command, { env });
 		for (const stream of [started.stdout, started.stderr]) {
 			stream.setEncoding("utf8").on("data", (text: string) => (output += text));
 		}
@@ -254,13 +255,14 @@ describe("work --primenet", skipIf(!hasPython, "python3 is not installed"), () =
 		await serve({ work: [prp(p), prp(859_433)], fault: ({ k }) => (isEnded(k) ? 47 : undefined) });
 		start();
 		await until("the replacement runs", () => existsSync(join(folder, "p859433.stat")));
-		expect(await status()).toMatch(/^leftover M756839 uses [\d.]+ .iB .* delete .*gimps-data.tests.M756839-prp/m);
+		const shown = await status();
+		expect(shown).toMatch(/^leftover M756839 uses [\d.]+ .iB .* delete .*gimps-data.tests.M756839-prp/m);
 		expect(read("worktodo.txt")).toContain(
 			`; dropped by the server (work no longer needed): PRP=${idOf(p)},1,2,${p},-1,99,0,3,1\n`,
 		);
 		expect(readdirSync(join(folder, "gimps-data", "tests"))).toContain(`M${p}-prp.save`);
 		expect(idsOf("au")).toEqual([]);
-		put("worktodo.add", `${/write (\S+) to worktodo.add/.exec(await status())![1]}\n`);
+		put("worktodo.add", `${/write (\S+) to worktodo.add/.exec(shown)![1]}\n`);
 		await until("it continues", () => /"resumedAt":[1-9]/.test(read("gimps-data/status.json")));
 		await stop();
 		start();
