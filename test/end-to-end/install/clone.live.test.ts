@@ -18,6 +18,7 @@ import { afterEach, expect, test } from "vitest";
 import manifest from "../../../package.json" with { type: "json" };
 import { attempt } from "../../../src/common/attempt.ts";
 import { ROOT } from "../../helpers/daemon-process.ts";
+import { isFullSweep } from "../../helpers/long.ts";
 import { HAS_OLD_NODE, OLD_NODE } from "../../helpers/old-node.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { descendants, HAS_PROC, isAlive } from "../../helpers/process-tree.ts";
@@ -29,15 +30,26 @@ afterEach(() => bed.close());
 
 const ENTRY_POINTS = ["bin/gimps-node.js", "src/build/setup.js", "src/build/start.js"];
 
+/** Source maps and declarations are a large part of the build, and no script reads them. */
+const NOT_COPIED = /\.building$|\.js\.map$|[\\/]dist[\\/]types[\\/]/;
+
 function copyClone(): string {
 	const clone = bed.folder();
 	for (const name of ["bin", "src", "dist", "package.json", "package-lock.json", "tsconfig.json"]) {
-		cpSync(ROOT + name, join(clone, name), { recursive: true, filter: (path) => !path.endsWith(".building") });
+		cpSync(ROOT + name, join(clone, name), { recursive: true, filter: (path) => !NOT_COPIED.test(path) });
 	}
 	for (const name of ["node_modules", ".runtime"]) {
 		if (existsSync(ROOT + name)) symlinkSync(ROOT + name, join(clone, name));
 	}
 	return clone;
+}
+
+/** Marks the pages and the declarations as up to date, so that the next build bundles only the program. */
+function keepOtherOutputs(clone: string): void {
+	const script = `const { hashInputs, SOURCES, stampOf } = require("./src/platform/build-stamp.ts");
+		const hash = hashInputs(SOURCES);
+		for (const step of ["page", "standalone", "types"]) fs.writeFileSync(stampOf(step), hash);`;
+	execFileSync(process.execPath, ["--eval", script], { cwd: clone });
 }
 
 test("after a pull, the old build keeps its version, and says that it is old", () => {
@@ -112,6 +124,7 @@ test("npm link builds", async () => {
 	const [clone, prefix] = [copyClone(), bed.folder()];
 	mkdirSync(join(prefix, "lib"));
 	writeFileSync(join(clone, "package.json"), JSON.stringify({ ...manifest, version: "99.0.0" }));
+	if (!isFullSweep) keepOtherOutputs(clone);
 	const env = { npm_config_prefix: prefix };
 	const npm = bed.run(["link", "--offline", "--no-audit"], { program: ["npm"], cwd: clone, env, tied: false });
 	expect((await npm.ended).code, npm.stderr).toBe(0);

@@ -1,7 +1,8 @@
 // An ordinary user with an old Node installs the package, starts a service with a real systemd, and
 // installs the next version while offline.
-import { execFileSync, spawnSync } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { cpSync, globSync, readFileSync, writeFileSync } from "node:fs";
+import { createRequire } from "node:module";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { pinnedNodes } from "../../../bin/runtime.js";
@@ -20,12 +21,8 @@ test("a service runs the next version, with the Node that it has fetched", async
 	onTestFinished(() => machine.close());
 	await machine.boot();
 	const files = join(machine.root, "var/tmp");
-	const packed = spawnSync("npm", ["pack", "--offline", "--silent", `${NODE.name}@${NODE.version}`], {
-		cwd: files,
-		encoding: "utf8",
-	});
-	skip(packed.status !== 0, "npm's cache has no Node");
-	const versions = { [NODE.version]: { ...NODE, dist: { tarball: `${REGISTRY}/${packed.stdout.trim()}` } } };
+	skip(!(await copyNodeFromCache(join(files, "node.tgz"))), "npm's cache has no Node");
+	const versions = { [NODE.version]: { ...NODE, dist: { tarball: `${REGISTRY}/node.tgz` } } };
 	writeFileSync(join(files, NODE.name), JSON.stringify({ name: NODE.name, versions }));
 	for (const path of ["bin/node", "bin/npm", "lib/node_modules/npm"]) {
 		cpSync(join(OLD_NODE, "../..", path), join(files, path), { recursive: true, verbatimSymlinks: true });
@@ -46,7 +43,9 @@ test("a service runs the next version, with the Node that it has fetched", async
 	};
 	const install = (version: string) =>
 		run(`npm install --global --offline --no-audit --prefix ~/.local /var/tmp/${version}.tgz`);
-	const eventually = (script: string) => expect.poll(() => run(script), { interval: 1_000 });
+	// Root looks, because each login of the member keeps systemd busy.
+	const eventually = (script: string) =>
+		expect.poll(async () => (await machine.run("root", `cd ~member; ${script}`)).out, { interval: 1_000 });
 	await install("98.0.0");
 	expect(await run("echo Test=4253 >worktodo.txt; gimps-node work --nice 0 --service")).toContain("fetching");
 	await eventually("cat results.json.txt").toContain('"version":"98.0.0"');
@@ -59,10 +58,22 @@ test("a service runs the next version, with the Node that it has fetched", async
 	await eventually("grep 4423 results.json.txt").toContain('"version":"99.0.0"');
 });
 
-/** Packs this build under another version. `work` needs none of the dependencies. */
+/** Copies Node's tarball, or returns false if it is not cached. `npm pack` would also unpack it, which takes seconds. */
+async function copyNodeFromCache(file: string): Promise<boolean> {
+	const cacache = createRequire(join(OLD_NODE, "../../lib/node_modules/npm/"))("cacache");
+	const cache = join(execFileSync("npm", ["config", "get", "cache"], { encoding: "utf8" }).trim(), "_cacache");
+	const integrity = pinnedNodes()[0].integrity[NODE.name];
+	if (!(await cacache.get.hasContent(cache, integrity))) return false;
+	await cacache.get.copy.byDigest(cache, integrity, file);
+	return true;
+}
+
+/** Packs this build under another version. `work` needs none of the dependencies, and only a part of the build. */
 function pack(folder: string, version: string): void {
 	const content = join(folder, "package");
-	for (const name of ["bin", "dist"]) cpSync(ROOT + name, join(content, name), { recursive: true });
+	for (const name of ["bin", "dist/cli", "dist/engine", "dist/kernels"]) {
+		cpSync(ROOT + name, join(content, name), { recursive: true, filter: (path) => !path.endsWith(".map") });
+	}
 	for (const file of globSync(`${content}/dist/cli/*.js`)) {
 		writeFileSync(file, readFileSync(file, "utf8").replaceAll(`"${manifest.version}"`, `"${version}"`));
 	}
