@@ -14,7 +14,7 @@ import { skipFor } from "../helpers/skip.ts";
 const LIMIT = { timeout: 180_000 };
 /** A known prime, so that no factor ends its test, which takes well over ten minutes on any machine. */
 const EXPONENT = 6_972_593;
-const HUNT = { from: EXPONENT, to: EXPONENT, name: "Ada", throttle: 25 };
+const HUNT = { from: EXPONENT, to: EXPONENT, name: "Ada", throttle: 5 };
 const bed = new TestBed();
 const nodes: StartedNode[] = [];
 afterEach(async () => {
@@ -162,7 +162,7 @@ it("tells a suspended node from a killed one", LIMIT, async () => {
 it("the page says healthy only while the node and its peer answer", { ...skipFor(noBrowser), ...LIMIT }, async () => {
 	const name = "<img src=x onerror=alert(1)>WWWWWWWWWWWWWWWWWWWWWWWWWWWWWW";
 	const bob = await start(bed.folder(), { ...HUNT, id: 2, name, workers: 0 });
-	const options = `--name Ada --from ${EXPONENT} --to ${EXPONENT} --workers 1 --throttle 10 --stale-after 600`;
+	const options = `--name Ada --from ${EXPONENT} --to ${EXPONENT} --workers 1 --throttle 5 --stale-after 600`;
 	const ada = await bed.node([...options.split(" "), "--peers", String(bob.addresses.port)]);
 	const browser = await launch();
 	onTestFinished(() => browser.close());

@@ -23,6 +23,10 @@ if [ ! -d etc ]; then
 	echo '127.0.0.1 localhost' >etc/hosts
 	# A login must not meet a user's manager that is just stopping.
 	printf '%s\n' '[Login]' UserStopDelaySec=infinity >etc/systemd/logind.conf
+	# Services share Node's compile cache with the commands of systemd-machine.ts. Each user gets a folder in it.
+	mkdir -m 1777 var/node-cache
+	printf '%s\n' '[Manager]' DefaultEnvironment=NODE_COMPILE_CACHE=/var/node-cache |
+		tee etc/systemd/system.conf >etc/systemd/user.conf
 	tr -d - </proc/sys/kernel/random/uuid >etc/machine-id
 	printf '%s\n' 'auth required pam_rootok.so' 'account required pam_permit.so' 'session required pam_systemd.so' |
 		tee etc/pam.d/runuser >etc/pam.d/systemd-user

@@ -65,6 +65,7 @@ export class SystemdMachine {
 			"env",
 			"-i",
 			"HOME=/root",
+			"NODE_COMPILE_CACHE=/var/node-cache",
 			"PATH=/opt/bin:/usr/bin:/usr/sbin",
 		];
 		const login = user === "root" ? [] : ["runuser", "-u", user, "--"];

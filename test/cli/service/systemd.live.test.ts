@@ -7,7 +7,7 @@ import { TUNED } from "../../daemon/compute/cards/tuned.ts";
 import { SystemdMachine, systemdSkipReason } from "../../helpers/systemd-machine.ts";
 
 /** The whole range. Its test takes long, and no factor ends it, since the number is prime. */
-const EXPONENT = "6972593";
+const EXPONENT = "2976221";
 /** A prime, too. Its proof fits on a small disk. */
 const CARD_EXPONENT = "1257787";
 const HUNTING_COMMANDS = ["planning", "club"]
@@ -57,7 +57,7 @@ const MEMBER_STATUS = "setpriv --reuid=member gimps-node status --data-dir /home
 
 test("an ordinary user follows the club's guide, hunts after a boot, and stays away after leaving", async () => {
 	const commands = [...HUNTING_COMMANDS];
-	const variables = "GIMPS_NODE_NICE=0 GIMPS_NODE_THROTTLE=30 GIMPS_NODE_DHT_BOOTSTRAP=127.0.0.1:49737";
+	const variables = "GIMPS_NODE_NICE=0 GIMPS_NODE_THROTTLE=5 GIMPS_NODE_DHT_BOOTSTRAP=127.0.0.1:49737";
 	const next = (): Promise<string> => outputOf("member", `${variables} ${commands.shift()}`);
 	expect(await outputOf("root", "gimps-node dht --service")).toContain("It starts at boot, as root");
 	const listed = JSON.stringify({

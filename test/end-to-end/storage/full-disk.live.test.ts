@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, test, vi } from "vitest";
 import { DatabaseReader } from "../../../src/storage/reader.ts";
-import { CLI, type DaemonProcess, STEADY_SEARCH } from "../../helpers/daemon-process.ts";
+import { CLI, type DaemonProcess } from "../../helpers/daemon-process.ts";
 import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
@@ -142,7 +142,7 @@ describe("a disk", skipFor(skipReason), () => {
 	});
 });
 
-const COMMON = ["--generate-every", "0", "--http", "0", "--from", "20000", ...STEADY_SEARCH];
+const COMMON = ["--generate-every", "0", "--http", "0", "--from", "12000", "--throttle", "10"];
 
 function batchesIn(folder: string): string[] {
 	const reader = new DatabaseReader(folder);
