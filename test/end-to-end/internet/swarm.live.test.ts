@@ -43,7 +43,7 @@ test(
 	"nodes that use TCP, the DHT or both search together, and a base-protocol peer is served as usual",
 	{ ...skipIf(dht === null, "hyperdht is not installed"), timeout: TEST_TIMEOUT_MS },
 	async () => {
-		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "25"];
+		const range = ["--workers", "1", "--from", "20000", "--generate-every", "0", "--throttle", "5"];
 		const [folders, ports] = [
 			[bed.folder(), bed.folder(), bed.folder()],
 			[await freePorts(), await freePorts(), await freePorts()],

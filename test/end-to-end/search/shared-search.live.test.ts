@@ -133,10 +133,7 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 		tested.filter((record) => record.exponent === exponent).map((record) => [exponent, record.res64, res64] as const),
 	);
 	expect(compared.length).toBeGreaterThan(3);
-	for (const [exponent, ours, theirs] of compared) {
-		expect(exponent).toEqual(exponent);
-		expect(ours).toEqual(theirs);
-	}
+	for (const [exponent, ours, theirs] of compared) expect(ours, `M${exponent}`).toEqual(theirs);
 });
 
 test.concurrent(
@@ -181,7 +178,7 @@ test.concurrent("a restarted node knows its largest prime, and ends at once if i
 });
 
 test.concurrent("a second process reports which process uses the folder", async () => {
-	const group = new NodeGroup(await freePorts(1), ["--from", "20000"]);
+	const group = new NodeGroup(await freePorts(1), ["--from", "20000", "--throttle", "5"]);
 	const first = await group.start(0).listening();
 	const second = group.start(0);
 	expect(await second.ended).toMatchObject({ code: 1 });
@@ -196,9 +193,10 @@ test.concurrent(
 	{ tags: "long" },
 	async () => {
 		const first = await freePorts(3);
-		const group = new NodeGroup(first, ["--throttle", "25"], FAST_TIMERS);
+		const group = new NodeGroup(first, [], FAST_TIMERS);
+		const endless = ["--from", "20000", "--throttle", "5"];
 		// The folder contains a key and a signed batch when it is copied.
-		const original = group.start(1, ["--from", "20000"]);
+		const original = group.start(1, endless);
 		const key = (await original.logged("listening"))["key"];
 		await until("a batch is written", () => group.batches(1).length > 0);
 		await original.end("SIGTERM");
@@ -206,13 +204,13 @@ test.concurrent(
 		// Each node signs a batch while the other is not running.
 		const before = group.batches(1).length;
 		for (const index of [1, 2]) {
-			const alone = group.start(index, ["--from", "20000"]);
+			const alone = group.start(index, endless);
 			await until("it signs another batch", () => group.batches(index).length > before);
 			await alone.end("SIGKILL");
 		}
 		// The range has no results yet. Otherwise a node could end before it finds the other.
 		const nodes = [0, 1, 2].map((index) =>
-			group.start(index, ["--from", "60000", "--to", "60100", "--exit-when-done"]),
+			group.start(index, ["--from", "30000", "--to", "30100", "--throttle", "8", "--exit-when-done"]),
 		);
 		for (const node of nodes.slice(1)) {
 			await node.logged("own journal forked");
@@ -227,7 +225,7 @@ test.concurrent(
 		}
 		for (const node of nodes) {
 			expect(await node.ended).toEqual({ code: 0, signal: null });
-			await node.logged("range settled", { from: 60_000, to: 60_100 });
+			await node.logged("range settled", { from: 30_000, to: 30_100 });
 		}
 	},
 );

@@ -26,7 +26,7 @@ test.concurrent(
 		const port = await freePorts(2);
 		const folder = bed.folder();
 		// All waits are for signed batches, which are written at fixed times, however many tests run.
-		const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "10", "--nice", "0"];
+		const common = ["--data-dir", folder, "--from", "8192", "--generate-every", "0", "--throttle", "5", "--nice", "0"];
 		await bed.run(["--port", String(port), ...common, "--workers", "0"]).listening();
 		const [witnessFolder, victimFolder] = [join(folder, `node-${port}`), join(folder, `node-${port + 1}`)];
 		const start = (): DaemonProcess =>

@@ -15,8 +15,8 @@ const skipReason = sharedDiskSkipReason();
 
 vi.setConfig({ testTimeout: 240_000 });
 
-/** A known prime whose test takes minutes. */
-const EXPONENT = 3_021_377;
+/** A known prime whose test takes about a minute under the throttle. A larger one needs long factoring first. */
+const EXPONENT = 216_091;
 const HUNT = `--from ${EXPONENT} --to ${EXPONENT} --prove-above 0 --generate-every 0 --throttle 10`;
 
 /** A host that shares this one's file locks. */
