@@ -1,6 +1,6 @@
 // Attacks on real nodes in a virtual network of the test: their effects are limited, also for
 // honest peers.
-import { afterEach, describe, expect, test } from "vitest";
+import { describe, expect, test, type TestContext } from "vitest";
 import { AttackLab, PORT } from "../../helpers/attack-lab.ts";
 import { formatMeasurement, EXPENSIVE_EXPONENTS, measureUnderFlood } from "../../helpers/flood.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
@@ -10,12 +10,14 @@ import { skipFor } from "../../helpers/skip.ts";
 
 const skipReason = labSkipReason();
 
-const bed = new TestBed();
-let lab: AttackLab | undefined;
-afterEach(async () => {
-	await lab?.close();
-	await bed.close();
-});
+/** Opens a network that ends with the test. */
+async function openLab({ onTestFinished }: TestContext, hosts: readonly string[]): Promise<AttackLab> {
+	const bed = new TestBed();
+	onTestFinished(() => bed.close());
+	const lab = await AttackLab.open(bed, hosts);
+	onTestFinished(() => lab.close());
+	return lab;
+}
 
 /** Opens as many links as it can from all its addresses, each with the PINGs of a normal node. */
 const crowd = (target: string, addresses: readonly string[]): string => `
@@ -38,7 +40,7 @@ const visit = (left) => {
 	if (left === 0) return;
 	const socket = net.connect({ host: "${target}", port: ${PORT} }, () => setTimeout(() => socket.write(message("PING", 6001)), ${afterMs}));
 	let welcome = false;
-	socket.on("data", (data) => { welcome = data.includes("msg_type"); socket.destroy(); }).on("error", () => {}).on("close", () => { report({ welcome }); setTimeout(visit, 250, left - 1); });
+	socket.on("data", (data) => { welcome = data.includes("PONG"); if (welcome) socket.destroy(); }).on("error", () => {}).on("close", () => { report({ welcome }); setTimeout(visit, 250, left - 1); });
 };
 visit(${times});`;
 
@@ -101,8 +103,8 @@ const ANSWERED_WITHIN_MS = 1_000;
 const MAX_MEMORY_BYTES = 230e6;
 
 describe("an attack", skipFor(skipReason), () => {
-	test("by one network that takes all links does not keep others out", async () => {
-		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
+	test.concurrent("by one network that takes all links does not keep others out", async (context) => {
+		const lab = await openLab(context, ["node", "crowd", "visitor"]);
 		const node = await lab.node("node");
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 20)));
 		await many.until("the attacker has opened many connections", () => Number(many.reports.at(-1)?.["opened"]) > 100);
@@ -112,8 +114,8 @@ describe("an attack", skipFor(skipReason), () => {
 		expect(node.log.filter(({ level }) => level === "error")).toEqual([]);
 	});
 
-	test("by an endless stream of connections does not keep out a peer whose first message is late", async () => {
-		lab = await AttackLab.open(bed, ["node", "crowd", "visitor"]);
+	test.concurrent("by an endless stream of connections does not keep out a peer whose first message is late", async (context) => {
+		const lab = await openLab(context, ["node", "crowd", "visitor"]);
 		await lab.node("node");
 		const many = lab.program("crowd", crowd("10.77.0.1", lab.addresses("crowd", 60)));
 		await many.until("the attacker has opened many connections", () => Number(many.reports.at(-1)?.["opened"]) > 200);
@@ -122,8 +124,44 @@ describe("an attack", skipFor(skipReason), () => {
 		expect(visits.reports.filter(({ welcome }) => welcome === true)).toHaveLength(10);
 	});
 
-	test("by announced addresses does not make a node connect to its own services, and does not penalise the named nodes", async () => {
-		lab = await AttackLab.open(bed, ["node", "attacker", "web"]);
+	test.concurrent("by false claims through honest nodes does not make these ban each other, and does not hide real primes", async (context) => {
+		const lab = await openLab(context, ["a", "b", "x", "y", "finder"]);
+		const options = [
+			"--workers",
+			"1",
+			"--search",
+			"alone",
+			"--generate-every",
+			"3600",
+			"--stale-after",
+			"10",
+			"--ping-every",
+			"2",
+		];
+		const nodes = [
+			await lab.node("a", options),
+			await lab.node("b", [...options, "--id", "5002", "--peers", `10.77.0.1:${PORT}`]),
+		];
+		const attackers = [
+			lab.program("x", falseClaims("10.77.0.1", 50_000, EXPENSIVE_EXPONENTS)),
+			lab.program("y", falseClaims("10.77.0.2", 51_000, EXPENSIVE_EXPONENTS)),
+		];
+		for (const attacker of attackers) {
+			await attacker.until("it has sent many claims", () => Number(attacker.reports.at(-1)?.["sent"]) > 2_000);
+		}
+		const found = lab.program("finder", finder("10.77.0.1", 4_423));
+		for (const host of ["a", "b"]) {
+			await until("the real prime is accepted", async () => (await lab.state(host)).biggest_prime === 4_423);
+		}
+		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
+		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
+		for (const node of nodes) expect(node.log.filter(({ msg }) => msg === "banned" || msg === "fault")).toEqual([]);
+		expect([...attackers, found].flatMap(({ reports }) => reports.filter(({ closed }) => closed === true))).toEqual([]);
+	});
+
+	// This test runs alone, and so keeps the concurrent attacks above apart from the floods, whose delays are measured.
+	test("by announced addresses does not make a node connect to its own services, and does not penalise the named nodes", async (context) => {
+		const lab = await openLab(context, ["node", "attacker", "web"]);
 		lab.name("elsewhere.example", "127.0.0.1");
 		lab.name("metadata.example", "169.254.169.254");
 		const node = await lab.node("node", ["--log-level", "debug"]);
@@ -159,48 +197,16 @@ describe("an attack", skipFor(skipReason), () => {
 		attacker.end();
 	});
 
-	test("by false claims through honest nodes does not make these ban each other, and does not hide real primes", async () => {
-		lab = await AttackLab.open(bed, ["a", "b", "x", "y", "finder"]);
-		const options = [
-			"--workers",
-			"1",
-			"--search",
-			"alone",
-			"--generate-every",
-			"3600",
-			"--stale-after",
-			"10",
-			"--ping-every",
-			"2",
-		];
-		const nodes = [
-			await lab.node("a", options),
-			await lab.node("b", [...options, "--id", "5002", "--peers", `10.77.0.1:${PORT}`]),
-		];
-		const attackers = [
-			lab.program("x", falseClaims("10.77.0.1", 50_000, EXPENSIVE_EXPONENTS)),
-			lab.program("y", falseClaims("10.77.0.2", 51_000, EXPENSIVE_EXPONENTS)),
-		];
-		for (const attacker of attackers) {
-			await attacker.until("it has sent many claims", () => Number(attacker.reports.at(-1)?.["sent"]) > 2_000);
-		}
-		const found = lab.program("finder", finder("10.77.0.1", 4_423));
-		for (const host of ["a", "b"]) {
-			await until("the real prime is accepted", async () => (await lab!.state(host)).biggest_prime === 4_423);
-		}
-		expect(Object.keys((await lab.state("a")).peers)).toEqual(expect.arrayContaining(["5002", "6003"]));
-		expect(Object.keys((await lab.state("b")).peers)).toContain("5001");
-		for (const node of nodes) expect(node.log.filter(({ msg }) => msg === "banned" || msg === "fault")).toEqual([]);
-		expect([...attackers, found].flatMap(({ reports }) => reports.filter(({ closed }) => closed === true))).toEqual([]);
-	});
-
-	test.for(FLOODS)("by a flood of %s on a hundred links does not delay the answers for honest peers", async (kind) => {
-		lab = await AttackLab.open(bed, ["node"]);
-		const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5"]);
-		const measurement = await measureUnderFlood(lab, node.pid, kind);
-		process.stderr.write(formatMeasurement(kind, measurement));
-		expect(measurement.p90Ms).toBeLessThan(ANSWERED_WITHIN_MS);
-		expect(measurement.maxBytes).toBeLessThan(MAX_MEMORY_BYTES);
-		expect(Object.keys((await lab.state("node")).peers)).toContain("6001");
-	});
+	test.concurrent.for(FLOODS)(
+		"by a flood of %s on a hundred links does not delay the answers for honest peers",
+		async (kind, context) => {
+			const lab = await openLab(context, ["node"]);
+			const node = await lab.node("node", ["--stale-after", "10", "--ping-every", "5"]);
+			const measurement = await measureUnderFlood(lab, node.pid, kind);
+			process.stderr.write(formatMeasurement(kind, measurement));
+			expect(measurement.p90Ms).toBeLessThan(ANSWERED_WITHIN_MS);
+			expect(measurement.maxBytes).toBeLessThan(MAX_MEMORY_BYTES);
+			expect(Object.keys((await lab.state("node")).peers)).toContain("6001");
+		},
+	);
 });
