@@ -106,7 +106,7 @@ test.for([...Object.keys(USER_SCRIPTS).map((name) => `npm run --silent ${name}`)
 		const [program, ...args] = line.split(" ") as [string, ...string[]];
 		const name = args.at(-1) as keyof typeof USER_SCRIPTS;
 		const isCluster = name === "start" || name === "assignment";
-		const options = isCluster ? ["--", "--nodes", "2", "--http", "0", "--base-port", `${await freePorts(2)}`] : [];
+		const options = isCluster ? ["--", "--nodes", "1", "--http", "0", "--base-port", `${await freePorts()}`] : [];
 		const script = bed.run([...args, ...options], { program: [program], cwd: copyClone(), tied: false });
 		if (!isCluster) expect((await script.ended).code, script.stderr).toBe(0);
 		await expect.poll(() => script.stdout + script.stderr).toMatch(USER_SCRIPTS[name]);

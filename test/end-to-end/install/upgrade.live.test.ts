@@ -58,7 +58,7 @@ test("a service runs the next version, with the Node that it has fetched", async
 	await eventually("grep 4423 results.json.txt").toContain('"version":"99.0.0"');
 });
 
-/** Copies Node's tarball, or returns false if it is not cached. `npm pack` would also unpack it, which takes seconds. */
+/** Copies Node's tarball, or returns false if it is not cached. `npm pack` would spend seconds unpacking it. */
 async function copyNodeFromCache(file: string): Promise<boolean> {
 	const cacache = createRequire(join(OLD_NODE, "../../lib/node_modules/npm/"))("cacache");
 	const cache = join(execFileSync("npm", ["config", "get", "cache"], { encoding: "utf8" }).trim(), "_cacache");
