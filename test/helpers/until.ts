@@ -8,6 +8,8 @@ const MIN_PAUSE_MS = 20;
 const MAX_PAUSE_MS = 250;
 /** The pause after a check is this multiple of its duration, so that polling leaves the processor to the program. */
 const PAUSE_FACTOR = 10;
+/** Even a trivial check takes 1 % of a core at the shortest pause, so a long wait is polled less often. */
+const LONG_WAIT = { afterMs: 2_000, minPauseMs: 80 };
 
 /**
  * Resolves with the first result that is neither false nor undefined. A condition that throws does
@@ -20,7 +22,7 @@ export async function until<T>(
 	timeoutMs: number = TIMEOUT_MS,
 	abortReason: () => string | undefined = () => undefined,
 ): Promise<T> {
-	const deadline = performance.now() + timeoutMs;
+	const waitingSince = performance.now();
 	let reason = "";
 	for (;;) {
 		const startedAt = performance.now();
@@ -33,9 +35,10 @@ export async function until<T>(
 		}
 		const whyAborted = abortReason();
 		if (whyAborted !== undefined) throw new Error(`stopped waiting until ${what}: ${whyAborted}`);
-		if (performance.now() > deadline) {
+		if (performance.now() - waitingSince > timeoutMs) {
 			throw new Error(`timed out after ${timeoutMs / 1_000} s waiting until ${what}${reason}`);
 		}
-		await sleep(Math.min(MAX_PAUSE_MS, Math.max(MIN_PAUSE_MS, PAUSE_FACTOR * (performance.now() - startedAt))));
+		const minPauseMs = startedAt - waitingSince > LONG_WAIT.afterMs ? LONG_WAIT.minPauseMs : MIN_PAUSE_MS;
+		await sleep(Math.min(MAX_PAUSE_MS, Math.max(minPauseMs, PAUSE_FACTOR * (performance.now() - startedAt))));
 	}
 }
