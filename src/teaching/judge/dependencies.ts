@@ -7,7 +7,7 @@ export interface TrialDependencies {
 	readonly now: () => number;
 	/** Waits for `ms` milliseconds. Rejects if the trial is aborted. */
 	readonly sleep: (ms: number) => Promise<void>;
-	/** How often a trial evaluates a condition that it is waiting for. */
+	/** The shortest pause between two evaluations of a condition that a trial is waiting for. */
 	readonly pollIntervalMs: number;
 	/** Connects to a local port. Rejects if nothing accepts the connection. */
 	readonly connect: (port: number) => Promise<Connection>;

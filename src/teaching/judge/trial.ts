@@ -33,6 +33,8 @@ export const JITTER_MS = 2_000;
 export const PERIOD_FACTOR = { min: 0.6, max: 1.4 } as const;
 /** How long a restart waits for the killed program to release its port. */
 const PORT_RELEASE_MS = 5_000;
+/** The longest pause between two polls. The times in the transcript do not depend on polling. */
+const MAX_POLL_INTERVAL_MS = 100;
 
 /**
  * The ports, and thus the ids, of the nodes under test and the fake peers. Each trial gets PORTS_PER_TRIAL consecutive
@@ -264,13 +266,16 @@ export class Trial {
 		withinMs: number,
 	): Promise<T | undefined> {
 		const { now, pollIntervalMs } = this.#dependencies;
-		const deadline = now() + withinMs;
+		const startedAt = now();
+		const deadline = startedAt + withinMs;
 		for (;;) {
 			const hadExited = this.process.ending !== null;
 			const result = await condition();
 			if (result !== false && result !== undefined) return result;
 			if (hadExited || now() > deadline) return undefined;
-			await this.wait(pollIntervalMs);
+			// Poll less often as the wait gets longer, but do not sleep past the deadline.
+			const pauseMs = Math.min((now() - startedAt) / 10, MAX_POLL_INTERVAL_MS, deadline - now());
+			await this.wait(Math.max(pollIntervalMs, pauseMs));
 		}
 	}
 
