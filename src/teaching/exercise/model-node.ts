@@ -24,6 +24,9 @@ export class ModelNode {
 
 	/** The `state` argument for the student's functions. `now` is in seconds. */
 	state(now: number): State {
+		// A spread is many times slower than this loop for an object whose keys are large numbers.
+		const last_heard: Record<number, number> = {};
+		for (const peer of this.peers) last_heard[peer] = this.lastHeard[peer]!;
 		return {
 			id: this.id,
 			peers: [...this.peers],
@@ -32,7 +35,7 @@ export class ModelNode {
 			msg_id: this.#nextMessageId++,
 			hasSeen: (message) => message.msg_originator === this.id || this.#seen.has(keyOf(message)),
 			now,
-			last_heard: { ...this.lastHeard },
+			last_heard,
 			memory: this.#memory,
 			random: this.#random,
 		};

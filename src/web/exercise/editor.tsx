@@ -88,6 +88,10 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 		event.preventDefault();
 		applyEdit(area.current!, edit);
 	};
+	const reportInput = (): void => {
+		// For an insertion of several lines, Chromium fires an event for each line, all with the same final text.
+		if (!isSettingCode.current && area.current!.value !== code) onInput(area.current!.value);
+	};
 	const classOfLine = (line: number) => (line === errorLine ? "error" : hintLines.includes(line) ? "hint" : undefined);
 	return (
 		<div class={`editor ${language}`}>
@@ -109,7 +113,7 @@ export function Editor({ code, language, errorLine, hintLines, goTo, onInput }: 
 				autocomplete="off"
 				autocorrect="off"
 				defaultValue={code}
-				onInput={({ currentTarget }) => isSettingCode.current || onInput(currentTarget.value)}
+				onInput={reportInput}
 				onScroll={syncScroll}
 				onKeyDown={onKeyDown}
 			/>

@@ -76,6 +76,8 @@ def open_file(file, *args, real_open=open, **kwargs):
 
 def flush():
     """The interpreter never exits, which is when Python would write what a file has buffered."""
+    if not open_files:
+        return
     for file in list(open_files):
         with contextlib.suppress(OSError, ValueError):
             file.flush()

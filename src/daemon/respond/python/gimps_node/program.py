@@ -19,6 +19,8 @@ PROVIDED_FUNCTIONS = ("send_message_to", "update_last_heard_from", "log_message"
 # The id of the node for which a file is imported first, to see whether it can be.
 TRIAL_PORT = 5000
 MAX_ARGUMENTS = 4
+# The user's values may not be JSON. JavaScript then says what is wrong with them.
+RESULT_ENCODER = json.JSONEncoder(default=repr, allow_nan=False)
 
 # Returns the next random number of the real node that is calling.
 draw = None
@@ -129,14 +131,14 @@ class Program:
         files.use_folder(self.folder)
         try:
             result = work()
-            # The user's values may not be JSON. JavaScript then says what is wrong with them.
-            text = json.dumps(result, default=repr, allow_nan=False)
+            text = RESULT_ENCODER.encode(result)
         except BaseException as error:
             text = json.dumps({"error": self.describe(error, function)})
         if interrupt.line is not None:
             text = json.dumps({"error": {"isTimeout": True, "line": interrupt.line}})
         files.flush()
-        return f"[{text},{json.dumps(runtime.output.take())}]"
+        printed = runtime.output.take()
+        return f"[{text},{json.dumps(printed) if printed else '[]'}]"
 
     def describe(self, error, function):
         if isinstance(error, SyntaxError) and error.filename == self.file:
