@@ -2,6 +2,7 @@
 import { spawnSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { CheckId } from "../../../src/teaching/judge/checks.ts";
+import type { DaemonProcess } from "../../helpers/daemon-process.ts";
 import type { TestBed } from "../../helpers/test-bed.ts";
 
 /**
@@ -44,12 +45,15 @@ export function findPython(): string {
 	return status === 0 ? stdout.trim() : "";
 }
 
-export async function runJudge(
-	bed: TestBed,
-	command: readonly string[],
-	options: readonly string[] = [],
-): Promise<Report> {
-	const judge = bed.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
+export function runJudge(bed: TestBed, command: readonly string[], options: readonly string[] = []): Promise<Report> {
+	return reportOf(startJudge(bed, command, options));
+}
+
+export function startJudge(bed: TestBed, command: readonly string[], options: readonly string[]): DaemonProcess {
+	return bed.run(["judge", "--json", ...options, "--", ...command], { env: QUICK_PERIODS });
+}
+
+export async function reportOf(judge: DaemonProcess): Promise<Report> {
 	const { code } = await judge.ended;
 	if (judge.stdout === "") throw new Error(`the judge printed nothing: ${judge.stderr}`);
 	return { ...(JSON.parse(judge.stdout) as Omit<Report, "code" | "stderr">), code, stderr: judge.stderr };
