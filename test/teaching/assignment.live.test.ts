@@ -7,6 +7,7 @@ import type { NodeState } from "../../src/daemon/state/node-state.ts";
 import { createPortAllocator } from "../../src/platform/free-ports.ts";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
+import { QUICK_PYTHON } from "./quick-python.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -18,7 +19,9 @@ async function startCluster(file: string, nodes: number) {
 	const first = await createPortAllocator(nodes + 1, { lowest: 20_000, highest: 30_000 }).row();
 	const ids = Array.from({ length: nodes }, (_, index) => first + index);
 	const options = `--nodes ${nodes} --base-port ${first} --http 0`.split(" ");
-	const cluster = bed.run(["cluster", "--respond", file, ...options, ...TIMING, "--data-dir", bed.folder()]);
+	const cluster = bed.run(["cluster", "--respond", file, ...options, ...TIMING, "--data-dir", bed.folder()], {
+		env: QUICK_PYTHON,
+	});
 	await expect.poll(() => cluster.stderr, PATIENCE).toMatch(/dashboard: /);
 	const url = /dashboard: (\S+)/.exec(cluster.stderr)![1]!.replace("localhost", "127.0.0.1");
 	const get = async <Body>(path: string) => (await (await fetch(new URL(path, url))).json()) as Body;

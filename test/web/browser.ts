@@ -3,6 +3,7 @@
 import { existsSync, readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { type Browser, type BrowserContextOptions, chromium, type Page } from "playwright-core";
+import { KEEPS_V8_DEFAULTS, LATE_OPTIMIZER_FLAG } from "../teaching/quick-python.ts";
 
 export const CHROMIUM = process.env["CHROMIUM"] ?? "/usr/bin/chromium";
 /** Chromium without its user interface, if that build is installed. It starts and opens pages more cheaply. */
@@ -16,10 +17,16 @@ export const noBrowser = existsSync(CHROMIUM)
 	? undefined
 	: `${CHROMIUM} is not installed (set CHROMIUM to use another path)`;
 
-/** Turns off the optimizer for WebAssembly. Python runs too briefly in tests to repay the seconds that it takes. */
-export const QUICK_PYTHON_START = ["--js-flags=--no-wasm-tier-up --no-wasm-dynamic-tiering"];
+/** A page in a test lives too briefly to repay V8's optimizers or its threads for garbage collection. */
+const V8_FLAGS = [
+	LATE_OPTIMIZER_FLAG,
+	"--no-wasm-inlining",
+	"--no-turbofan",
+	"--single-threaded-gc",
+	"--min-semi-space-size=16",
+];
 
-export function launch(executablePath: string = HEADLESS_SHELL, flags: readonly string[] = []): Promise<Browser> {
+export function launch(executablePath: string = HEADLESS_SHELL): Promise<Browser> {
 	return chromium.launch({
 		executablePath,
 		timeout: TIMEOUT_MS,
@@ -32,7 +39,7 @@ export function launch(executablePath: string = HEADLESS_SHELL, flags: readonly 
 			"--disable-background-networking",
 			"--disable-component-update",
 			"--disable-sync",
-			...flags,
+			...(KEEPS_V8_DEFAULTS ? [] : [`--js-flags=${V8_FLAGS.join(" ")}`]),
 		],
 	});
 }
@@ -81,7 +88,9 @@ export async function accessibilityViolations(page: Page, rules?: readonly strin
 				run(options: object): Promise<{ violations: { id: string; impact: string; nodes: { html: string }[] }[] }>;
 			};
 		};
-		return (await axe.run(runOnly === undefined ? {} : { runOnly })).violations.map(({ id, impact, nodes }) => ({
+		// By default, axe also describes every element that passes, which takes much of its time.
+		const options = { resultTypes: ["violations"], selectors: false, ...(runOnly && { runOnly }) };
+		return (await axe.run(options)).violations.map(({ id, impact, nodes }) => ({
 			id,
 			impact,
 			html: nodes.map((node) => node.html).slice(0, 3),

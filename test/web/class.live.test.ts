@@ -14,7 +14,7 @@ import { solutionOf, startOf } from "../../src/teaching/exercise/functions.ts";
 import { DaemonProcess } from "../helpers/daemon-process.ts";
 import { freePorts } from "../helpers/ports.ts";
 import { until } from "../helpers/until.ts";
-import { accessibilityViolations, HEADLESS_SHELL, launch, noBrowser, openPage, QUICK_PYTHON_START } from "./browser.ts";
+import { accessibilityViolations, launch, noBrowser, openPage } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 describe("a class in browsers", skipFor(noBrowser), () => {
@@ -41,7 +41,7 @@ describe("a class in browsers", skipFor(noBrowser), () => {
 		[http, visitors] = [ports.http, ports.visitors];
 		options = Object.entries({ ...ports, "data-dir": folder }).flatMap(([name, value]) => [`--${name}`, String(value)]);
 		teacher = new DaemonProcess(["class", ...options]);
-		browser = await launch(HEADLESS_SHELL, QUICK_PYTHON_START);
+		browser = await launch();
 		await until("the class is open", async () => (await fetch(`http://127.0.0.1:${visitors}/`)).ok);
 	};
 	const stop = async () => {

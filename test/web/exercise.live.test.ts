@@ -8,7 +8,7 @@ import type { Browser, BrowserContextOptions, Page } from "playwright-core";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { startClusterHttp } from "../../src/daemon/http/serve.ts";
 import { TestBed } from "../helpers/test-bed.ts";
-import { accessibilityViolations, HEADLESS_SHELL, launch, noBrowser, openPage, QUICK_PYTHON_START } from "./browser.ts";
+import { accessibilityViolations, launch, noBrowser, openPage } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-exercise-"));
@@ -45,7 +45,7 @@ describe("the exercise", skipFor(noBrowser), () => {
 
 	beforeAll(async () => {
 		expect((await bed.run(["page", file]).ended).code).toBe(0);
-		browser = await launch(HEADLESS_SHELL, QUICK_PYTHON_START);
+		browser = await launch();
 		page = await open();
 	});
 	afterAll(async () => {

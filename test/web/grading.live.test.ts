@@ -5,30 +5,44 @@ import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import type { Browser } from "playwright-core";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import type { Browser, BrowserContext } from "playwright-core";
+import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../helpers/test-bed.ts";
+import { QUICK_PYTHON } from "../teaching/quick-python.ts";
 import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../teaching/grading/handed-in.ts";
-import { accessibilityViolations, CHROMIUM, launch, noBrowser, QUICK_PYTHON_START } from "./browser.ts";
+import { accessibilityViolations, CHROMIUM, launch, noBrowser } from "./browser.ts";
 import { skipFor } from "../helpers/skip.ts";
 
 describe("grading in the page", skipFor(noBrowser), () => {
 	const bed = new TestBed();
 	const folder = bed.folder();
 	let browser: Browser;
+	let context: BrowserContext;
 	beforeAll(async () => {
 		expect((await bed.run(["page", join(folder, "gossip.html")]).ended).code).toBe(0);
 		// Only the whole browser gives a sandboxed frame a process of its own.
-		browser = await launch(CHROMIUM, QUICK_PYTHON_START);
+		browser = await launch(CHROMIUM);
+		// A new window costs several processes, so the tests open tabs in one window, which a blank tab keeps open.
+		context = await browser.newContext();
+		await context.newPage();
 	});
+	afterEach(() =>
+		Promise.all(
+			context
+				.pages()
+				.slice(1)
+				.map((page) => page.close()),
+		),
+	);
 	afterAll(async () => {
 		await browser.close();
 		await bed.close();
 	});
 
 	async function gradeInPage(submissions: string): Promise<string> {
-		const page = await browser.newPage({ viewport: { width: 390, height: 800 } });
+		const page = await context.newPage();
+		await page.setViewportSize({ width: 390, height: 800 });
 		page.setDefaultTimeout(280_000);
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
 		await page.getByLabel("Choose a folder").setInputFiles(submissions);
@@ -43,7 +57,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 
 	test("gives the same table as the command", { timeout: 300_000 }, async () => {
 		const submissions = writeFolder(join(folder, "handed in"), HANDED_IN);
-		const command = bed.run(["judge", "--csv", submissions]);
+		const command = bed.run(["judge", "--csv", submissions], { env: QUICK_PYTHON });
 		await command.ended;
 		expect(await gradeInPage(submissions)).toBe(command.stdout.replaceAll(`${folder}/`, ""));
 	});
@@ -53,7 +67,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 		const moodle = "Zo\u00EB_41_assignsubmission_file";
 		const files = { "ann.js": wrong, "bob.js": solutionOf("js"), [`${moodle}/respond.js`]: wrong };
 		const downloads = writeFolder(bed.folder(), { "class.zip": await zipOf(files), "damaged.zip": "PK" });
-		const page = await browser.newPage();
+		const page = await context.newPage();
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
 		await page.getByLabel("Choose a zip").setInputFiles(join(downloads, "damaged.zip"));
 		expect(await page.getByRole("alert").textContent()).toContain("damaged.zip cannot be read");
@@ -75,7 +89,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 
 	test("grades again when a template is added or removed", async () => {
 		const files = writeFolder(bed.folder(), { "ann/respond.js": "", "ann/example.js": solutionOf("js") });
-		const page = await browser.newPage();
+		const page = await context.newPage();
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
 		await page.getByLabel("Choose a folder").setInputFiles(files);
 		await page.getByText("The score comes from example.js").waitFor();
@@ -130,7 +144,7 @@ describe("grading in the page", skipFor(noBrowser), () => {
 			"a.js": '"a".repeat(2 ** 27 + 4).split("");',
 			"b.js": solutionOf("js"),
 		});
-		const page = await browser.newPage();
+		const page = await context.newPage();
 		await page.goto(`${pathToFileURL(join(folder, "gossip.html")).href}#grade`);
 		// Playwright gives up a page when one of its frames crashes, so the text is read directly.
 		const devTools = await page.context().newCDPSession(page);

@@ -6,6 +6,7 @@ import { afterEach, expect, test } from "vitest";
 import { SERVER, solution } from "../../daemon/respond/python/styles.ts";
 import { CLI } from "../../helpers/daemon-process.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { QUICK_PYTHON } from "../../teaching/quick-python.ts";
 
 const bed = new TestBed();
 afterEach(() => bed.close());
@@ -63,7 +64,7 @@ test("a node runs the routines of a whole node.py, which is loaded again when it
 		file,
 		solution({ top: SERVER, first: 'STATE["handled"] += 1; print("got", msg_type)', bottom: evictsEarly }),
 	);
-	const node = await bed.node(["--respond", file]);
+	const node = await bed.node(["--respond", file], { env: QUICK_PYTHON });
 	await node.logged("routines chosen", { evict_stale_peers: "file", send_pings_to_everyone: "node" });
 	await bed.peer(node, 7_001);
 	await node.logged("peer evicted", { peer: 7_001 });
@@ -85,7 +86,10 @@ async function nodeWith(files: Readonly<Record<string, string>>, ...args: string
 	const peer = String((await bed.node()).port);
 	return {
 		folder,
-		node: await bed.node(["--respond", ...Object.keys(files).slice(-1), "--peers", peer, ...args], { program }),
+		node: await bed.node(["--respond", ...Object.keys(files).slice(-1), "--peers", peer, ...args], {
+			program,
+			env: QUICK_PYTHON,
+		}),
 	};
 }
 

@@ -6,6 +6,7 @@ import { SeededRandom } from "../../../src/simulation/random.ts";
 import { solutionOf } from "../../../src/teaching/exercise/functions.ts";
 import { isFullSweep } from "../../helpers/long.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { QUICK_PYTHON } from "../quick-python.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { writeFolder } from "./handed-in.ts";
 
@@ -62,7 +63,7 @@ const SAMPLE = new Set(["witness.py", "witness.js", "checker.py", "prototype.js"
 
 /** The rows by the names of their files. */
 async function judge(path: string): Promise<[string, object][]> {
-	const command = bed.run(["judge", "--json", path]);
+	const command = bed.run(["judge", "--json", path], { env: QUICK_PYTHON });
 	await command.ended;
 	// The line at which an endless loop is stopped is a matter of timing.
 	const output = command.stdout.replaceAll(/(line":|Line |line )\d+/g, "$10");

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
 import { solutionOf, starterOf } from "../../../src/teaching/exercise/functions.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
+import { QUICK_PYTHON } from "../quick-python.ts";
 import { seedsOf } from "../../simulation/seeds.ts";
 import { generateClass, prefixed } from "./classes.ts";
 import { AT_THE_LIMITS, EXPECTED, gradesIn, HANDED_IN, writeFolder, zipOf } from "./handed-in.ts";
@@ -14,7 +15,7 @@ const bed = new TestBed();
 afterEach(() => bed.close());
 
 async function judge(...args: readonly string[]) {
-	const command = bed.run(["judge", ...args]);
+	const command = bed.run(["judge", ...args], { env: QUICK_PYTHON });
 	const { code } = await command.ended;
 	return { code, stdout: command.stdout, stderr: command.stderr };
 }
@@ -41,10 +42,12 @@ test("a limit costs only one row or one bonus, and is named", { timeout: 300_000
 		"z.js": "for (const all = []; ; ) all.push(new Uint8Array(1e8).fill(1));",
 	});
 	for (const [files] of AT_THE_LIMITS) writeFolder(folder, files);
-	const { code, stdout } = await judge("--csv", folder);
+	// The limits are tested with V8's flags as users have them.
+	const command = bed.run(["judge", "--csv", folder]);
+	const { code } = await command.ended;
 	const expected = AT_THE_LIMITS.map(([, rules, bonus, remark]) => [rules, bonus, expect.stringMatching(remark)]);
 	expect(code).toBe(1);
-	expect(gradesIn(stdout)).toEqual([...expected, [8, 1, ""], [0, 0, expect.stringContaining("limit")]]);
+	expect(gradesIn(command.stdout)).toEqual([...expected, [8, 1, ""], [0, 0, expect.stringContaining("limit")]]);
 });
 
 test("each student of a generated class has the grade of their own files alone", { timeout: 600_000 }, async () => {

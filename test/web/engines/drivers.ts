@@ -174,8 +174,8 @@ async function webkit(place: Place, isAnimated: boolean): Promise<Driver> {
 		WEBKIT_DISABLE_COMPOSITING_MODE: "1",
 		NO_AT_BRIDGE: "1",
 		XDG_CONFIG_HOME: place.home,
-		// Python runs too briefly to repay the optimizer for WebAssembly.
-		JSC_useOMGJIT: String(isFullSweep),
+		// A page in a test lives too briefly to repay the optimizers, or threads for garbage collection.
+		...(!isFullSweep && { JSC_useOMGJIT: "false", JSC_useDFGJIT: "false", JSC_numberOfGCMarkers: "1" }),
 	});
 	const request = async <T>(path: string, body?: object): Promise<T> => {
 		const options = body === undefined ? {} : { method: "POST", body: JSON.stringify(body) };
