@@ -1,5 +1,5 @@
 // A peer that implements only the base protocol, and what the node reports about it.
-// test/teaching/judge/foreign-nodes.live.test.ts checks the messages themselves.
+// test/teaching/judge/whole-nodes.live.test.ts checks the messages themselves.
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { TestBed, type RunningNode } from "../../helpers/test-bed.ts";
 import { PlainPeer } from "../../helpers/plain-peer.ts";
