@@ -24,7 +24,14 @@ const MAX_MESSAGE_LENGTH = 2_000;
 const ALL_COMMANDS = [...COMMAND_NAMES, "completion"];
 const HELP_WORDS = ["--help", "-h", "help"];
 /** The names of errors whose messages are written for users. They are printed without a stack trace. */
-const USER_ERRORS = ["CommandError", "EngineError", "StorageError", "MissingPackageError", "RespondFileError"];
+const USER_ERRORS = [
+	"CommandError",
+	"EngineError",
+	"StorageError",
+	"MissingPackageError",
+	"NoFreePortsError",
+	"RespondFileError",
+];
 
 installProcessHandlers();
 if (process.env[IN_CLUSTER_VARIABLE] === undefined) warnIfBuildIsStale();

@@ -4,6 +4,11 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
+/** All ports of a range are in use. The message is written for the user. */
+class NoFreePortsError extends Error {
+	override readonly name = "NoFreePortsError";
+}
+
 /**
  * Creates an allocator of `rowLength` consecutive ports at a time. `highest` is exclusive. The range should lie below
  * the ports that the system assigns to outgoing connections.
@@ -18,7 +23,7 @@ export function createPortAllocator(
 	return {
 		/**
 		 * Reserves `rowLength` consecutive ports and returns the first. The caller can use all of them except the last.
-		 * Rejects if no such range is free.
+		 * Rejects with NoFreePortsError if no such range is free.
 		 */
 		row: async (): Promise<number> => {
 			for (let tried = 0; tried < rows; tried++) {
@@ -30,7 +35,9 @@ export function createPortAllocator(
 				for (const server of others) server?.close();
 				if (others.every((server) => server !== undefined)) return first;
 			}
-			throw new Error(`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}`);
+			throw new NoFreePortsError(
+				`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}: run fewer judges or clusters at once`,
+			);
 		},
 		close: (): void => {
 			for (const server of reservations) server.close();

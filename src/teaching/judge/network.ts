@@ -103,11 +103,12 @@ interface NetworkOptions {
  * Always kills the nodes that it started.
  */
 export async function judgeNetwork(options: NetworkOptions): Promise<{ levels: LevelResult[]; saw: string[] }> {
-	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
 	// ports.row() reserves a range of consecutive ports. The judge of levels 1 to 7 reserves its ports in the same way,
 	// so both can run at the same time.
 	const ports = createPortAllocator(PORTS_PER_TRIAL, PORT_RANGE);
-	const network = new TestNetwork(options, await ports.row(), folder);
+	const firstPort = await ports.row();
+	const folder = mkdtempSync(join(tmpdir(), "gimps-network-"));
+	const network = new TestNetwork(options, firstPort, folder);
 	options.report(
 		`${NODE_COUNT} copies, each started with about ${INITIAL_LINKS} peers, ${LINK_DELAY_MS} ms per link; about a minute`,
 	);
