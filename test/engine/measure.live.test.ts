@@ -15,7 +15,7 @@ test("bench() reports a row for each exponent", async () => {
 });
 
 test("a process that does not start is an error", async () => {
-	vi.stubEnv("NODE_OPTIONS", "--no-such-flag");
+	vi.stubEnv("NODE_OPTIONS", "--import=data:text/javascript,process.exit(9)");
 	await expect(bench({ exponents: [2281], threads: 1, kernel: "auto" }, () => {})).rejects.toThrow("exit code");
 	vi.unstubAllEnvs();
 });

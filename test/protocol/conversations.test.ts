@@ -12,5 +12,5 @@ it.each(globSync("*", { cwd: folder }))("%s", (name) => {
 	const text = readFileSync(file, "utf8");
 	const actual = runConversation(text);
 	if (process.env["GIMPS_WRITE_CONVERSATIONS"] === "1") writeFileSync(file, actual);
-	else expect(actual).toBe(text);
+	else expect(actual, `if this is intended, GIMPS_WRITE_CONVERSATIONS=1 rewrites ${file.pathname}`).toBe(text);
 });
