@@ -9,6 +9,13 @@ import type { Clock } from "./driver.ts";
 const MAX_TIMER_MS = 86_400_000;
 
 /**
+ * The Unix time at which performance.now() was 0. On a busy machine, performance.timeOrigin can be tens of milliseconds
+ * late, so that messages would seem to arrive before they were sent. A pause between reading the two clocks only
+ * lowers a sample, so the largest is the most accurate.
+ */
+const TIME_ORIGIN_MS = Math.max(...Array.from({ length: 5 }, () => Date.now() - performance.now()));
+
+/**
  * Converts a time of SystemClock.now() to Unix seconds. The two differ if the system's clock was set, or the machine
  * suspended, since the start.
  */
@@ -18,7 +25,7 @@ export function unixSeconds(milliseconds: number): number {
 
 /** How far Unix time is ahead of SystemClock.now(), in whole seconds so that the value does not jitter. */
 export function clockLagMs(): number {
-	return 1_000 * Math.round((Date.now() - performance.timeOrigin - performance.now()) / 1_000);
+	return 1_000 * Math.round((Date.now() - TIME_ORIGIN_MS - performance.now()) / 1_000);
 }
 
 export class SystemClock implements Clock {
@@ -29,7 +36,7 @@ export class SystemClock implements Clock {
 	#isHeld = false;
 
 	/** Milliseconds since 1970, counted from the start of the process by a monotonic clock. */
-	readonly now = (): number => performance.timeOrigin + performance.now();
+	readonly now = (): number => TIME_ORIGIN_MS + performance.now();
 
 	/**
 	 * Replaces the previous timer. The driver calls this after every input, mostly with the same time. So setTimeout() is

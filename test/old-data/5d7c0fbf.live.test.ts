@@ -38,8 +38,7 @@ it("a node keeps its key, its results, its trust, its reservations and its proof
 	const proofsBefore = proofs();
 	// Reservations time out, so the node's clock is put back.
 	const clock = preloadArgs(`const lag = ${Date.now() - RESTARTED_AT_MS}, now = Date.now;
-		Date.now = () => now() - lag;
-		Object.defineProperty(performance, "timeOrigin", { value: performance.timeOrigin - lag });`);
+		Date.now = () => now() - lag;`);
 	const node = await bed.node(["--data-dir", folder, "--id", "22200", "--from", "9680", "--to", "220700"], {
 		env: { NODE_OPTIONS: clock.join(" ") },
 	});
