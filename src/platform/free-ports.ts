@@ -4,7 +4,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:net";
 
-/** All ports of a range are in use. The message is written for the user. */
+/** No row of ports could be reserved. The message is written for the user. */
 class NoFreePortsError extends Error {
 	override readonly name = "NoFreePortsError";
 }
@@ -36,7 +36,8 @@ export function createPortAllocator(
 				if (others.every((server) => server !== undefined)) return first;
 			}
 			throw new NoFreePortsError(
-				`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}: run fewer judges or clusters at once`,
+				`no ${rowLength} consecutive free ports from ${lowest} to ${highest - 1}: ` +
+					"run fewer judges or clusters at once, or check that programs may listen on 127.0.0.1",
 			);
 		},
 		close: (): void => {
