@@ -44,8 +44,8 @@ const args = process.argv.slice(2).map(decodeArgument);
 const foreignArgs = args.includes("--") ? args.splice(args.indexOf("--")) : [];
 const { default: yargs } = await import("yargs");
 const guessed = await loadCommands(guessCommand());
-// Containers and services set a node's options in the environment of every command. Only for any other GIMPS_NODE_
-// variable must all commands be loaded, to see whether one of them uses it.
+// If a GIMPS_NODE_ variable is unknown, all commands are loaded to see whether one of them uses it. A node's options
+// count as known, because a container has them in the environment of every command.
 const nodeOptionNames = Object.keys(NODE_OPTIONS);
 const expectedNames = [...guessed.flatMap((command) => Object.keys(command.options)), ...nodeOptionNames];
 const commands = hasOtherVariables(process.env, expectedNames) ? await loadCommands(undefined) : guessed;

@@ -71,7 +71,7 @@ export class DaemonProcess {
 	/** The output so far. */
 	stdout = "";
 	stderr = "";
-	/** Tests poll the log fifty times a second, so each line is parsed only once. */
+	/** Tests poll the log often, so each line is parsed only once. */
 	#parsed = { length: 0, log: [] as LogLine[] };
 
 	constructor(

@@ -76,6 +76,7 @@ def open_file(file, *args, real_open=open, **kwargs):
 
 def flush():
     """The interpreter never exits, which is when Python would write what a file has buffered."""
+    # This runs after every call, and usually no file is open.
     if not open_files:
         return
     for file in list(open_files):
