@@ -2,6 +2,7 @@
 // command line, with further files for code that only some commands need, and a bundle for each other process and
 // thread. Packages stay in node_modules, except those in BUNDLED_PACKAGES.
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
+import { isBuiltin } from "node:module";
 import { dirname, isAbsolute, join, relative, resolve } from "node:path";
 import { build } from "rolldown";
 import { VERSION } from "../platform/version.ts";
@@ -85,6 +86,16 @@ const fixVersion = {
 	load: (id) => (id === resolve("src/platform/version.ts") ? `export const VERSION = "${VERSION}";` : undefined),
 };
 
+/**
+ * Replaces the imports of Node's modules with calls of getBuiltinModule(). An import reads all exports of a
+ * module, and so loads the parts that Node would otherwise load on demand, such as streams. Line numbers stay the same.
+ */
+const loadBuiltinsDirectly = {
+	name: "load built-in modules directly",
+	// The flag "y" ends the search after the imports at the top, so that no string is changed.
+	renderChunk: (code) => ({ code: code.replaceAll(/import .*\n/gy, withoutBuiltinImport), map: null }),
+};
+
 const nodeModules = new Set();
 for (const name of readdirSync("dist")) {
 	if (!OUTPUT_OF_OTHER_STEPS.test(name)) rmSync(join("dist", name), { recursive: true });
@@ -105,6 +116,12 @@ function loadedByNode(graph) {
 		for (const imported of graph.getModuleInfo(id)?.importedIds ?? []) nodeModules.add(imported);
 	}
 	return nodeModules;
+}
+
+/** Turns `import { a as b } from "fs"` into `const { a: b } = process.getBuiltinModule("fs")`. */
+function withoutBuiltinImport(line) {
+	const [, names, id = ""] = /^import (?:\* as )?(\S+|\{.*\}) from "(.+)"/.exec(line) ?? [];
+	return isBuiltin(id) ? `const ${names.replaceAll(" as ", ": ")} = process.getBuiltinModule("${id}");\n` : line;
 }
 
 /** Bundles src/a/b.ts into dist/a/b.js. Additional entry points (`others`) must be in the same folder as `file`. */
@@ -129,6 +146,8 @@ function bundle(file, ...others) {
 			},
 			stubStringWidth,
 			fixVersion,
+			// The library keeps its imports, for the bundlers of its users.
+			!LIBRARY.includes(file) && loadBuiltinsDirectly,
 		],
 		output: {
 			dir: join("dist", folder),
