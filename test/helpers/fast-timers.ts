@@ -1,4 +1,6 @@
 // Shortens the long timers of a real process (src/common/timer-scale.ts).
+import { onTestFinished } from "vitest";
+import { setTimerScale } from "../../src/common/timer-scale.ts";
 import { isFullSweep } from "./long.ts";
 
 /**
@@ -6,3 +8,9 @@ import { isFullSweep } from "./long.ts";
  * with fast timers would take over the folder of one with a real-time heartbeat, so don't mix them.
  */
 export const FAST_TIMERS: Readonly<Record<string, string>> = isFullSweep ? {} : { GIMPS_TEST_TIMER_SCALE: "0.25" };
+
+/** Shortens the timers of this process likewise, until the current test ends. */
+export function useFastTimers(): void {
+	setTimerScale(Number(FAST_TIMERS["GIMPS_TEST_TIMER_SCALE"]));
+	onTestFinished(() => setTimerScale(1));
+}

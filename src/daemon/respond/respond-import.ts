@@ -6,6 +6,7 @@ import module, { type ResolveHookSync } from "node:module";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { types } from "node:util";
 import { Worker } from "node:worker_threads";
+import { scaled } from "../../common/timer-scale.ts";
 import { LOAD_TIMEOUT_MS } from "./python/python-respond.ts";
 import { requireCache, type SourceFiles } from "./respond-sources.ts";
 import { startWorkClock } from "./work-clock.ts";
@@ -90,7 +91,7 @@ function importEnds(url: string): Promise<boolean> {
 		stderr: true,
 	});
 	const elapsedMs = startWorkClock(() => process.cpuUsage());
-	let remainingMs = LOAD_TIMEOUT_MS;
+	let remainingMs = scaled(LOAD_TIMEOUT_MS);
 	const timer = setInterval(() => {
 		remainingMs -= elapsedMs();
 		if (remainingMs <= 0) void thread.terminate();

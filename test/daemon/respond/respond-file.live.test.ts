@@ -6,6 +6,7 @@ import { fileURLToPath } from "node:url";
 import { afterAll, expect, it } from "vitest";
 import { guarded, readRespond, RespondFileError, withReloading } from "../../../src/daemon/respond/respond-file.ts";
 import type { Message, Respond, State } from "../../../src/protocol/respond.ts";
+import { useFastTimers } from "../../helpers/fast-timers.ts";
 
 const folder = mkdtempSync(join(tmpdir(), "gimps-node-respond-"));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -236,6 +237,8 @@ it.for([
 	["waits.mjs", "export default () => [];\nawait new Promise(() => {});\n", /waits\.mjs: .*did not finish running/],
 	["loops.py", `${PYTHON_HEAD}\tpass\nwhile True: pass\n`, /loops\.py.*timed out/],
 ] as const)("%s, which never finishes loading, is given up", { tags: "long" }, async ([name, text, expected]) => {
+	// The file that only waits costs no processor time, and keeps the real limit.
+	if (name.startsWith("loops")) useFastTimers();
 	await expect(readRespond(write(name, text))).rejects.toThrow(expected);
 });
 

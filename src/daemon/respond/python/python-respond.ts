@@ -1,6 +1,7 @@
 // Lets users write their `respond` function, which handles each incoming message, and their periodic routines
 // (protocol/respond.ts) in Python. The interpreter is Pyodide, which is CPython compiled to WebAssembly, so this works
 // both in the daemon (--respond) and in a browser. Each call goes to Python as JSON; gimps_node/ is the Python side.
+import { scaled } from "../../../common/timer-scale.ts";
 import { dropOldest } from "../../../common/drop-oldest.ts";
 import { ROUTINE_NAMES, type UserRespond } from "../../../protocol/custom-respond.ts";
 import type { Action, Message, Respond, Routine, RoutineAction, State } from "../../../protocol/respond.ts";
@@ -219,7 +220,7 @@ export class Python {
 				source,
 				file,
 				program,
-				answer: this.#run(LOAD_TIMEOUT_MS, () => program.load(this.#dependencies.now() / 1_000)),
+				answer: this.#run(scaled(LOAD_TIMEOUT_MS), () => program.load(this.#dependencies.now() / 1_000)),
 			};
 		}
 		const definitions = this.#read(latest.answer, file) as Definitions;
