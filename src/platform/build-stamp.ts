@@ -29,6 +29,8 @@ export function hashInputs(inputs: readonly string[]): string {
 }
 
 export function warnIfBuildIsStale(): void {
+	// The tests name the clone that they have just built, so that their thousands of processes skip the check.
+	if (process.env["GIMPS_TEST_BUILT_CLONE"] === ROOT) return;
 	const isBuiltClone = import.meta.url.endsWith(".js") && existsSync(`${ROOT}src/build`);
 	if (isBuiltClone && attempt(isProgramStale, false)) {
 		process.stderr.write(`gimps-node: this build is older than its sources: run \`npm run build\` in ${ROOT}\n`);

@@ -4,7 +4,7 @@ import { spawn, spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, onTestFinished, test } from "vitest";
-import { CLI, COMPILE_CACHE, ROOT } from "../helpers/daemon-process.ts";
+import { CLI, QUICK_START, ROOT } from "../helpers/daemon-process.ts";
 import { labSkipReason, NetworkLab } from "../helpers/network-lab.ts";
 import { SystemdMachine, systemdSkipReason } from "../helpers/systemd-machine.ts";
 import { TestBed } from "../helpers/test-bed.ts";
@@ -159,7 +159,7 @@ async function openGuide(name: string) {
 	writeFileSync(join(home, "gimps-node"), `#!/bin/sh\nexec node "${CLI}" "$@"\n`, { mode: 0o755 });
 	const PATH = [home, dirname(process.execPath), process.env["PATH"]].join(":");
 	const env = {
-		...COMPILE_CACHE,
+		...QUICK_START,
 		PATH,
 		HOME: home,
 		GIMPS_NODE_NICE: "0",

@@ -8,7 +8,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { attempt } from "../../src/common/attempt.ts";
 import type { NodeState } from "../../src/daemon/state/node-state.ts";
-import { COMPILE_CACHE, DaemonProcess, type LogLine } from "../helpers/daemon-process.ts";
+import { QUICK_START, DaemonProcess, type LogLine } from "../helpers/daemon-process.ts";
 import { descendants } from "../helpers/process-tree.ts";
 import { FAKETIME } from "../helpers/shared-disk.ts";
 import type { Site } from "./site.ts";
@@ -213,7 +213,7 @@ export class Machine {
 
 	get #environment(): Record<string, string | undefined> {
 		// RESOLV_MULTI makes the resolver return all addresses that the hosts file has for a name.
-		const common = { ...COMPILE_CACHE, PATH: process.env["PATH"], HOME: this.home, TERM: "xterm", RESOLV_MULTI: "on" };
+		const common = { ...QUICK_START, PATH: process.env["PATH"], HOME: this.home, TERM: "xterm", RESOLV_MULTI: "on" };
 		if (!this.hasOwnClock) return common;
 		return {
 			...common,

@@ -10,17 +10,18 @@ export const ROOT = fileURLToPath(new URL("../../", import.meta.url));
 /** The built program, which test/setup/build.ts updates first. */
 export const CLI = `${ROOT}dist/cli/main.js`;
 
-/** The variables that let a process start from the cache that test/setup/compile-cache.ts fills. */
-export const COMPILE_CACHE = {
+/** The variables for a quick start: the cache that test/setup/compile-cache.ts fills, and no check for a stale build. */
+export const QUICK_START = {
 	NODE_COMPILE_CACHE: `${ROOT}node_modules/.cache/node`,
 	NODE_COMPILE_CACHE_READONLY: "1",
+	GIMPS_TEST_BUILT_CLONE: ROOT,
 };
 
 /**
  * Options for short intervals. The timeout for silent peers stays long, because a busy machine may
  * suspend a process for some seconds.
  */
-export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict-every", "0.1"] as const;
+export const QUICK = ["--generate-every", "0.3", "--ping-every", "0.2", "--evict-every", "0.4"] as const;
 
 /**
  * Options for a search that never ends. At the default priority it would starve while other tests
@@ -187,5 +188,5 @@ export function seededProgram(): [string, ...string[]] {
  */
 function plainEnvironment(): NodeJS.ProcessEnv {
 	const kept = Object.entries(process.env).filter(([name]) => !/^(_$|GIMPS_NODE_|NODE_|VITEST|npm_)/.test(name));
-	return { ...Object.fromEntries(kept), ...COMPILE_CACHE, GIMPS_NODE_NICE: "0" };
+	return { ...Object.fromEntries(kept), ...QUICK_START, GIMPS_NODE_NICE: "0" };
 }
