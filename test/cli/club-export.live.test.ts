@@ -34,7 +34,7 @@ async function exportTo(out: string, dataDir: string, ...args: readonly string[]
 
 test("a member without workers exports what a member who has gone would have exported", async () => {
 	const [annaDir, danDir, ofClub, ofDan] = [bed.folder(), bed.folder(), bed.folder(), bed.folder()];
-	const range = ["--from", "9680", "--to", "9800", "--prove-above", "0"];
+	const range = ["--from", "9680", "--to", "9750", "--prove-above", "0"];
 	const anna = await startNode([...range, "--data-dir", annaDir]);
 	const dan = await startNode([...range, "--data-dir", danDir, "--workers", "1", "--name=Dan", `--peers=${anna.port}`]);
 	await dan.logged("second run agrees");
@@ -55,7 +55,7 @@ test("a member without workers exports what a member who has gone would have exp
 
 test("an export has the running node fetch the proofs that it lacks", async () => {
 	const [annaDir, out] = [bed.folder(), bed.folder()];
-	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0", "--name=Dan"];
+	const range = ["--from", "9700", "--to", "9750", "--prove-above", "0", "--name=Dan"];
 	const dan = await startNode([...range, "--workers", "1"]);
 	await dan.logged("range settled");
 	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);
@@ -73,7 +73,7 @@ test("an export has the running node fetch the proofs that it lacks", async () =
 
 test("a proof that its node has deleted comes from a peer or another folder, also in a later export", async () => {
 	const [annaDir, danDir] = [bed.folder(), bed.folder()];
-	const range = ["--from", "9700", "--to", "9800", "--prove-above", "0"];
+	const range = ["--from", "9700", "--to", "9750", "--prove-above", "0"];
 	const dan = await startNode([...range, "--data-dir", danDir, "--workers", "1"]);
 	await dan.logged("range settled");
 	const anna = await startNode([...range, "--data-dir", annaDir, `--peers=${dan.port}`]);

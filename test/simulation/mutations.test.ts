@@ -12,7 +12,7 @@ import { failureOf, planOf } from "./storm.ts";
 const SEEDS = Array.from({ length: 120 }, (_, index) => index + 1);
 /** The seeds that last detected these mutations are tried first. An outdated entry costs only time. */
 const LAST_DETECTED_BY: Partial<Record<MutationName, number>> = {
-	credit: 2,
+	credit: 25,
 	"eviction-before-reading": 5,
 	"points-for-relays": 4,
 	"endless-leases": 2,

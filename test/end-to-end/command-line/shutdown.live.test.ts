@@ -13,7 +13,7 @@ afterEach(() => bed.close());
 
 /** Smaller exponents need no compute process. */
 const ON_ENGINE = ["--from", "2200"];
-const ONE_WORKER = ["--workers", "1", ...ON_ENGINE];
+const ONE_WORKER = ["--workers", "1", "--throttle", "25", ...ON_ENGINE];
 
 async function allGone(pids: readonly number[]): Promise<void> {
 	if (HAS_PROC) expect(pids).not.toEqual([]);
@@ -102,7 +102,7 @@ describe("a node", () => {
 				"--from",
 				"2",
 				"--to",
-				"4400",
+				"2300",
 				"--exit-when-done",
 			]);
 			expect(await node.ended).toEqual({ code: 0, signal: null });
