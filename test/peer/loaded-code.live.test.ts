@@ -19,7 +19,10 @@ let sources: string[];
 beforeAll(async () => {
 	const list = join(bed.folder(), "loaded");
 	const hook = `import { appendFileSync } from "node:fs"; import { registerHooks } from "node:module";
-		registerHooks({ load: (url, context, next) => (appendFileSync(${JSON.stringify(list)}, url + " "), next(url, context)) });`;
+		const record = (url) => appendFileSync(${JSON.stringify(list)}, url + " ");
+		registerHooks({ load: (url, context, next) => (record(url), next(url, context)) });
+		const { getBuiltinModule } = process;
+		process.getBuiltinModule = (id) => (record(id), getBuiltinModule(id));`;
 	const program = [process.execPath, "--import", `data:text/javascript,${encodeURIComponent(hook)}`, CLI] as const;
 	const node = bed.run(["--port", String(await freePorts()), "--workers", "0"], { program, cwd: bed.folder() });
 	await node.logged("summary");
