@@ -3,7 +3,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, expect, test } from "vitest";
-import { ROOT } from "../helpers/daemon-process.ts";
+import { QUICK_START, ROOT } from "../helpers/daemon-process.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 
 const bed = new TestBed();
@@ -14,10 +14,24 @@ test.for([
 	{ expected: "root", status: 1 },
 	{ expected: "", status: 1 },
 ])("summarizes skips, and exits with $status if $expected is expected", ({ expected, status }) => {
-	const cwd = bed.folder();
 	const source = `import { skipIf } from ${JSON.stringify(`${ROOT}test/helpers/skip.ts`)};
 		test("a", ({ skip }) => skip("needs root"));
 		describe("b", skipIf(true, "no browser"), () => describe("c", () => test.each([1, 2])("%i", () => {})));`;
+	const run = runVitest(source, [], { EXPECTED_SKIPS: expected });
+	expect(run.stdout, run.stderr).toMatch(/Skipped 1 test: needs root\n.*skipped 2 tests: no browser/i);
+	expect(run.status).toBe(status);
+});
+
+test.for([
+	{ name: "prime", status: 0, stderr: /^$/ },
+	{ name: "pirme", status: 1, stderr: /^No test name matches \/pirme\/.*\n$/ },
+])("exits with $status after -t $name", ({ name, status, stderr }) => {
+	const run = runVitest('test("prime", () => {}); test("other", () => {});', ["-t", name]);
+	expect(run).toMatchObject({ status, stderr: expect.stringMatching(stderr) });
+});
+
+function runVitest(source: string, more: readonly string[], env = {}) {
+	const cwd = bed.folder();
 	writeFileSync(join(cwd, "a.test.js"), source);
 	const args = [
 		`${ROOT}node_modules/vitest/vitest.mjs`,
@@ -25,7 +39,5 @@ test.for([
 		"--globals",
 		`--reporter=${ROOT}test/setup/reporter.ts`,
 	];
-	const run = spawnSync(process.execPath, args, { cwd, env: { EXPECTED_SKIPS: expected }, encoding: "utf8" });
-	expect(run.stdout, run.stderr).toMatch(/Skipped 1 test: needs root\n.*skipped 2 tests: no browser/i);
-	expect(run.status).toBe(status);
-});
+	return spawnSync(process.execPath, [...args, ...more], { cwd, env: { ...QUICK_START, ...env }, encoding: "utf8" });
+}
