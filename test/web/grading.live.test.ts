@@ -8,6 +8,7 @@ import { pathToFileURL } from "node:url";
 import type { Browser, BrowserContext } from "playwright-core";
 import { afterAll, afterEach, beforeAll, describe, expect, test } from "vitest";
 import { solutionOf } from "../../src/teaching/exercise/functions.ts";
+import { isFullSweep } from "../helpers/long.ts";
 import { TestBed } from "../helpers/test-bed.ts";
 import { QUICK_PYTHON } from "../teaching/quick-python.ts";
 import { AT_THE_LIMITS, gradesIn, HANDED_IN, writeFolder, zipOf } from "../teaching/grading/handed-in.ts";
@@ -56,7 +57,10 @@ describe("grading in the page", skipFor(noBrowser), () => {
 	}
 
 	test("gives the same table as the command", { timeout: 300_000 }, async () => {
-		const submissions = writeFolder(join(folder, "handed in"), HANDED_IN);
+		// These take the longest, and the tests below have endless loops and patched classes, too.
+		const isSlow = (name: string): boolean => /^(a |\w loops)/.test(name);
+		const files = Object.entries(HANDED_IN).filter(([name]) => isFullSweep || !isSlow(name));
+		const submissions = writeFolder(join(folder, "handed in"), Object.fromEntries(files));
 		const command = bed.run(["judge", "--csv", submissions], { env: QUICK_PYTHON });
 		await command.ended;
 		expect(await gradeInPage(submissions)).toBe(command.stdout.replaceAll(`${folder}/`, ""));
