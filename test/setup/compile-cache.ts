@@ -12,6 +12,7 @@ const ENTRY_POINTS = [
 	"src/{engine,daemon,storage}/**/*-{main,thread}.ts",
 	"src/engine/{create-engine,integers/half-gcd}.ts",
 	"test/daemon/compute/cards/stand-in-main.ts",
+	"test/events/seed-main.ts",
 	"test/protocol/base/smallest-node.ts",
 ];
 

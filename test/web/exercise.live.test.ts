@@ -29,6 +29,11 @@ describe("the exercise", skipFor(noBrowser), () => {
 		problemsByPage.push(opened.problems);
 		return opened.page;
 	};
+	/** Replaces the page, because an open one keeps drawing. */
+	const reopen = async (...args: Parameters<typeof open>) => {
+		await page.context().close();
+		page = await open(...args);
+	};
 	const editor = () => page.getByRole("textbox", { name: "respond" });
 	const rules = () => page.getByRole("group", { name: "Rules" }).getByRole("checkbox");
 	/** Waits until the page has judged the code, and counts the rules that it satisfies. */
@@ -304,7 +309,7 @@ if __name__ == "__main__":
 	] as const)(
 		"%s it has no serious accessibility violation, nothing is cut off, and the panel stays in view",
 		async (_, options) => {
-			page = await open(options);
+			await reopen(options);
 			await page.getByRole("heading", { name: "forget each other" }).waitFor();
 			expect(await accessibilityViolations(page)).toEqual([]);
 			expect(await page.evaluate("document.documentElement.scrollWidth - innerWidth")).toBeLessThanOrEqual(0);
@@ -318,7 +323,7 @@ if __name__ == "__main__":
 	test("a network that the visitor left while Python was loading does not start", { tags: "long" }, async () => {
 		const server = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [] });
 		try {
-			page = await open({}, `${server.url}/gossip.html`);
+			await reopen({}, `${server.url}/gossip.html`);
 			const hasLeft = Promise.withResolvers<void>();
 			await page.route("**/pyodide.js", async (route) => {
 				await hasLeft.promise;
@@ -342,7 +347,7 @@ if __name__ == "__main__":
 	test("a cluster serves it, and the visitor's code cannot reach the cluster's nodes", async () => {
 		const server = await startClusterHttp({ host: "127.0.0.1", port: 0, nodes: [] });
 		try {
-			page = await open({}, `${server.url}/gossip.html`);
+			await reopen({}, `${server.url}/gossip.html`);
 			expect(await write(SOLUTION)).toBe(9);
 			expect(problemsByPage.flat()).toEqual([]);
 			await page.route("**/pyodide.js", (route) => route.abort());

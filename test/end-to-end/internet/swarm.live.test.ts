@@ -9,6 +9,7 @@ import { formatNetworkKey } from "../../../src/net/network-key.ts";
 import { MEMBER_LIMITS } from "../../../src/net/limits.ts";
 import { loadDht, openDht } from "../../../src/net/swarm/dht.ts";
 import { type DaemonProcess, CLI } from "../../helpers/daemon-process.ts";
+import { FAST_TIMERS } from "../../helpers/fast-timers.ts";
 import { TestBed } from "../../helpers/test-bed.ts";
 import { freePorts } from "../../helpers/ports.ts";
 import { DhtAttacker } from "../../helpers/dht-attacker.ts";
@@ -49,7 +50,9 @@ test(
 			[await freePorts(), await freePorts(), await freePorts()],
 		];
 		const start = (index: number, more: readonly string[]): Promise<DaemonProcess> =>
-			bed.node(["--port", String(ports[index]), "--data-dir", folders[index]!, ...range, ...more]);
+			bed.node(["--port", String(ports[index]), "--data-dir", folders[index]!, ...range, ...more], {
+				env: FAST_TIMERS,
+			});
 		const starts = [
 			start(0, []),
 			start(1, [...joining, "--peers", String(ports[0])]),
