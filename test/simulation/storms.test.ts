@@ -13,7 +13,4 @@ function expectRecovery(plan: Plan): void {
 
 it.for(failedStorms())("a network recovers from a storm that once failed (seed $seed)", expectRecovery);
 
-/** These have both searches, both topologies, naive nodes, and 0 to 2 liars. */
-const SAMPLE = [1, 2, 3, 5, 6, 7];
-
-it.for(seedsOf(SAMPLE, SAMPLE, 100).map(planOf))("a network recovers from a storm (seed $seed)", expectRecovery);
+it.for(seedsOf(8, 8, 100).map(planOf))("a network recovers from a storm (seed $seed)", expectRecovery);

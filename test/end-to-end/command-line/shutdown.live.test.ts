@@ -130,7 +130,8 @@ describe("a node", () => {
 
 	test("leaves no compute process behind if it is killed", async ({ skip }) => {
 		skip(!HAS_PROC, "needs /proc");
-		const node = await bed.node(ONE_WORKER, { tied: false });
+		// Without a throttle, the compute process is busy when its parent dies.
+		const node = await bed.node(["--workers", "1", ...ON_ENGINE], { tied: false });
 		await node.logged("prime found");
 		const started = children(node);
 		await node.end("SIGKILL");

@@ -108,7 +108,7 @@ test.concurrent("a node without workers has the results of the others, also afte
 });
 
 test.concurrent("two nodes complete a range together, end by themselves, and have results for the same exponents; the residues are those of other programs", async () => {
-	const group = new NodeGroup(await freePorts(2), ["--from", "9000", "--to", "11300", "--exit-when-done"]);
+	const group = new NodeGroup(await freePorts(2), ["--from", "9000", "--to", "13000", "--exit-when-done"]);
 	// The second node must find the first one at once, since tests before that would be done twice.
 	const [one, two] = [await group.start(0).listening(), group.start(1)];
 	expect(await Promise.all([one.ended, two.ended])).toEqual([
@@ -116,7 +116,7 @@ test.concurrent("two nodes complete a range together, end by themselves, and hav
 		{ code: 0, signal: null },
 	]);
 	for (const node of [one, two]) {
-		await node.logged("range settled", { from: 9_000, to: 11_300 });
+		await node.logged("range settled", { from: 9_000, to: 13_000 });
 		expect(node.log.filter(({ level }) => level === "warn" || level === "error")).toEqual([]);
 	}
 	expect(group.exponents(0)).toEqual(group.exponents(1));

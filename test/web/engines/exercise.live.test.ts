@@ -64,8 +64,6 @@ for (const engine of enginesOf("firefox", "webkit")) {
 				await tab.click(".feedback button", "Start hard mode");
 				await tab.waitFor(".feedback", "Each peer gets a PING");
 				await screenshot(`${language}-hard`);
-				// A hundred Python nodes are slow here, and ../exercise/challenge.test.ts runs them, too.
-				if (language === "py" && !isFullSweep) continue;
 				await tab.fill("select[aria-label=Examples]", "hard");
 				await tab.click(".feedback button", "Continue to the challenge");
 				await tab.waitFor(".feedback", "90 of 100 nodes with 1,871 messages");
