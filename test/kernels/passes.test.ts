@@ -61,7 +61,7 @@ for (const variant of [...VARIANTS, ...LANE_VARIANTS]) {
 		let module: Module | undefined;
 		beforeAll(() => {
 			if (isInterpreted) module = parse(describeKernel(variant));
-		}, 120_000);
+		});
 
 		test.each(shapesOf(variant, ROW_CASES))("row pass, $rows rows of $columns", (shape) => {
 			const kernel = testKernel(variant, shape, module);
