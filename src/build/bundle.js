@@ -118,7 +118,10 @@ function loadedByNode(graph) {
 	return nodeModules;
 }
 
-/** Turns `import { a as b } from "fs"` into `const { a: b } = process.getBuiltinModule("fs")`. */
+/**
+ * Turns `import { a as b } from "fs"` into `const { a: b } = process.getBuiltinModule("fs")`. A line with both a
+ * default and a named import stays as it is.
+ */
 function withoutBuiltinImport(line) {
 	const [, names, id = ""] = /^import (?:\* as )?(\S+|\{.*\}) from "(.+)"/.exec(line) ?? [];
 	return isBuiltin(id) ? `const ${names.replaceAll(" as ", ": ")} = process.getBuiltinModule("${id}");\n` : line;

@@ -1,5 +1,5 @@
 // Lets the tests of real processes shorten long timers that have no option, such as leases. One factor applies to every
-// duration that is passed to scaled(). It is 1 unless the variable GIMPS_TEST_TIMER_SCALE is set (cli/main.ts).
+// duration that is passed to scaled(). It is 1 unless a test sets it, as with GIMPS_TEST_TIMER_SCALE (cli/main.ts).
 
 let scale = 1;
 
