@@ -24,6 +24,7 @@ import { type ByteString, fromByteString, toByteString } from "./byte-string.ts"
 import { createDiskReserve } from "./disk-reserve.ts";
 import { withFileLock } from "./file-lock.ts";
 import { checkLink, checkWritable, findStartValue, removeTemporaryFiles } from "./folder-checks.ts";
+import { removeMlucasProgress } from "./mlucas-progress.ts";
 import { completes, type GimpsResult, numberOf, parseResult } from "./result.ts";
 import { ResultsFile } from "./results-file.ts";
 import { readJson, readText } from "./text-file.ts";
@@ -323,6 +324,7 @@ export class WorkFolder {
 		//    resume from these save files.
 		if (testedExponent !== null) await this.#options.deleteSaves(testedExponent);
 		if (typeof certificateInput === "string") rmSync(certificateInput, { force: true });
+		if (result !== null) removeMlucasProgress(this.path, Number(parseResult(result.line)["exponent"]));
 		// Check that the folder is still available: during a disk outage the deletions above silently do nothing.
 		checkFences(this.path);
 		this.#pendingRecordings.delete(recording);

@@ -249,6 +249,21 @@ describe("a folder with work", () => {
 		expect((await readdir(folder)).toSorted()).toEqual(["gimps-data", "results.json.txt", "worktodo.txt"]);
 	});
 
+	it("deletes the progress file of a result that the next process records", async () => {
+		await put("worktodo.txt", "Test=61\nTest=89\n");
+		for (const name of ["p61.stat", "p89.stat"]) await put(name, "Iter# = 1");
+		const stop = new AbortController();
+		const work = open(stop.signal);
+		const [first] = (await work.read()).assignments;
+		await put("worktodo.txt.lck", "");
+		const recorded = work.record(first!, { exponent: 61 });
+		stop.abort();
+		await expect(recorded).rejects.toThrow("abort");
+		await rm(join(folder, "worktodo.txt.lck"));
+		await open().recover();
+		expect((await readdir(folder)).toSorted()).toEqual(["gimps-data", "p89.stat", "results.json.txt", "worktodo.txt"]);
+	});
+
 	it("deletes unfinished files of a killed process, but no files of others", async () => {
 		await mkdir(join(folder, "proof"));
 		const left = [

@@ -14,7 +14,7 @@ import { describeShortage } from "../../engine/requirements.ts";
 import type { TestAssignment } from "../../gimps/assignment.ts";
 import { storedPreference } from "../../gimps/autoprimenet.ts";
 import { removeAutoPrimeNetLocks } from "../../gimps/file-lock.ts";
-import { removeMlucasProgress, writeMlucasProgress } from "../../gimps/mlucas-progress.ts";
+import { writeMlucasProgress } from "../../gimps/mlucas-progress.ts";
 import { warningAboutPreference } from "../../gimps/primenet-rules.ts";
 import { PrimeNetSession } from "../../gimps/primenet-session.ts";
 import { reportsMersennePrime, resultSentence } from "../../gimps/result.ts";
@@ -185,7 +185,6 @@ async function work(
 			waitingForDisk.delete(Number(result["exponent"]));
 			client?.onResult(Number(result["exponent"]));
 			progress.clear(worker);
-			removeMlucasProgress(dir, Number(result["exponent"]));
 			writeStatus(true);
 			process.stdout.write(`${process.stdout.isTTY ? resultSentence(result) : JSON.stringify(result)}\n`);
 			if (!reportsMersennePrime(result)) return;
