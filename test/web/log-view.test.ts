@@ -82,6 +82,12 @@ test("credit given to a forwarder is reported, unless the forwarder announced th
 	expect(findMiscredited(state, recordOf([forwarded, received("PRIME", 2)]).entries)).toBeUndefined();
 });
 
+test("a report of wrong credit names the first copy's originator, whatever the forwarder repeats later", () => {
+	const state = readState({ discoveries: [{ exponent: 61, finder: 2 }] });
+	const copies = [received("PRIME", 1, { msg_originator: 3 }), received("PRIME", 2, { msg_id: 1, msg_originator: 4 })];
+	expect(findMiscredited(state, recordOf(copies).entries)).toMatchObject({ from: 2, msg_originator: 3 });
+});
+
 test("nodes count as connected only through uncut links to listed peers", () => {
 	const ids = [1, 2, 3];
 	const mesh = (peers: object) =>

@@ -39,7 +39,8 @@ export function findMiscredited({ discoveries }: ShownState, lines: readonly Log
 	const primes = lines.filter((line): line is Message => line.kind === "message" && line.type === "PRIME");
 	for (const { exponent, finder } of discoveries.toReversed()) {
 		const copies = primes.filter(({ data, received }) => received && data === exponent);
-		const forwarded = copies.find(({ from, msg_originator }) => from === finder && msg_originator !== finder);
+		// Take the oldest copy. A forwarder with the same bug later repeats the prime with the wrong originator.
+		const forwarded = copies.findLast(({ from, msg_originator }) => from === finder && msg_originator !== finder);
 		if (forwarded === undefined) continue;
 		// Report the mistake unless the forwarder also found the prime, and announced it under a different msg_id. A
 		// message with the same msg_id proves nothing: it comes from another node with the same bug.
