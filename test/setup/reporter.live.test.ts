@@ -1,4 +1,4 @@
-// Runs vitest with our reporter on a file whose tests are skipped.
+// Runs vitest with our reporter on files whose tests are skipped or not selected.
 import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -24,9 +24,12 @@ test.for([
 
 test.for([
 	{ name: "prime", status: 0, stderr: /^$/ },
-	{ name: "pirme", status: 1, stderr: /^No test name matches \/pirme\/.*\n$/ },
+	{ name: "pirme", status: 1, stderr: /^No test ran with -t pirme: .*test:all.*\n$/ },
 ])("exits with $status after -t $name", ({ name, status, stderr }) => {
-	const run = runVitest('test("prime", () => {}); test("other", () => {});', ["-t", name]);
+	const source = `import { skipIf } from ${JSON.stringify(`${ROOT}test/helpers/skip.ts`)};
+		test("prime", () => {});
+		test("other", skipIf(true, "no browser"), () => {});`;
+	const run = runVitest(source, ["-t", name]);
 	expect(run).toMatchObject({ status, stderr: expect.stringMatching(stderr) });
 });
 

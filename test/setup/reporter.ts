@@ -6,7 +6,6 @@ import { DefaultReporter, type TestCase, type TestModule, type TestModuleState }
 import { SEED } from "../helpers/seed.ts";
 
 const MAX_PREVIEW_LENGTH = 1_500;
-const NOT_SELECTED = "not selected by -t";
 
 export default class Reporter extends DefaultReporter {
 	protected override printTestModule(module: TestModule): void {
@@ -32,7 +31,7 @@ export default class Reporter extends DefaultReporter {
 		super.onTestRunEnd(modules, errors, outcome);
 		if (outcome === "interrupted") return;
 		this.#printSkips(modules.flatMap((module) => [...module.children.allTests("skipped")]));
-		this.#refuseUnmatchedName(modules.flatMap((module) => [...module.children.allTests()]));
+		if (outcome === "passed") this.#failIfNoneRan(modules.flatMap((module) => [...module.children.allTests()]));
 		const { GIMPS_SEED } = process.env;
 		if (outcome === "failed") {
 			this.log(`Seed: ${GIMPS_SEED === undefined ? `${SEED}, the default` : `GIMPS_SEED=${SEED}`}`);
@@ -42,12 +41,10 @@ export default class Reporter extends DefaultReporter {
 	}
 
 	/** Without this, a mistyped -t would look like a passing run. */
-	#refuseUnmatchedName(tests: readonly TestCase[]): void {
+	#failIfNoneRan(tests: readonly TestCase[]): void {
 		const pattern = this.ctx.config.testNamePattern;
-		const isUnselected = (test: TestCase): boolean =>
-			test.result().state === "skipped" && reasonOf(test, pattern) === NOT_SELECTED;
-		if (pattern === undefined || tests.length === 0 || !tests.every(isUnselected)) return;
-		this.error(`No test name matches ${pattern}: check the text after -t, which is a regular expression`);
+		if (pattern === undefined || tests.some((test) => test.result().state === "passed")) return;
+		this.error(`No test ran with -t ${pattern.source}: check the name, and use npm run test:all for long tests`);
 		process.exitCode = 1;
 	}
 
@@ -68,5 +65,5 @@ function reasonOf(test: TestCase, namePattern: RegExp | undefined): string {
 	const result = test.result();
 	const reason = (result.state === "skipped" && result.note) || test.meta().skipReason;
 	if (reason) return reason;
-	return namePattern === undefined ? `no reason is given in ${test.module.relativeModuleId}` : NOT_SELECTED;
+	return namePattern === undefined ? `no reason is given in ${test.module.relativeModuleId}` : "not selected by -t";
 }
