@@ -1,32 +1,59 @@
 // judge --network: copies of a node with few links and lazy push reach all targets, and copies that
 // flood do not.
-import { expect, test } from "vitest";
-import { DaemonProcess } from "../../helpers/daemon-process.ts";
+import { once } from "node:events";
+import { createServer } from "node:net";
+import { afterEach, expect, test } from "vitest";
+import { freePorts } from "../../helpers/ports.ts";
+import { TestBed } from "../../helpers/test-bed.ts";
 import { findPython, localPath } from "./run-judge.ts";
+
+const bed = new TestBed();
+afterEach(() => bed.close());
+
+const LAZY_NODE = [findPython(), localPath("solutions/lazy-node.py")] as const;
 
 async function levelsOf(
 	command: readonly string[],
-): Promise<{ code: number | null; levels: { level: number; passed: boolean; yours: string }[] }> {
-	const judge = new DaemonProcess(["judge", "--network", "--json", "--", ...command]);
+): Promise<{ code: number | null; levels: { level: number; passed: boolean; yours: string }[]; saw: string[] }> {
+	const judge = bed.run(["judge", "--network", "--json", "--", ...command]);
 	const { code } = await judge.ended;
 	return { code, ...JSON.parse(judge.stdout) };
 }
 
 test("a node with few links and lazy push reaches all targets", async () => {
-	const { code, levels } = await levelsOf([findPython(), localPath("solutions/lazy-node.py"), "{port}", "{peers}"]);
-	expect(levels.filter(({ passed }) => !passed)).toEqual([]);
+	const { code, levels, saw } = await levelsOf([...LAZY_NODE, "{port}", "{peers}"]);
+	expect(
+		levels.filter(({ passed }) => !passed),
+		saw.join("\n"),
+	).toEqual([]);
 	expect(code).toBe(0);
 });
 
+test("the lazy node forwards to a peer that was down when the node dialled it", async () => {
+	const [port, peerId] = [await freePorts(), await freePorts()];
+	// The relay accepts a connection to a node that is down, and then closes it.
+	const relay = createServer((socket) => socket.resume().end()).listen(peerId, "127.0.0.1");
+	bed.run([String(port), String(peerId)], { program: LAZY_NODE });
+	await once(relay, "connection");
+	await once(relay.close(), "close");
+
+	const restarted = await bed.peer({ port }, peerId);
+	const sender = await bed.peer({ port }, await freePorts());
+	sender.send("PRIME", { ttl: 1, data: 2 });
+	await sender.ping();
+	await restarted.ping();
+	expect(restarted.primes).toMatchObject([{ msg_originator: sender.id, ttl: 0 }]);
+});
+
 test("flooding reaches all nodes, with too many messages", async () => {
-	const { code, levels } = await levelsOf([
+	const { code, levels, saw } = await levelsOf([
 		process.execPath,
 		localPath("../classroom/flood-node.js"),
 		"{port}",
 		"{peers}",
 	]);
-	expect(levels[0]).toMatchObject({ level: 8, passed: true });
+	expect(levels[0], saw.join("\n")).toMatchObject({ level: 8, passed: true });
 	// The first node sends 24 messages, and each of the 24 others forwards it to 23.
-	expect(levels[2]).toMatchObject({ level: 10, passed: false, yours: "23.0" });
+	expect(levels[2], saw.join("\n")).toMatchObject({ level: 10, passed: false, yours: "23.0" });
 	expect(code).toBe(1);
 });

@@ -1,8 +1,9 @@
 # A node with few links and lazy push: each PING lists the latest messages, and a node that lacks one asks for it.
-import json, random, socket, sys, threading, time
+import contextlib, json, random, socket, sys, threading, time
 me, peers0 = int(sys.argv[1]), [int(p) for p in sys.argv[2].split(",") if p] if len(sys.argv) > 2 else []
 lock, count = threading.RLock(), 0
-links, last_seen, seen, addresses = {}, {}, {}, set(peers0)
+links, last_seen = {}, {}  # By socket, since a peer may have two links: the peer's id, and when a message last arrived.
+seen, addresses = {}, set(peers0)  # `seen` holds the PRIMEs, by originator and msg_id.
 WANTED_LINKS = 4  # With 3, about one network in 300 needs five hops, which is too slow for level 9.
 def new(kind, ttl=0, data=None, **more):
     global count
@@ -11,19 +12,15 @@ def new(kind, ttl=0, data=None, **more):
 def send(sock, m):
     try: sock.sendall((json.dumps(m) + "\n").encode())
     except OSError: pass
-def ping(): return new("PING", news=[list(k) for k, v in list(seen.items())[-20:] if v])
+def ping(): return new("PING", news=list(seen)[-20:])
 def read_link(sock):
-    peer = None
     try:
         for line in sock.makefile("rb"):
             try: m = json.loads(line); f = m["msg_forwarder"]
             except Exception: continue
             with lock:
-                if peer is None:
-                    peer = f
-                    if f == me: return
-                    links.setdefault(f, sock)
-                last_seen[f] = time.monotonic()
+                if f == me: return
+                links[sock], last_seen[sock] = f, time.monotonic()
                 if m["msg_type"] == "WANTED":
                     for k in m["news"]:
                         if seen.get(tuple(k)): send(sock, {**seen[tuple(k)], "msg_forwarder": me, "ttl": 0})
@@ -31,38 +28,37 @@ def read_link(sock):
                 if m["msg_type"] not in ("PING", "PONG", "PRIME"): continue
                 lacking = [k for k in m.get("news", []) if tuple(k) not in seen and k[0] != me]
                 if lacking: send(sock, {"msg_type": "WANTED", "msg_forwarder": me, "news": lacking})
-                key = (m["msg_originator"], m["msg_id"])
-                if key in seen or key[0] == me: continue
-                seen[key] = m if m["msg_type"] == "PRIME" else None
                 if m["msg_type"] == "PING": send(sock, new("PONG"))
-                if m["msg_type"] == "PRIME":
-                    addresses.add(key[0])
-                    if m["ttl"] > 0:
-                        for p, s in list(links.items()):
-                            if p not in (f, key[0]): send(s, {**m, "msg_forwarder": me, "ttl": m["ttl"] - 1})
+                key = (m["msg_originator"], m["msg_id"])
+                if m["msg_type"] != "PRIME" or key in seen or key[0] == me: continue
+                seen[key] = m
+                addresses.add(key[0])
+                for s, p in links.items():
+                    if m["ttl"] > 0 and p not in (f, key[0]): send(s, {**m, "msg_forwarder": me, "ttl": m["ttl"] - 1})
     except OSError: pass
     finally:
-        with lock:
-            if links.get(peer) is sock: del links[peer]
+        with lock: links.pop(sock, None); last_seen.pop(sock, None)
         sock.close()
 def dial():
     while True:
         time.sleep(random.uniform(.5, 1.5))
-        alive = [p for p in links]
-        if len(alive) >= WANTED_LINKS: continue
-        for a in random.sample(sorted(addresses), len(addresses)):
-            if a in links or a == me: continue
+        with lock: linked = set(links.values()); candidates = sorted(addresses - linked - {me})
+        if len(linked) >= WANTED_LINKS: continue
+        for a in random.sample(candidates, len(candidates)):
             try: s = socket.create_connection(("127.0.0.1", a), 2)
             except OSError: continue
-            s.settimeout(None); links[a] = s; last_seen[a] = time.monotonic(); send(s, ping()); threading.Thread(target=read_link, args=(s,), daemon=True).start()
+            s.settimeout(None)
+            with lock: links[s], last_seen[s] = a, time.monotonic(); send(s, ping())
+            threading.Thread(target=read_link, args=(s,), daemon=True).start()
             break
 def routines():
     tick = 0
     while True:
         time.sleep(1); tick += 1
         with lock:
-            for p, s in list(links.items()):
-                if time.monotonic() - last_seen.get(p, time.monotonic()) > 10: links.pop(p, None); s.close()
+            for s in links:
+                if time.monotonic() - last_seen[s] > 10:
+                    with contextlib.suppress(OSError): s.shutdown(socket.SHUT_RDWR)  # This ends read_link.
                 elif tick % 5 == 0: send(s, ping())
 server = socket.create_server(("127.0.0.1", me), backlog=64)
 for f in (dial, routines): threading.Thread(target=f, daemon=True).start()
