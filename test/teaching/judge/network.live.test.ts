@@ -15,7 +15,9 @@ const LAZY_NODE = [findPython(), localPath("solutions/lazy-node.py")] as const;
 async function levelsOf(
 	command: readonly string[],
 ): Promise<{ code: number | null; levels: { level: number; passed: boolean; yours: string }[]; saw: string[] }> {
-	const judge = bed.run(["judge", "--network", "--json", "--", ...command]);
+	// Level 9 includes the time that the judge waits for a processor. Linux shares the processors among sessions
+	// (autogroups, see sched(7)), so in a session of its own the judge does not queue behind the other tests.
+	const judge = bed.run(["judge", "--network", "--json", "--", ...command], { tied: false });
 	const { code } = await judge.ended;
 	return { code, ...JSON.parse(judge.stdout) };
 }
